@@ -19,7 +19,7 @@ afterEach(async () => {
 })
 
 describe('DirectoryLock', () => {
-  test('refuses a second owner with the process that has it, until it is given back', async () => {
+  test("DirectoryLock refuses a second owner, naming the holder's pid, until it is released", async () => {
     const [first, second] = [new DirectoryLock(root), new DirectoryLock(root)]
     await first.take()
     const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining(`process ${process.pid}`) }
@@ -31,7 +31,7 @@ describe('DirectoryLock', () => {
     expect(await readdir(root)).toEqual([])
   })
 
-  test('can be asked for by every user: who finds what another one left behind must not take it for a living owner', async () => {
+  test('the lock socket is writable by all users, so any user can tell a stale lock from a live one', async () => {
     const lock = new DirectoryLock(root)
     await lock.take()
     const socket = (await readdir(root)).find((name) => name.startsWith('lock-')) ?? ''
@@ -39,7 +39,7 @@ describe('DirectoryLock', () => {
     await lock.release()
   })
 
-  test('lets one of several stay that come at once', async () => {
+  test('exactly one of several concurrent DirectoryLock.take() calls succeeds', async () => {
     for (let round = 0; round < 10; round++) {
       const locks = Array.from({ length: 4 }, () => new DirectoryLock(root))
       const outcomes = await Promise.allSettled(locks.map((lock) => lock.take()))
@@ -48,7 +48,7 @@ describe('DirectoryLock', () => {
     }
   })
 
-  test('watches an owner of another machine that has just made its file', async () => {
+  test('DirectoryLock watches a new, empty owner file and is refused once another machine renews it', async () => {
     // Nobody listens there, and no process of this machine has that id.
     await writeFile(join(root, 'lock-99999999-0'), '')
     await writeFile(join(root, 'owner-99999999-0'), '')
@@ -66,7 +66,7 @@ describe('DirectoryLock', () => {
     expect(await readdir(root)).toEqual(['lock-99999999-0', 'owner-99999999-0'])
   })
 
-  test('gives way to a release that has only a socket, and clears away the one that it left behind', async () => {
+  test("DirectoryLock respects an older release's socket-only lock, and removes it once it is stale", async () => {
     const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
     await once(older, 'listening')
     // A second name stays when the server closes, as its own would after a kill.
@@ -80,7 +80,7 @@ describe('DirectoryLock', () => {
   })
 
   test.each(['linux', 'darwin'])(
-    'takes a directory whose path is longer than that of a socket, on %s',
+    'DirectoryLock works in a directory whose path exceeds the socket path limit, on %s',
     async (platform) => {
       const directory = join(root, 'd'.repeat(100), 'e'.repeat(100))
       await mkdir(directory, { recursive: true })

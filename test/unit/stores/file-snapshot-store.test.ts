@@ -34,7 +34,7 @@ async function commit(store: FileSnapshotStore, index: number, content: Uint8Arr
 }
 
 describe('FileSnapshotStore directory', () => {
-  test('holds the latest snapshot and nothing else after commits and aborts', async () => {
+  test('after commits and aborts, the snapshot directory contains only the latest snapshot', async () => {
     const store = make()
     await commit(store, 5, contentOf(100, 1))
     await commit(store, 9, contentOf(100, 2))
@@ -43,7 +43,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual([nameAt(9, 2)])
   })
 
-  test('a replaced snapshot goes with its last reader', async () => {
+  test('a replaced snapshot file is deleted when its last reader finishes', async () => {
     const store = make()
     const old = await commit(store, 5, contentOf(600_000, 1))
     const reads = [old.read()[Symbol.asyncIterator](), old.read()[Symbol.asyncIterator]()]
@@ -58,7 +58,7 @@ describe('FileSnapshotStore directory', () => {
     expect(error).toMatchObject({ code: 'RAFT_STALE', retryable: true })
   })
 
-  test('of two snapshots at one index the later commit is the latest, also after a restart', async () => {
+  test('of two snapshots at the same index, the one committed later is the latest, even after a restart', async () => {
     const store = make()
     const source = { digest: sha256(contentOf(50, 2)), sizeBytes: 50 }
     const [early, late] = [await store.create(metaAt(5)), await store.create(metaAt(5), source)]
@@ -72,7 +72,7 @@ describe('FileSnapshotStore directory', () => {
     }
   })
 
-  test('temporary files that a crash left are removed, snapshots and foreign files are not', async () => {
+  test('FileSnapshotStore removes temporary files left by a crash, but not snapshots or unrelated files', async () => {
     await commit(make(), 5, contentOf(100, 1))
     await writeFile(join(directory, 'local-0b9d9a3e-0000-4000-8000-000000000000.tmp'), 'half')
     await writeFile(join(directory, 'notes.txt'), 'mine')
@@ -80,7 +80,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual(['notes.txt', nameAt(5, 1)])
   })
 
-  test('a crash between rename and the removal of the older one leaves the newer one the latest', async () => {
+  test('after a crash between the rename and deleting the old snapshot, the new one is the latest', async () => {
     await commit(make(), 5, contentOf(100, 1))
     const older = await readFile(join(directory, nameAt(5, 1)))
     const store = make()
@@ -92,7 +92,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual([nameAt(10, 3)])
   })
 
-  test('keeps one partial at most, over close, and none after another transfer began', async () => {
+  test('one partial snapshot survives close(), and is removed when a different transfer begins', async () => {
     const store = make()
     const [one, two] = [contentOf(1000, 1), contentOf(1000, 2)]
     const first = await store.create(metaAt(9), { digest: sha256(one), sizeBytes: 1000 })
@@ -108,7 +108,7 @@ describe('FileSnapshotStore directory', () => {
     await store.close()
   })
 
-  test('removes at the next start a partial that the newest snapshot has overtaken, and keeps one beyond it', async () => {
+  test('startup removes a partial snapshot that the latest snapshot covers, and keeps a newer one', async () => {
     const content = contentOf(1000, 1)
     const source = { digest: sha256(content), sizeBytes: 1000 }
     const partial = `received-${Buffer.from(source.digest).toString('hex')}.partial`
@@ -133,7 +133,7 @@ describe('FileSnapshotStore directory', () => {
     await last.close()
   })
 
-  test('removes a partial whose header is torn, and leaves one of a newer release alone', async () => {
+  test('startup removes a partial snapshot with a torn header, but keeps one from a newer release', async () => {
     const content = contentOf(1000, 1)
     const store = make()
     const sink = await store.create(metaAt(9), { digest: sha256(content), sizeBytes: 1000 })
@@ -152,7 +152,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual([])
   })
 
-  test('a partial whose rest is damaged is dropped at commit and begun anew', async () => {
+  test('a resumed partial snapshot with a corrupt tail fails at commit and is deleted', async () => {
     const content = contentOf(1000, 1)
     const source = { digest: sha256(content), sizeBytes: 1000 }
     const store = make()
@@ -169,7 +169,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await names()).toEqual([])
   })
 
-  test('a partial that is longer than what was announced is begun anew', async () => {
+  test('a partial snapshot that is longer than the announced size restarts from offset 0', async () => {
     const content = contentOf(1000, 1)
     const source = { digest: sha256(content), sizeBytes: 1000 }
     const store = make()
@@ -186,7 +186,7 @@ describe('FileSnapshotStore directory', () => {
     expect(await collect((await make().latest())?.read() ?? nothing())).toEqual(content)
   })
 
-  test('a second sink of the same kind is refused, also when both calls come at once (H56)', async () => {
+  test('FileSnapshotStore rejects a second sink of the same kind, even if both are created concurrently (H56)', async () => {
     const store = make()
     const source = { digest: sha256(new Uint8Array()), sizeBytes: 0 }
     for (const sources of [undefined, source]) {
@@ -198,8 +198,8 @@ describe('FileSnapshotStore directory', () => {
   })
 })
 
-describe('FileSnapshotStore damage', () => {
-  test('any bit turned in the newest file is RAFT_CORRUPTION at latest() or read(), and nothing is deleted (H60)', async () => {
+describe('FileSnapshotStore corruption', () => {
+  test('any bit flip in the newest snapshot file is detected by latest() or read(), and nothing is deleted (H60)', async () => {
     await commit(make(), 5, contentOf(40, 1))
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
@@ -222,7 +222,7 @@ describe('FileSnapshotStore damage', () => {
     }
   }, 360_000)
 
-  test('a truncated or lengthened newest file is RAFT_CORRUPTION at latest(), and no older one takes its place', async () => {
+  test('latest() fails with RAFT_CORRUPTION on a truncated or extended file, without falling back to an older one', async () => {
     await commit(make(), 5, contentOf(3000, 1))
     const older = await readFile(join(directory, nameAt(5, 1)))
     await commit(make(), 9, contentOf(3000, 2))
@@ -236,7 +236,7 @@ describe('FileSnapshotStore damage', () => {
     }
   })
 
-  test('damaged content is found by a read from any offset, before the last chunk', async () => {
+  test('a read from any offset detects corrupt snapshot content before the last chunk', async () => {
     await commit(make(), 5, contentOf(1_000_000, 1))
     const path = join(directory, nameAt(5, 1))
     const bytes = await readFile(path)
@@ -253,7 +253,7 @@ describe('FileSnapshotStore damage', () => {
     }
   })
 
-  test('an intact file under the name of another index is RAFT_CORRUPTION', async () => {
+  test('an intact snapshot file named after another index fails with RAFT_CORRUPTION', async () => {
     await commit(make(), 5, contentOf(100, 1))
     await writeFile(join(directory, nameAt(8, 2)), await readFile(join(directory, nameAt(5, 1))))
     const error = await rejection(make().latest())
@@ -261,7 +261,7 @@ describe('FileSnapshotStore damage', () => {
     expect(String(error)).toContain('it is the snapshot of index 5')
   })
 
-  test('a file that was never completed is RAFT_CORRUPTION, whatever its name says', async () => {
+  test('an incomplete snapshot file fails with RAFT_CORRUPTION, even under a final name', async () => {
     const content = contentOf(10, 1)
     const header = encodeHeader({ meta: metaAt(5), sizeBytes: 10, digest: sha256(content), complete: false })
     await writeFile(join(directory, nameAt(5, 1)), Buffer.concat([header, content]))
@@ -270,7 +270,7 @@ describe('FileSnapshotStore damage', () => {
     expect(String(error)).toContain('it was never completed')
   })
 
-  test('damage of an older file disturbs nothing', async () => {
+  test('a corrupt older snapshot file does not affect latest()', async () => {
     await commit(make(), 9, contentOf(100, 1))
     await writeFile(join(directory, nameAt(5, 7)), 'rubbish')
     expect((await make().latest())?.meta.lastIncludedIndex).toBe(9)
@@ -278,7 +278,7 @@ describe('FileSnapshotStore damage', () => {
 })
 
 describe('FileSnapshotStore misuse', () => {
-  test('names what is wrong with an option, a meta, a source or an offset', async () => {
+  test('FileSnapshotStore rejects an invalid option, meta, source or offset with a descriptive error', async () => {
     expect(() => new FileSnapshotStore({ directory: '' })).toThrow('give the path of a directory')
     const store = make()
     const meta = metaAt(5)
@@ -298,7 +298,7 @@ describe('FileSnapshotStore misuse', () => {
     expect(() => snapshot.read(11)).toThrow("A snapshot of 10 bytes can't be read from offset 11")
   })
 
-  test('a meta above the limit is RAFT_TOO_LARGE and takes no place', async () => {
+  test('oversized snapshot metadata fails with RAFT_TOO_LARGE and does not block the next sink', async () => {
     const store = make()
     const member = { id: 'a', address: 'x'.repeat(1024 * 1024), suffrage: 'voter' as const }
     const meta = { ...metaAt(5), configuration: { members: [member], votersOutgoing: [] } }
@@ -306,7 +306,7 @@ describe('FileSnapshotStore misuse', () => {
     await commit(store, 5, contentOf(10, 1))
   })
 
-  test('an ended sink refuses writes and commits', async () => {
+  test('a committed or closed sink rejects writes and commits with RAFT_STOPPED', async () => {
     const store = make()
     const sink = await store.create(metaAt(5))
     await sink.commit()
@@ -318,7 +318,7 @@ describe('FileSnapshotStore misuse', () => {
     expect(await names()).toEqual([nameAt(5, 1)])
   })
 
-  test('a commit that the disk refuses is RAFT_STORAGE, ends the sink and shows nothing (H78)', async () => {
+  test('a commit that fails on disk throws RAFT_STORAGE, closes the sink and publishes no snapshot (H78)', async () => {
     const store = make()
     const sink = await store.create(metaAt(5))
     await sink.write(new Uint8Array(100))
@@ -329,7 +329,7 @@ describe('FileSnapshotStore misuse', () => {
     expect(await rejection(store.create(metaAt(5)))).toMatchObject({ code: 'RAFT_STORAGE' })
   })
 
-  test('a read that runs while the store is closed ends with RAFT_STOPPED', async () => {
+  test('a snapshot read in progress fails with RAFT_STOPPED when the store is closed', async () => {
     const store = make()
     const snapshot = await commit(store, 5, contentOf(600_000, 1))
     const read = snapshot.read()[Symbol.asyncIterator]()

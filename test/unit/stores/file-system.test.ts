@@ -39,18 +39,21 @@ async function refuseDirectorySync(code: string): Promise<void> {
   })
 }
 
-describe('a directory that can not be synced', () => {
-  test.each(['EINVAL', 'ENOTSUP', 'EBADF'])('holds a log of walStorage, with a warning (%s)', async (code) => {
-    await refuseDirectorySync(code)
-    const { logStore } = walStorage({ directory: join(root, 'node') })
-    await logStore.open()
-    expect(logStore.storePlace?.warnings).toEqual([
-      expect.stringMatching(/can't sync a directory: a power cut may lose/),
-    ])
-    await logStore.close()
-  })
+describe('a directory that cannot be fsynced', () => {
+  test.each(['EINVAL', 'ENOTSUP', 'EBADF'])(
+    'walStorage opens with a warning when directory fsync fails with %s',
+    async (code) => {
+      await refuseDirectorySync(code)
+      const { logStore } = walStorage({ directory: join(root, 'node') })
+      await logStore.open()
+      expect(logStore.storePlace?.warnings).toEqual([
+        expect.stringMatching(/can't sync a directory: a power cut may lose/),
+      ])
+      await logStore.close()
+    },
+  )
 
-  test('is refused by levelStorage, which says that it is the file system', async () => {
+  test('levelStorage refuses a file system without directory fsync, and names it as the cause', async () => {
     await refuseDirectorySync('EINVAL')
     const { logStore } = levelStorage({ directory: join(root, 'node') })
     await expect(logStore.open()).rejects.toMatchObject({
@@ -59,7 +62,7 @@ describe('a directory that can not be synced', () => {
     })
   })
 
-  test('is told from a disk that fails', async () => {
+  test('EIO from a directory fsync is treated as a disk failure, not as missing support', async () => {
     await refuseDirectorySync('EIO')
     await expect(walStorage({ directory: join(root, 'node') }).logStore.open()).rejects.toMatchObject({
       code: 'RAFT_STORAGE',
@@ -69,7 +72,7 @@ describe('a directory that can not be synced', () => {
 })
 
 describe.runIf(process.platform === 'linux')('on Linux', () => {
-  test('a log in memory is told of', async () => {
+  test('walStorage warns when the log is on tmpfs', async () => {
     const memory = await mkdtemp('/dev/shm/helios-place-')
     try {
       const { logStore } = walStorage({ directory: memory })
@@ -83,7 +86,7 @@ describe.runIf(process.platform === 'linux')('on Linux', () => {
     }
   })
 
-  test('O_DSYNC is trusted only where the kernel itself keeps it', async () => {
+  test('O_DSYNC is trusted on ext4 and NFS, but not on FUSE, 9p or an unknown file system', async () => {
     expect(constants.O_DSYNC).toBeGreaterThan(0)
     const answers = [
       ['ext4', 0xef53, true],

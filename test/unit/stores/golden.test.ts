@@ -46,7 +46,7 @@ const identity = {
   bootstrapDigest: 'd',
 }
 
-test('the records of a log in LevelDB', async () => {
+test('the LevelDB log records match the golden file', async () => {
   const database = new WatchedDatabase()
   const store = new LevelLogStore({ database })
   await store.open()
@@ -55,7 +55,7 @@ test('the records of a log in LevelDB', async () => {
   await expect(`${lines.join('\n')}\n`).toMatchFileSnapshot(LEVEL.pathname)
 })
 
-test('a log that schema version 1 wrote is read as it was', async () => {
+test('a LevelDB log written with schema version 1 is still readable', async () => {
   const database = new WatchedDatabase()
   for (const line of (await readFile(LEVEL, 'utf8')).trim().split('\n')) {
     const [key = '', value = ''] = line.split(' ')
@@ -86,7 +86,7 @@ const filler: LogEntry = {
   data: new Uint8Array(3600).fill(7),
 }
 
-test('the segments of an append-only log', async () => {
+test('the WAL segments and the high-water mark file match the golden files', async () => {
   const files = new VirtualFiles()
   const store = openStore(files)
   await store.open()
@@ -101,33 +101,30 @@ test('the segments of an append-only log', async () => {
 })
 
 /** With the file that older releases didn't write, and without it. */
-test.each([[[WAL]], [[WAL, REACHED]]])(
-  'an append-only log that format version 1 wrote is read as it was',
-  async (from) => {
-    const files = new VirtualFiles()
-    const directory = files.attach(promptAccess(files), () => 0)
-    const texts = await Promise.all(from.map((file) => readFile(file, 'utf8')))
-    for (const text of texts.flatMap((each) => each.trim().split('\n\n'))) {
-      const [name = '', ...lines] = text.split('\n')
-      await directory.create(name, 4096)
-      await (await directory.open(name)).write(0, undump(lines))
-    }
-    const store = openStore(files)
-    expect(await store.open()).toEqual({
-      hardState,
-      identity,
-      firstIndex: 7,
-      lastIndex: 10,
-      previousTerm: 2,
-      termRuns: [
-        { first: 7, term: 2 },
-        { first: 8, term: 2 ** 32 + 1 },
-      ],
-      configurations: [entries[2]],
-    })
-    expect(await store.read(7, 10, Number.MAX_SAFE_INTEGER)).toEqual([...entries.slice(1), filler])
-  },
-)
+test.each([[[WAL]], [[WAL, REACHED]]])('a WAL written with format version 1 is still readable', async (from) => {
+  const files = new VirtualFiles()
+  const directory = files.attach(promptAccess(files), () => 0)
+  const texts = await Promise.all(from.map((file) => readFile(file, 'utf8')))
+  for (const text of texts.flatMap((each) => each.trim().split('\n\n'))) {
+    const [name = '', ...lines] = text.split('\n')
+    await directory.create(name, 4096)
+    await (await directory.open(name)).write(0, undump(lines))
+  }
+  const store = openStore(files)
+  expect(await store.open()).toEqual({
+    hardState,
+    identity,
+    firstIndex: 7,
+    lastIndex: 10,
+    previousTerm: 2,
+    termRuns: [
+      { first: 7, term: 2 },
+      { first: 8, term: 2 ** 32 + 1 },
+    ],
+    configurations: [entries[2]],
+  })
+  expect(await store.read(7, 10, Number.MAX_SAFE_INTEGER)).toEqual([...entries.slice(1), filler])
+})
 
 /** In hex, 32 bytes a line; a line that repeats the one above it is counted. What is left of the file is zeros. */
 function dump(bytes: Uint8Array): string {
@@ -154,7 +151,7 @@ const meta = {
 }
 const NAME = 'snapshot-0000004294967301-0000000000000001.snap'
 
-test('a snapshot file', async () => {
+test('a snapshot file matches the golden file', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-golden-'))
   try {
     const sink = await new FileSnapshotStore({ directory }).create(meta)
@@ -168,7 +165,7 @@ test('a snapshot file', async () => {
   }
 })
 
-test('a snapshot file of format version 1 is read as it was', async () => {
+test('a snapshot file written with format version 1 is still readable', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-golden-'))
   try {
     const hex = (await readFile(SNAPSHOT, 'utf8')).replaceAll('\n', '')

@@ -12,7 +12,7 @@ const metaAt = (lastIncludedIndex: number): SnapshotMeta => ({
   ...{ configuration: { members: [], votersOutgoing: [] }, configurationIndex: 0 },
 })
 
-test('a snapshot neither appears nor goes once another process has the directory', async () => {
+test('no snapshot is committed or deleted after another process has taken the directory lock', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-guarded-'))
   try {
     let isLost = false

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 
-test('a write that could not be noted at first is never noted for a journal that was begun later', async () => {
+test('a retried close does not attribute a write to a journal that was started after it', async () => {
   const root = await mkdtemp(join(tmpdir(), 'helios-journal-'))
   try {
     const [folder, away] = [join(root, 'log'), join(root, 'away')]
@@ -37,11 +37,11 @@ async function writeDuringCompaction(options: JournalWriterOptions = {}): Promis
   return folder
 }
 
-test('a write is not noted for the empty journal that a compaction has begun after it', async () => {
+test('the high-water mark does not attribute a write to the empty journal that a compaction started after it', async () => {
   expect(await readHighWaterMark(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
 })
 
-test('on macOS the journal that has a write is synced, although a compaction has begun another one', async () => {
+test('on macOS, the journal that contains a write is synced even if a compaction has started another', async () => {
   const synced: string[] = []
   await writeDuringCompaction({ platform: 'darwin', syncFile: async (path) => void synced.push(basename(path)) })
   expect(synced).toContain('000005.log')

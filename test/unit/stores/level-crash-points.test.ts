@@ -37,7 +37,7 @@ async function restart(disk: VirtualLevel, acknowledged: number): Promise<void> 
   await store.close()
 }
 
-test('a crash before any batch of the database loses nothing that was acknowledged, and invents nothing', async () => {
+test('a crash before any database batch loses no acknowledged write and produces no unwritten data', async () => {
   const level = new VirtualLevel()
   let acknowledged = 0
   let points = 0

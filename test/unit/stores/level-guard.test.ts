@@ -52,22 +52,22 @@ async function expectDamage(directory: string, ...texts: readonly string[]): Pro
   for (const text of texts) expect(String(error)).toContain(text)
 }
 
-describe('the files of a closed log', () => {
-  test('a lost journal is RAFT_CORRUPTION, not the log without it (H88)', async () => {
+describe('a cleanly closed LevelDB log', () => {
+  test('a missing LevelDB journal fails with RAFT_CORRUPTION instead of opening a shorter log (H88)', async () => {
     const directory = await closedLog(2)
     const journal = await newest(directory, /\.log$/)
     await rm(journal)
     await expectDamage(directory, journal, 'it is missing')
   })
 
-  test('a lost table is RAFT_CORRUPTION by its name', async () => {
+  test('a missing LevelDB table fails with RAFT_CORRUPTION and the file name', async () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     await rm(table)
     await expectDamage(directory, table, 'it is missing')
   })
 
-  test('damage to the last write is seen, because the log was closed (H81)', async () => {
+  test('corruption in the last write of a cleanly closed log is detected (H81)', async () => {
     const directory = await closedLog(1)
     const journal = await newest(directory, /\.log$/)
     const bytes = await readFile(journal)
@@ -78,7 +78,7 @@ describe('the files of a closed log', () => {
     await expectDamage(directory, journal, 'with intact records after it')
   })
 
-  test('a damaged length hides nothing of what follows in its block', async () => {
+  test('a corrupt record length does not hide the later records in its journal block', async () => {
     const directory = await closedLog(1)
     const journal = await newest(directory, /\.log$/)
     const bytes = await readFile(journal)
@@ -87,7 +87,7 @@ describe('the files of a closed log', () => {
     await expectDamage(directory, journal, 'byte 0 ')
   })
 
-  test('a table whose first block is damaged can not bring back an older vote (H1)', async () => {
+  test('a table with a corrupt first block cannot resurrect an older vote (H1)', async () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     const bytes = await readFile(table)
@@ -100,7 +100,7 @@ describe('the files of a closed log', () => {
     }
   })
 
-  test('of a long log the small records are verified at each start, and entries when they are read', async () => {
+  test('in a long log, metadata records are verified at every start, and entries only when read', async () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()
@@ -128,7 +128,7 @@ describe('the files of a closed log', () => {
     expect(seen).toBeGreaterThan(0)
   })
 
-  test('a root file that names another manifest is RAFT_CORRUPTION', async () => {
+  test('a CURRENT file that names a different manifest fails with RAFT_CORRUPTION', async () => {
     const directory = await closedLog(1)
     const path = join(directory, 'log', 'CURRENT')
     await writeFile(path, 'MANIFEST-000009\n')
@@ -136,7 +136,7 @@ describe('the files of a closed log', () => {
   })
 })
 
-describe('what a power cut leaves', () => {
+describe('a LevelDB log after a power cut', () => {
   /** A directory as it is behind a small write and a large one, of which nobody was told. */
   async function cutOff(): Promise<{ readonly directory: string; readonly journal: string }> {
     const { logStore } = levelStorage({ directory: join(root, 'living') })
@@ -149,7 +149,7 @@ describe('what a power cut leaves', () => {
     return { directory, journal: await newest(directory, /\.log$/) }
   }
 
-  test('any part of the last write may survive, and it is cut (H123)', async () => {
+  test('a torn last write is truncated, whichever part of it survived (H123)', async () => {
     const { directory, journal } = await cutOff()
     const bytes = await readFile(journal)
     const begins = bytes.indexOf(new Uint8Array(1_000).fill(7))
@@ -168,7 +168,7 @@ describe('what a power cut leaves', () => {
     }
   })
 
-  test('a torn removal, which nobody waited for, with the write under way behind it is no damage; with two of them it is', async () => {
+  test('a torn unsynced deletion is tolerated before one in-flight write, but is corruption before two', async () => {
     const living = join(root, 'living')
     const { logStore } = levelStorage({ directory: living })
     await logStore.open()
@@ -192,7 +192,7 @@ describe('what a power cut leaves', () => {
     await spared.close()
   })
 
-  test('a write of an earlier journal that is torn although a later one goes on is RAFT_CORRUPTION', async () => {
+  test('a torn write in a journal that is followed by another journal fails with RAFT_CORRUPTION', async () => {
     const { directory, journal } = await cutOff()
     const bytes = await readFile(journal)
     const later = join(directory, 'log', '999999.log')
@@ -203,7 +203,7 @@ describe('what a power cut leaves', () => {
   })
 })
 
-test('CRC-32C is that of the standard, in steps of eight bytes and of one', () => {
+test('crc32c matches the standard test vectors, on both the 8-byte and the 1-byte path', () => {
   const digits = new TextEncoder().encode('0123456789')
   expect(crc32c(digits, 1)).toBe(0xe3069283)
   expect(crc32c(new Uint8Array(32))).toBe(0x8a9136aa)
@@ -211,7 +211,7 @@ test('CRC-32C is that of the standard, in steps of eight bytes and of one', () =
 })
 
 describe('unpackSnappy', () => {
-  test('reads literals, copies, and copies that run into themselves', () => {
+  test('unpackSnappy decodes literals, copies and overlapping copies', () => {
     // 'abcd', then 10 bytes from 4 back, then 'x'.
     const packed = Uint8Array.of(15, 3 << 2, 97, 98, 99, 100, ((10 - 1) << 2) | 2, 4, 0, 0, 120)
     expect(new TextDecoder().decode(unpackSnappy(packed))).toBe('abcdabcdabcdabx')
@@ -224,7 +224,7 @@ describe('unpackSnappy', () => {
     ['less than it says', [3, 4, 1, 2]],
     ['an end within a literal', [9, 8 << 2, 1]],
     ['a length beyond every block', [0xff, 0xff, 0xff, 0xff, 0x0f]],
-  ])('refuses %s', (_, bytes) => {
+  ])('unpackSnappy rejects %s', (_, bytes) => {
     expect(() => unpackSnappy(Uint8Array.from(bytes))).toThrow(RangeError)
   })
 })

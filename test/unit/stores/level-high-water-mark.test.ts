@@ -61,7 +61,7 @@ async function newestJournal(folder: string): Promise<string> {
 
 const cutTo = (bytes: number) => async (folder: string) => truncate(await newestJournal(folder), bytes)
 
-test('a closed log that is cut anywhere is RAFT_CORRUPTION with the file, never a shorter log', async () => {
+test('a closed log truncated at any point fails with RAFT_CORRUPTION and the file name, never opening shorter', async () => {
   await live(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   expect(length).toBeGreaterThan(ENTRIES * 100)
@@ -72,7 +72,7 @@ test('a closed log that is cut anywhere is RAFT_CORRUPTION with the file, never 
   }
 })
 
-test('a sector of zeros anywhere in a closed log is RAFT_CORRUPTION', async () => {
+test('a zeroed sector anywhere in a closed log fails with RAFT_CORRUPTION', async () => {
   await live(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   for (let sector = 0; sector < length; sector += 512) {
@@ -84,7 +84,7 @@ test('a sector of zeros anywhere in a closed log is RAFT_CORRUPTION', async () =
   }
 })
 
-test('a log of which only that knowledge is left was lost', async () => {
+test('a log directory that contains only the high-water mark file fails with RAFT_CORRUPTION', async () => {
   await live(ENTRIES)
   const answer = await start(async (folder) => {
     for (const name of await readdir(folder)) if (name !== 'reached') await rm(join(folder, name), { recursive: true })
@@ -92,20 +92,20 @@ test('a log of which only that knowledge is left was lost', async () => {
   expect(answer).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
-test('the log needs nothing of what the file says', async () => {
+test('a log opens when its high-water mark file is missing or truncated', async () => {
   await live(ENTRIES)
   expect(await start((folder) => rm(join(folder, 'reached')))).toBe(ENTRIES)
   for (const bytes of [0, 5, 20])
     expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
 })
 
-test('each life of a log has an end of its own', async () => {
+test('the high-water mark is updated every time the log is opened and closed', async () => {
   for (const count of [ENTRIES, 5, 0, 3]) await live(count)
   expect(await start()).toBe(ENTRIES + 8)
   expect(await start(cutTo(100))).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
-test('an older release may go on with the log, and a crash may tear its last write', async () => {
+test('a log opens after an older release wrote to it and a crash tore that write', async () => {
   await live(ENTRIES)
   const answer = await start(async (folder) => {
     const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
@@ -116,7 +116,7 @@ test('an older release may go on with the log, and a crash may tear its last wri
   expect(answer).toBe(ENTRIES)
 })
 
-test('a crash while LevelDB opens the log, and in the life after that, leaves a log that opens', async () => {
+test("a log opens after a crash during LevelDB's open or shortly afterwards", async () => {
   await live(ENTRIES)
   // LevelDB has made its next journal, and its manifest doesn't say so yet.
   expect(await start((folder) => writeFile(join(folder, '000007.log'), ''))).toBe(ENTRIES)
@@ -131,7 +131,7 @@ test('a crash while LevelDB opens the log, and in the life after that, leaves a 
   await logStore.close()
 })
 
-test('after a crash all must be there that was written more than a second before', async () => {
+test('after a crash, the loss of a write older than one second fails with RAFT_CORRUPTION', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const { logStore } = levelStorage({ directory })
   await logStore.open()
@@ -150,7 +150,7 @@ test('after a crash all must be there that was written more than a second before
   await logStore.close()
 })
 
-test('a removal that begins another journal does not move the last durable write there', async () => {
+test('a deletion that starts a new journal does not move the high-water mark to that journal', async () => {
   const database = new LevelDirectory(directory)
   await database.open()
   const folder = join(directory, 'log')
@@ -167,7 +167,7 @@ test('a removal that begins another journal does not move the last durable write
   await database.close()
 })
 
-test('a torn removal at the end of a journal is no damage to the writes in the next one', async () => {
+test('a torn deletion at the end of a journal does not invalidate the writes in the next one', async () => {
   await live(ENTRIES)
   const answer = await start(async (folder) => {
     const journal = join(folder, '000003.log')
@@ -185,7 +185,7 @@ test('a torn removal at the end of a journal is no damage to the writes in the n
   expect(answer).toBe(ENTRIES)
 })
 
-test('damage before a write that the log is known to have reached is no torn removal', async () => {
+test('corruption below the high-water mark is not mistaken for a torn deletion', async () => {
   const { logStore } = levelStorage({ directory })
   await logStore.open()
   for (let index = 1; index <= 5; index++) await logStore.write({ entries: [entry(index)] })
@@ -203,7 +203,7 @@ test('damage before a write that the log is known to have reached is no torn rem
   expect(answer).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
-test('on macOS the journal is synced after each write, because LevelDB leaves it in the cache of the drive', async () => {
+test("on macOS the journal is synced after each write, because LevelDB leaves it in the drive's cache", async () => {
   const disk = join(root, 'disk')
   const syncFile = (path: string) => cp(path, join(disk, 'log', basename(path)))
   const database = new LevelDirectory(directory, { platform: 'darwin', syncFile })

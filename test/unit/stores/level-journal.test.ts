@@ -22,14 +22,14 @@ beforeEach(async () => {
 })
 afterEach(() => rm(root, { recursive: true, force: true }))
 
-test('an intact journal of several blocks has no damage, nor has one that ends at any byte', async () => {
+test('scanJournal reports no corruption in an intact multi-block journal, or in one truncated at any byte', async () => {
   const bytes = await readFile(journal)
   expect(bytes.length).toBeGreaterThan(2 * 32_768)
   expect(scanJournal(bytes)).toMatchObject({ damagedAt: null, behind: [] })
   for (let cut = 0; cut < 5_000; cut += 7) expect(scanJournal(bytes.subarray(0, bytes.length - cut)).behind).toEqual([])
 })
 
-test('a turned bit before other records is RAFT_CORRUPTION by file and offset, at each start again', async () => {
+test('a bit flip before other journal records fails every open with RAFT_CORRUPTION and the file name', async () => {
   const bytes = await readFile(journal)
   for (const place of [0, 4, 6, 300, 20_000, 32_768, 40_000]) {
     const damaged = Uint8Array.from(bytes)
@@ -49,7 +49,7 @@ test('a turned bit before other records is RAFT_CORRUPTION by file and offset, a
   await logStore.close()
 })
 
-test('a torn last record is cut after a crash, and everything before it is there', async () => {
+test('after a crash, a torn last record is truncated and all earlier entries remain', async () => {
   // After a crash nobody knows how far the log had come.
   await rm(join(root, 'log', 'reached'))
   const bytes = await readFile(journal)

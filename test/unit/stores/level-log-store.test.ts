@@ -43,7 +43,7 @@ const rejection = async (promise: Promise<unknown>) =>
   )
 
 describe('LevelLogStore writes', () => {
-  test('every write of the database is synced (H79)', async () => {
+  test('LevelLogStore syncs every database write (H79)', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -57,7 +57,7 @@ describe('LevelLogStore writes', () => {
     expect(new Set(database.writes.map((options) => JSON.stringify(options)))).toEqual(new Set(['{"sync":true}']))
   })
 
-  test('one call of write is one batch (H80)', async () => {
+  test('each LevelLogStore.write is a single database batch (H80)', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -67,7 +67,7 @@ describe('LevelLogStore writes', () => {
     expect(database.writes.length).toBe(before + 1)
   })
 
-  test('after a failed write every call is refused, also when the next one would succeed (H78)', async () => {
+  test('after a failed write, LevelLogStore rejects every call even if the database has recovered (H78)', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -89,7 +89,7 @@ describe('LevelLogStore writes', () => {
     expect((await store.open()).lastIndex).toBe(8)
   })
 
-  test('a batch that does not fit is refused and leaves the store usable', async () => {
+  test('LevelLogStore rejects an invalid batch and remains usable', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -108,7 +108,7 @@ describe('LevelLogStore writes', () => {
     expect(await store.read(9, 9, ALL)).toEqual([command(9, 2)])
   })
 
-  test('a call before open or after close says so', async () => {
+  test('LevelLogStore calls before open() or after close() fail with RAFT_STOPPED', async () => {
     const store = new LevelLogStore({ database: new WatchedDatabase() })
     expect(await rejection(store.read(1, 1, 1))).toMatchObject({ code: 'RAFT_STOPPED' })
     await store.open()
@@ -130,7 +130,7 @@ describe('LevelLogStore at open', () => {
     ['a configuration entry', entryKey(5)],
   ]
 
-  test.each(records)('any bit turned in the record of %s is RAFT_CORRUPTION', async (_, key) => {
+  test.each(records)('any bit flip in the record of %s fails open() with RAFT_CORRUPTION', async (_, key) => {
     const database = await filled()
     const value = (await database.raw()).get(key) ?? ''
     expect(value).not.toBe('')
@@ -145,7 +145,7 @@ describe('LevelLogStore at open', () => {
     expect((await open(database)).lastIndex).toBe(8)
   })
 
-  test.each(records)('a cut or lengthened record of %s is RAFT_CORRUPTION', async (_, key) => {
+  test.each(records)('a truncated or extended record of %s fails open() with RAFT_CORRUPTION', async (_, key) => {
     const database = await filled()
     const value = (await database.raw()).get(key) ?? ''
     for (const changed of ['', value.slice(0, 2), value.slice(0, -2), `${value}00`]) {
@@ -156,7 +156,7 @@ describe('LevelLogStore at open', () => {
 
   // A lost configuration mark can't be seen without reading the whole log: the entry is an entry like any other.
   test.each(records.filter(([name]) => name !== 'a configuration mark'))(
-    'a missing record of %s is RAFT_CORRUPTION, not an empty log (H88)',
+    'a missing record of %s fails open() with RAFT_CORRUPTION instead of giving an empty log (H88)',
     async (_, key) => {
       const database = await filled()
       await database.deleteRaw(key)
@@ -166,7 +166,7 @@ describe('LevelLogStore at open', () => {
     },
   )
 
-  test('two intact records that were swapped are RAFT_CORRUPTION (H82)', async () => {
+  test('two swapped but intact records fail open() with RAFT_CORRUPTION (H82)', async () => {
     const pairs = [
       [entryKey(3), entryKey(8)],
       [run(3), run(6)],
@@ -181,7 +181,7 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  test('an intact entry behind the end is RAFT_CORRUPTION, never part of the log (H84)', async () => {
+  test('an intact entry beyond the end of the log fails open() with RAFT_CORRUPTION (H84)', async () => {
     const database = await filled()
     await database.putRaw(entryKey(12), (await database.raw()).get(entryKey(8)) ?? '')
     const error = await rejection(open(database))
@@ -189,7 +189,7 @@ describe('LevelLogStore at open', () => {
     expect(String(error)).toContain('but an entry of index 12 follows')
   })
 
-  test('a newer schema is RAFT_VERSION (H89)', async () => {
+  test('a newer schema version fails open() with RAFT_VERSION (H89)', async () => {
     const database = await filled()
     const key = Buffer.from(SCHEMA, 'hex')
     const body = Buffer.from(encodeSchema(key)).subarray(0, -4)
@@ -202,14 +202,14 @@ describe('LevelLogStore at open', () => {
     expect(String(error)).toContain('schema version 2; this release reads up to 1')
   })
 
-  test('a database that another application has filled is refused', async () => {
+  test("LevelLogStore refuses a database with another application's data and leaves it unchanged", async () => {
     const database = new WatchedDatabase()
     await database.putRaw('6162', '63')
     expect(await rejection(open(database))).toMatchObject({ code: 'RAFT_CORRUPTION' })
     expect(await database.raw()).toEqual(new Map([['6162', '63']]))
   })
 
-  test('an unreadable record is RAFT_STORAGE, not a missing one (H88)', async () => {
+  test('an unreadable record fails open() with RAFT_STORAGE and is not treated as missing (H88)', async () => {
     for (const call of ['get', 'nextv'] as const) {
       const database = await filled()
       database.failure = { call, error: IO_ERROR }
@@ -219,7 +219,7 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  test('what the database calls corrupt or locked is RAFT_CORRUPTION or RAFT_LOCKED (H85)', async () => {
+  test('LEVEL_CORRUPTION and LEVEL_LOCKED are mapped to RAFT_CORRUPTION and RAFT_LOCKED (H85)', async () => {
     const expected = {
       LEVEL_CORRUPTION: 'RAFT_CORRUPTION',
       LEVEL_LOCKED: 'RAFT_LOCKED',
@@ -238,7 +238,7 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  test('intact records that contradict each other are RAFT_CORRUPTION (H84)', async () => {
+  test('intact records that contradict each other fail open() with RAFT_CORRUPTION (H84)', async () => {
     const database = await filled()
     const key = Buffer.from(run(5), 'hex')
     await database.putRaw(run(5), Buffer.from(encodeTermRun(key, 9)).toString('hex'))
@@ -247,7 +247,7 @@ describe('LevelLogStore at open', () => {
     expect(String(error)).toContain("the run of term 2 from 6 doesn't follow term 9 at 5")
   })
 
-  test('a second store on one database is RAFT_LOCKED until the first is closed (H85)', async () => {
+  test('a second store on the same database fails with RAFT_LOCKED until the first is closed (H85)', async () => {
     const database = new WatchedDatabase()
     const first = new LevelLogStore({ database })
     await first.open()
@@ -256,7 +256,7 @@ describe('LevelLogStore at open', () => {
     expect((await open(database)).firstIndex).toBe(1)
   })
 
-  test('reads a bounded number of records, however long the log is', async () => {
+  test('LevelLogStore.open reads a bounded number of records, however long the log is', async () => {
     const database = new WatchedDatabase()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -267,7 +267,7 @@ describe('LevelLogStore at open', () => {
     expect(database.recordsRead).toBeLessThan(12)
   })
 
-  test('what a crash left of a compaction is no part of the log and goes with the next one', async () => {
+  test('entries left by an interrupted compaction are ignored, and removed by the next compaction', async () => {
     const database = await filled()
     const raw = await database.raw()
     await database.putRaw(entryKey(1), raw.get(entryKey(3)) ?? '')
@@ -280,7 +280,7 @@ describe('LevelLogStore at open', () => {
     expect(keys).toEqual([4, 5, 6, 7, 8].map(entryKey))
   })
 
-  test('compaction gives back every entry, of a long prefix and after a reset backward', async () => {
+  test('compaction deletes every compacted entry, for a long prefix and after a reset to a lower index', async () => {
     const database = new WatchedDatabase()
     const store = new LevelLogStore({ database })
     const stored = async () => [...(await database.raw()).keys()].filter((key) => key.startsWith('04'))
@@ -293,7 +293,7 @@ describe('LevelLogStore at open', () => {
     expect(await stored()).toEqual([entryKey(8)])
   })
 
-  test('a compaction whose removal fails is told, and the log begins where it was to begin', async () => {
+  test('a compaction whose deletion fails throws RAFT_STORAGE, but the new first index is persisted', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -307,7 +307,7 @@ describe('LevelLogStore at open', () => {
     expect(keys).toEqual([entryKey(7), entryKey(8)])
   })
 
-  test('a reset backward removes what a crash left of a compaction (H84)', async () => {
+  test('a reset to a lower index removes entries left by an interrupted compaction (H84)', async () => {
     const database = await filled()
     await database.putRaw(entryKey(2), (await database.raw()).get(entryKey(3)) ?? '')
     const store = new LevelLogStore({ database })
@@ -320,7 +320,7 @@ describe('LevelLogStore at open', () => {
 })
 
 describe('LevelLogStore reads', () => {
-  test('a damaged entry in the middle is RAFT_CORRUPTION with its index (H81)', async () => {
+  test('reading a corrupt entry in the middle of the log fails with RAFT_CORRUPTION and its index (H81)', async () => {
     const database = await filled()
     const raw = await database.raw()
     await database.putRaw(entryKey(6), flipBit(raw.get(entryKey(6)) ?? '', 300))
@@ -332,7 +332,7 @@ describe('LevelLogStore reads', () => {
     expect(await store.read(3, 5, ALL)).toHaveLength(3)
   })
 
-  test('a missing entry in the middle is RAFT_CORRUPTION, not the end of the log (H88)', async () => {
+  test('a missing entry in the middle of the log fails the read with RAFT_CORRUPTION instead of ending it (H88)', async () => {
     const database = await filled()
     await database.deleteRaw(entryKey(6))
     const store = new LevelLogStore({ database })
@@ -341,7 +341,7 @@ describe('LevelLogStore reads', () => {
     expect(await rejection(store.read(6, 6, ALL))).toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
-  test('a read error is RAFT_STORAGE, and every iterator is closed (H90)', async () => {
+  test('a database read error becomes RAFT_STORAGE, and every iterator is closed (H90)', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -355,8 +355,8 @@ describe('LevelLogStore reads', () => {
   })
 })
 
-describe('LevelLogStore beside a write that is there and not durable yet', () => {
-  test('reads the log before it or after it, whole, where it replaces a suffix by one that ends elsewhere', async () => {
+describe('LevelLogStore reads during an unsynced write', () => {
+  test('a read concurrent with a write that replaces a suffix sees the log entirely before or after the write', async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()
@@ -378,14 +378,14 @@ describe('LevelLogStore beside a write that is there and not durable yet', () =>
 })
 
 describe('LevelLogStore options', () => {
-  test('refuses what is no database, and one without snapshots, by name of what is missing', () => {
+  test('LevelLogStore rejects a non-database and a database without implicit snapshots, naming what is missing', () => {
     expect(() => new LevelLogStore({ database: {} as never })).toThrow("has no method 'open'")
     expect(() => new LevelLogStore({ database: undefined as never })).toThrow("has no method 'open'")
     const database = Object.assign(new WatchedDatabase(), { supports: { implicitSnapshots: false } })
     expect(() => new LevelLogStore({ database })).toThrow('no implicit snapshots')
   })
 
-  test('takes a database with encodings of its own, typed as its package types it', async () => {
+  test("LevelLogStore accepts a database with custom encodings and its package's own types", async () => {
     const database = new MemoryLevel<string, unknown>({ valueEncoding: 'json' })
     const store = new LevelLogStore({ database })
     await store.open()

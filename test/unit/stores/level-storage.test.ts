@@ -21,14 +21,14 @@ const rejection = async (promise: Promise<unknown>) =>
 const modeOf = async (path: string) => ((await stat(path)).mode & 0o777).toString(8)
 
 describe('levelStorage', () => {
-  test('touches nothing before the node starts', async () => {
+  test('levelStorage creates no files before the log is opened', async () => {
     const { logStore } = levelStorage({ directory: join(root, 'node') })
     expect(await readdir(root)).toEqual([])
     await logStore.close()
     expect(await readdir(root)).toEqual([])
   })
 
-  test('makes the directory and everything above it for the owner only', async () => {
+  test('levelStorage creates its directory and missing parents with owner-only permissions', async () => {
     const directory = join(root, 'deep', 'node')
     const { logStore, snapshotStore } = levelStorage({ directory })
     await logStore.open()
@@ -43,7 +43,7 @@ describe('levelStorage', () => {
     await logStore.close()
   })
 
-  test('keeps log and snapshots over a restart of the same object and of another', async () => {
+  test('levelStorage keeps the log and snapshots when reopened by the same or a new instance', async () => {
     const directory = join(root, 'node')
     const storage = levelStorage({ directory })
     await storage.logStore.open()
@@ -61,7 +61,7 @@ describe('levelStorage', () => {
     }
   })
 
-  test('a directory in use is RAFT_LOCKED by its name, and the first one goes on (H85)', async () => {
+  test('opening a directory in use fails with RAFT_LOCKED and its path, and the holder is unaffected (H85)', async () => {
     const directory = join(root, 'node')
     const first = levelStorage({ directory }).logStore
     await first.open()
@@ -75,7 +75,7 @@ describe('levelStorage', () => {
     await second.close()
   })
 
-  test('a log whose root file is lost is RAFT_CORRUPTION, not a new and empty one (H88)', async () => {
+  test('a missing CURRENT file fails with RAFT_CORRUPTION instead of creating an empty log (H88)', async () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()
@@ -89,7 +89,7 @@ describe('levelStorage', () => {
     expect(await readdir(join(directory, 'log'))).toEqual(before.filter((name) => name !== 'CURRENT'))
   })
 
-  test('a database that LevelDB itself finds corrupt is RAFT_CORRUPTION', async () => {
+  test('corruption that LevelDB itself detects is reported as RAFT_CORRUPTION', async () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()
@@ -101,7 +101,7 @@ describe('levelStorage', () => {
     expect(String(error)).toContain(directory)
   })
 
-  test('a directory that is a file, or can not be made, is RAFT_STORAGE by its name', async () => {
+  test('a directory that is a file or cannot be created fails with RAFT_STORAGE and its path', async () => {
     const file = join(root, 'file')
     await writeFile(file, '')
     for (const directory of [file, join(file, 'below')]) {
@@ -111,12 +111,15 @@ describe('levelStorage', () => {
     }
   })
 
-  test.runIf(process.platform === 'linux')('ends where the system makes no directories, as in /proc', async () => {
-    const error = await rejection(levelStorage({ directory: '/proc/helios/node' }).logStore.open())
-    expect(error).toMatchObject({ code: 'RAFT_STORAGE' })
-  })
+  test.runIf(process.platform === 'linux')(
+    'levelStorage fails instead of hanging where no directory can be created, as in /proc',
+    async () => {
+      const error = await rejection(levelStorage({ directory: '/proc/helios/node' }).logStore.open())
+      expect(error).toMatchObject({ code: 'RAFT_STORAGE' })
+    },
+  )
 
-  test('refuses an option that is no path', () => {
+  test('levelStorage rejects a directory option that is not a path', () => {
     for (const directory of ['', undefined, 7]) {
       expect(() => levelStorage({ directory: directory as never })).toThrow('give the path of a directory')
     }

@@ -31,7 +31,7 @@ async function closedLog(): Promise<string> {
 }
 
 test.runIf(process.platform === 'linux')(
-  'a journal that the disk does not read is RAFT_STORAGE by its name',
+  'an unreadable journal fails with RAFT_STORAGE and the file name',
   async () => {
     const folder = await closedLog()
     const journal = (await readdir(folder)).find((name) => name.endsWith('.log')) ?? ''
@@ -56,7 +56,7 @@ const READER = `
 `
 
 test.runIf(process.platform === 'linux')(
-  'a table that can not be read any more ends the process by SIGBUS, and the next start names the file',
+  'a table that becomes unreadable kills the process with SIGBUS, and the next start names the file',
   async () => {
     const folder = await closedLog()
     const table = join(folder, (await readdir(folder)).find((name) => name.endsWith('.ldb')) ?? '')
@@ -68,7 +68,7 @@ test.runIf(process.platform === 'linux')(
   },
 )
 
-test('a power cut while LevelDB makes its first files leaves a directory that can be used', async () => {
+test('a power cut while LevelDB creates its first files leaves a usable directory', async () => {
   const folder = join(root, 'log')
   await mkdir(folder)
   await writeFile(join(folder, 'CURRENT'), 'MANIFEST-000001\n')

@@ -34,7 +34,7 @@ async function used(kind: keyof typeof STORAGES): Promise<void> {
 const everything = async () => (await readdir(directory, { recursive: true })).sort()
 
 describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
-  test(`is refused by ${other}Storage, which makes nothing, and goes on as it was`, async () => {
+  test(`${other}Storage refuses a directory with a log of the other kind, and leaves it unchanged`, async () => {
     await used(own)
     const before = await everything()
     const { logStore } = STORAGES[other](directory)
@@ -49,7 +49,7 @@ describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
     await again.close()
   })
 
-  test('in which no entry stands yet is one, too', async () => {
+  test('a log without entries is also refused by the other kind of storage', async () => {
     const { logStore } = STORAGES[own](directory)
     await logStore.open()
     await logStore.close()
@@ -57,7 +57,7 @@ describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
   })
 })
 
-test('two logs in one directory are refused by both storages, which can not know whose votes count', async () => {
+test('both storages refuse a directory with two logs, because it is unclear whose votes count', async () => {
   await used('wal')
   await mkdir(join(directory, 'log'))
   await writeFile(join(directory, 'log', 'CURRENT'), 'MANIFEST-000001\n')
@@ -68,13 +68,13 @@ test('two logs in one directory are refused by both storages, which can not know
 })
 
 describe('logKindIn', () => {
-  test('finds none where no storage was started, and makes nothing', async () => {
+  test('logKindIn returns null for an unused directory and creates nothing', async () => {
     expect(await logKindIn(join(directory, 'missing'))).toBeNull()
     expect(await logKindIn(directory)).toBeNull()
     expect(await everything()).toEqual([])
   })
 
-  test("takes an application's text logs for no log of a node", async () => {
+  test("logKindIn does not mistake an application's text logs for a Raft log", async () => {
     await mkdir(join(directory, 'log'))
     await writeFile(join(directory, 'log', 'server.log'), 'started')
     expect(await logKindIn(directory)).toBeNull()
@@ -84,7 +84,7 @@ describe('logKindIn', () => {
     expect(await logKindIn(directory)).toBe('wal')
   })
 
-  test('says that a directory can not be read, and not that it is empty (H88)', async () => {
+  test('logKindIn fails with RAFT_STORAGE for an unreadable directory instead of reporting it as empty (H88)', async () => {
     await writeFile(join(directory, 'wal'), 'a file')
     await expect(logKindIn(directory)).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
   })
