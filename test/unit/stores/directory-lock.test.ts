@@ -1,4 +1,5 @@
-// One owner of a directory at a time, also among stores of one process, at once, and where paths are long (H85).
+// A directory has one owner at a time, including within one process, under concurrent attempts, and with long paths
+// (H85).
 import { once } from 'node:events'
 import { link, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -49,7 +50,7 @@ describe('DirectoryLock', () => {
   })
 
   test('DirectoryLock watches a new, empty owner file and is refused once another machine renews it', async () => {
-    // Nobody listens there, and no process of this machine has that id.
+    // Nothing listens on this socket, and no local process has this pid.
     await writeFile(join(root, 'lock-99999999-0'), '')
     await writeFile(join(root, 'owner-99999999-0'), '')
     const lock = new DirectoryLock(root)
@@ -69,7 +70,7 @@ describe('DirectoryLock', () => {
   test("DirectoryLock respects an older release's socket-only lock, and removes it once it is stale", async () => {
     const older = createServer((socket) => socket.destroy()).listen(join(root, 'socket'))
     await once(older, 'listening')
-    // A second name stays when the server closes, as its own would after a kill.
+    // The hard link survives the server's close, as the socket file would survive a kill.
     await link(join(root, 'socket'), join(root, 'lock-99999999-0'))
     const lock = new DirectoryLock(root)
     const refusal = { code: 'RAFT_LOCKED', message: expect.stringContaining('in use by process 99999999.') }

@@ -1,5 +1,5 @@
-// What the file store promises beyond the contract of SnapshotStore: what a crash leaves, what damage does, which files
-// lie in the directory afterwards.
+// FileSnapshotStore's guarantees beyond the SnapshotStore contract: crash recovery, corruption, and which files remain
+// in the directory.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -203,17 +203,17 @@ describe('FileSnapshotStore corruption', () => {
     await commit(make(), 5, contentOf(40, 1))
     const path = join(directory, nameAt(5, 1))
     const intact = readFileSync(path)
-    // Every seventh bit is at least one of each byte.
+    // A stride of seven bits hits every byte at least once.
     const stride = sized({ quick: 7, long: 1 })
     for (let bit = 0; bit < intact.length * 8; bit += stride) {
       const bytes = Buffer.from(intact)
       bytes.writeUInt8(bytes.readUInt8(bit >> 3) ^ (1 << (bit & 7)), bit >> 3)
-      // In place: some file systems write a truncated file out before they close it.
+      // Overwrite in place, because some file systems flush a truncated file on close.
       writeFileSync(path, bytes, { flag: 'r+' })
       const store = make()
       const reading = async () => await collect((await store.latest())?.read() ?? nothing())
       const error = await rejection(reading())
-      // A turned bit in the version byte can't be told from a newer release.
+      // A bit flip in the version byte is indistinguishable from a newer release.
       const code = bit >> 3 === 4 ? 'RAFT_VERSION' : 'RAFT_CORRUPTION'
       expect(error, `bit ${bit}`).toMatchObject({ code })
       expect(String(error)).toContain(path)

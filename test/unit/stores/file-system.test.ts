@@ -1,5 +1,5 @@
-// What the stores say of file systems that keep less than a disk does. How such systems answer is told by a stand-in for the
-// calls, except for a directory in memory, which every Linux has.
+// How the stores report file systems with weaker durability than a disk. Such file systems are mocked, except for
+// tmpfs, which every Linux has.
 import { constants } from 'node:fs'
 import { mkdtemp, open, rm, statfs } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -25,7 +25,7 @@ afterEach(async () => {
   await rm(root, { recursive: true, force: true })
 })
 
-/** Has every sync of a directory answered by `code`. */
+/** Makes every fsync of a directory fail with `code`. */
 async function refuseDirectorySync(code: string): Promise<void> {
   const real = await vi.importActual<typeof import('node:fs/promises')>('node:fs/promises')
   vi.mocked(open).mockImplementation(async (path, flags, mode) => {

@@ -1,5 +1,6 @@
-// The bytes on disk, pinned: what a release has written must stay readable, and must not change by accident (H89). After
-// an intended change of a format raise its version, keep the old file beside the new one, and run vitest with -u.
+// Golden files for the on-disk formats: what a release has written must stay readable, and the formats must not change
+// by accident (H89). After an intended format change, raise its version, keep the old file next to the new one, and run
+// vitest with -u.
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -77,7 +78,7 @@ test('a LevelDB log written with schema version 1 is still readable', async () =
   expect(await store.read(6, 9, Number.MAX_SAFE_INTEGER)).toEqual(entries)
 })
 
-/** Fills the first segment of the append-only log, so that the second one begins with what came before. */
+/** Fills the first WAL segment, so that the second one begins by restating the earlier state. */
 const filler: LogEntry = {
   index: 10,
   term: 2 ** 32 + 1,
@@ -100,7 +101,7 @@ test('the WAL segments and the high-water mark file match the golden files', asy
   await expect(textOf(files.names.filter((name) => !segments.includes(name)))).toMatchFileSnapshot(REACHED.pathname)
 })
 
-/** With the file that older releases didn't write, and without it. */
+/** Without and with the `reached` file, which older releases didn't write. */
 test.each([[[WAL]], [[WAL, REACHED]]])('a WAL written with format version 1 is still readable', async (from) => {
   const files = new VirtualFiles()
   const directory = files.attach(promptAccess(files), () => 0)
@@ -126,7 +127,7 @@ test.each([[[WAL]], [[WAL, REACHED]]])('a WAL written with format version 1 is s
   expect(await store.read(7, 10, Number.MAX_SAFE_INTEGER)).toEqual([...entries.slice(1), filler])
 })
 
-/** In hex, 32 bytes a line; a line that repeats the one above it is counted. What is left of the file is zeros. */
+/** Formats bytes as hex, 32 per line, with a repeat count on each line. Trailing zeros are omitted. */
 function dump(bytes: Uint8Array): string {
   const used = Buffer.from(bytes.subarray(0, bytes.findLastIndex((byte) => byte !== 0) + 1))
   const lines = used.toString('hex').match(/.{1,64}/g) ?? []

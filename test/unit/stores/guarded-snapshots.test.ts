@@ -1,4 +1,5 @@
-// Snapshots lie under the lock of the log beside them: a node that lost its directory must not replace those of its successor.
+// Snapshots are protected by the log's directory lock: a node that has lost the lock must not replace its successor's
+// snapshots.
 import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,5 @@
-// What is noted down of a LevelDB log when it is closed, also when that is tried twice, and what a compaction changes about it.
+// The high-water mark that JournalWriter records for a LevelDB log on close, including a retried close and a concurrent
+// compaction.
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -17,7 +18,7 @@ test('a retried close does not attribute a write to a journal that was started a
     await rename(folder, away)
     await journal.close()
     await rename(away, folder)
-    // LevelDB was opened anew: the write is in a table now.
+    // LevelDB was reopened, so the write is now in a table.
     await writeFile(join(folder, '000009.log'), '')
     await journal.close()
     expect(await readHighWaterMark(folder)).toBeNull()
@@ -26,7 +27,7 @@ test('a retried close does not attribute a write to a journal that was started a
   }
 })
 
-/** A journal 5 with one write, which is made while a compaction runs that begins journal 9 right after it. */
+/** Makes one write to journal 5 during a compaction that starts journal 9 right after the write. */
 async function writeDuringCompaction(options: JournalWriterOptions = {}): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'helios-journal-'))
   onTestFinished(() => rm(folder, { recursive: true }))

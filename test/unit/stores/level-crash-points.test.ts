@@ -1,5 +1,5 @@
-// Every point at which a crash can meet LevelLogStore: before each batch of its database, with any part of what was not synced lost.
-// Nothing that was acknowledged may be missing, and nothing may be there that was not written (H79, H80, H84).
+// Every crash point of LevelLogStore: before each database batch, with any suffix of the unsynced batches lost. No
+// acknowledged write may be missing, and nothing may appear that was not written (H79, H80, H84).
 import { expect, test } from 'vitest'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
@@ -12,7 +12,7 @@ import {
   VirtualLevelDatabase,
 } from '../../../src/testing/disk/virtual-level.js'
 
-/** With overwritten suffixes, ten compactions, and a reset of the whole log near the end. */
+/** Enough writes to include overwritten suffixes, ten compactions, and a log reset near the end. */
 const WRITES = 215
 
 function copyOf(level: VirtualLevel): VirtualLevel {
@@ -28,7 +28,7 @@ function storeOn(level: VirtualLevel, onWrite: (changes: readonly LevelChange[],
   return new LevelLogStore({ database: new VirtualLevelDatabase(level, { later, write: onWrite }) })
 }
 
-/** What a start makes of a disk. */
+/** Opens a store on a copy of `disk` and checks the recovered log. */
 async function restart(disk: VirtualLevel, acknowledged: number): Promise<void> {
   const level = copyOf(disk)
   const store = storeOn(level, async (changes, sync) => level.apply(changes, sync))
@@ -41,7 +41,7 @@ test('a crash before any database batch loses no acknowledged write and produces
   const level = new VirtualLevel()
   let acknowledged = 0
   let points = 0
-  // What the disk may hold after a crash now: its state after the last synced batch, and after each one since.
+  // The possible disk states after a crash at this point: after the last synced batch, and after each batch since.
   let possible = [copyOf(level)]
   const store = storeOn(level, async (changes, sync) => {
     for (const disk of possible) await restart(disk, acknowledged)

@@ -1,5 +1,5 @@
-// Damage that LevelDB ignores and the guard before it doesn't: lost files, damage that hides behind a length, the last
-// write of a closed log, an older version of a small record (H81, H88, H123).
+// Corruption that LevelDB ignores but the check before opening it detects: missing files, corruption hidden by a bad
+// length, the last write of a closed log, and a stale version of a metadata record (H81, H88, H123).
 import { randomBytes } from 'node:crypto'
 import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -12,7 +12,7 @@ import { scanJournal } from '../../../src/stores/level/journal.js'
 import { unpackSnappy } from '../../../src/stores/level/snappy.js'
 import { command, commands } from '../../../src/testing/suites/log-fixture.js'
 
-/** Without the files of the owner, which are no part of the log. */
+/** Copy options that skip the lock and owner files, which are not part of the log. */
 const AS_IT_RUNS = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
 
 let root = ''
@@ -34,7 +34,7 @@ async function newest(directory: string, kind: RegExp): Promise<string> {
   return join(directory, 'log', names.sort().at(-1) ?? '')
 }
 
-/** A log that was opened so many times, with a write and a vote in each life. */
+/** Creates a log that was opened `lives` times, with one entry and one vote written each time. */
 async function closedLog(lives: number): Promise<string> {
   const directory = join(root, 'node')
   for (let life = 1; life <= lives; life++) {
@@ -91,7 +91,7 @@ describe('a cleanly closed LevelDB log', () => {
     const directory = await closedLog(3)
     const table = await newest(directory, /\.ldb$/)
     const bytes = await readFile(table)
-    // In the first key: META.hardState lies behind META.schema.
+    // Offsets in the first key. META.hardState comes after META.schema.
     for (const at of [3, 11, 20, 40]) {
       const damaged = Buffer.from(bytes)
       damaged.writeUInt8(damaged.readUInt8(at) ^ 1, at)
@@ -104,11 +104,11 @@ describe('a cleanly closed LevelDB log', () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()
-    // Enough for a table of entries alone.
+    // Enough data to fill a table with entries only.
     const data = randomBytes(200_000)
     for (let index = 1; index <= 60; index++) await logStore.write({ entries: [{ ...command(index, 1), data }] })
     await logStore.close()
-    // Makes a table of the last journal.
+    // Reopening converts the last journal into a table.
     await logStore.open()
     await logStore.close()
     const folder = join(directory, 'log')
@@ -137,7 +137,7 @@ describe('a cleanly closed LevelDB log', () => {
 })
 
 describe('a LevelDB log after a power cut', () => {
-  /** A directory as it is behind a small write and a large one, of which nobody was told. */
+  /** Returns a copy of a running log's directory after a small write and a large, unacknowledged one. */
   async function cutOff(): Promise<{ readonly directory: string; readonly journal: string }> {
     const { logStore } = levelStorage({ directory: join(root, 'living') })
     await logStore.open()
@@ -179,7 +179,7 @@ describe('a LevelDB log after a power cut', () => {
       await cp(living, directory, AS_IT_RUNS)
       const journal = await newest(directory, /\.log$/)
       const bytes = await readFile(journal)
-      // A deletion (0) of a key of 9 bytes, that of entry 1.
+      // The deletion (0) of entry 1's 9-byte key.
       const removal = bytes.indexOf(Uint8Array.of(0, 9, 4, 0, 0, 0, 0, 0, 0, 0, 1))
       expect(removal).toBeGreaterThan(0)
       bytes.writeUInt8(9, removal + 10)

@@ -1,5 +1,6 @@
-// A log that has lost its end isn't one whose last write a crash cut off: what it is known to have reached must be there
-// (H81). That knowledge must never condemn a log that went on, whatever a crash or an older release did meanwhile.
+// The high-water mark distinguishes a log that has lost its tail from one whose last write was torn by a crash:
+// everything up to the mark must be present (H81). The mark must never reject a valid log, whatever a crash or an older
+// release did in the meantime.
 import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -12,7 +13,7 @@ import { HighWaterMarkFile } from '../../../src/stores/level/high-water-mark.js'
 import { command } from '../../../src/testing/suites/log-fixture.js'
 
 const ENTRIES = 20
-/** The socket that locks a directory is no file, and no part of the log. */
+/** Copy options that skip the lock socket and the owner file, which are not part of the log. */
 const WITHOUT_LOCK = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
 let root = ''
 let directory = ''
@@ -27,7 +28,7 @@ afterEach(async () => {
 
 const entry = (index: number) => ({ ...command(index, 1), data: new Uint8Array(100).fill(index) })
 
-/** Writes so many entries behind the last one, in one life of the node. */
+/** Opens the log, appends `count` entries and closes it. */
 async function live(count: number): Promise<void> {
   const { logStore } = levelStorage({ directory })
   const { lastIndex } = await logStore.open()
@@ -35,7 +36,7 @@ async function live(count: number): Promise<void> {
   await logStore.close()
 }
 
-/** The last index at a start in a copy of the directory as it is now, or the error. */
+/** Opens a copy of the directory after applying `change`. Returns the last index, or the error. */
 async function start(
   change: (folder: string) => Promise<unknown> = async () => undefined,
   from: string = directory,
@@ -118,9 +119,9 @@ test('a log opens after an older release wrote to it and a crash tore that write
 
 test("a log opens after a crash during LevelDB's open or shortly afterwards", async () => {
   await live(ENTRIES)
-  // LevelDB has made its next journal, and its manifest doesn't say so yet.
+  // LevelDB has created its next journal, but the manifest doesn't list it yet.
   expect(await start((folder) => writeFile(join(folder, '000007.log'), ''))).toBe(ENTRIES)
-  // The second after which the store notes how far the log has come must not pass.
+  // Freeze timers, so that the store's one-second update of the high-water mark doesn't run.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const { logStore } = levelStorage({ directory })
   await logStore.open()
@@ -159,7 +160,7 @@ test('a deletion that starts a new journal does not move the high-water mark to 
   for (let key = 1; key <= 5; key++) batch.put(Uint8Array.of(key), new Uint8Array(1024 * 1024), BYTES)
   await batch.write({ sync: true })
   await database.clear({ ...BYTES, lt: Uint8Array.of(2) })
-  // LevelDB makes a table of the journal that has the write.
+  // LevelDB converts the journal that contains the write into a table.
   await vi.waitFor(async () => expect(await readdir(folder)).not.toContain(basename(before)), { timeout: 10_000 })
   await database.close()
   await database.open()
@@ -172,11 +173,11 @@ test('a torn deletion at the end of a journal does not invalidate the writes in 
   const answer = await start(async (folder) => {
     const journal = join(folder, '000003.log')
     const bytes = await readFile(journal)
-    // Behind the tenth record, which has its length at byte 4.
+    // Cut after the tenth record. Each record has its length at byte 4.
     let cut = 0
     for (let left = 10; left > 0; left--) cut += 7 + bytes.readUInt16LE(cut + 4)
     await writeFile(join(folder, '000009.log'), bytes.subarray(cut))
-    // The power was cut after LevelDB had gone on there, and half of a removal reached the disk here.
+    // The power was cut after LevelDB had switched to the next journal, with half of a deletion written to this one.
     await writeFile(journal, bytes.subarray(0, cut + 20))
     const file = new HighWaterMarkFile(folder)
     await file.note({ journal: 9, write: 22 })
@@ -194,7 +195,7 @@ test('corruption below the high-water mark is not mistaken for a torn deletion',
   const answer = await start(async (folder) => {
     const journal = await newestJournal(folder)
     const bytes = await readFile(journal)
-    // A deletion (0) of a key of 9 bytes, that of entry 1. Only the write of `close` lies behind it.
+    // The deletion (0) of entry 1's 9-byte key. Only the write made by `close` follows it.
     const removal = bytes.indexOf(Uint8Array.of(0, 9, 4, 0, 0, 0, 0, 0, 0, 0, 1))
     expect(removal).toBeGreaterThan(0)
     bytes.writeUInt8(9, removal + 10)
@@ -212,7 +213,7 @@ test("on macOS the journal is synced after each write, because LevelDB leaves it
   await cp(directory, disk, WITHOUT_LOCK)
   for (let index = 1; index <= ENTRIES; index++) {
     await store.write({ entries: [entry(index)] })
-    // The power is cut now, and only that is left of the journal which was synced.
+    // Simulate a power cut: only the synced part of the journal remains.
     if (index % 5 === 0) expect(await start(undefined, disk)).toBe(index)
   }
   await store.close()

@@ -1,4 +1,4 @@
-// What LevelDB itself would skip in silence: damage in the journal that it has not made a table of yet (H81).
+// Corruption that LevelDB would skip silently: in a journal that it has not yet converted into a table (H81).
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -50,7 +50,7 @@ test('a bit flip before other journal records fails every open with RAFT_CORRUPT
 })
 
 test('after a crash, a torn last record is truncated and all earlier entries remain', async () => {
-  // After a crash nobody knows how far the log had come.
+  // After a crash there may be no high-water mark.
   await rm(join(root, 'log', 'reached'))
   const bytes = await readFile(journal)
   await writeFile(journal, bytes.subarray(0, bytes.length - 700))

@@ -1,5 +1,5 @@
-// What the level store promises beyond the contract of LogStore: synced writes, one story or RAFT_CORRUPTION at open,
-// nothing after a failure, bounded work.
+// LevelLogStore's guarantees beyond the LogStore contract: synced writes, a consistent log or RAFT_CORRUPTION at open,
+// no calls after a failure, and bounded work.
 import type { Level } from 'level'
 import { MemoryLevel } from 'memory-level'
 import { describe, expect, test } from 'vitest'
@@ -154,14 +154,15 @@ describe('LevelLogStore at open', () => {
     }
   })
 
-  // A lost configuration mark can't be seen without reading the whole log: the entry is an entry like any other.
+  // A missing configuration mark can't be detected without reading the whole log, because its entry looks like any
+  // other.
   test.each(records.filter(([name]) => name !== 'a configuration mark'))(
     'a missing record of %s fails open() with RAFT_CORRUPTION instead of giving an empty log (H88)',
     async (_, key) => {
       const database = await filled()
       await database.deleteRaw(key)
       const error = await rejection(open(database))
-      // A lost second run is seen by the term of the last entry.
+      // A missing second term run is detected from the term of the last entry.
       expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
     },
   )

@@ -1,4 +1,4 @@
-// levelStorage: one directory that is made, locked and refused by name.
+// levelStorage: how its directory is created and locked, and errors that name the directory.
 import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// What a disk does to LevelDB's files that isn't damage to a log: a sector that can't be read, and a power cut while the
-// first start makes them. LevelDB maps its tables into memory, where an unreadable place ends the process.
+// Disk faults in LevelDB's files other than log corruption: an unreadable sector, and a power cut while the first start
+// creates the files. LevelDB memory-maps its tables, so an unreadable page kills the process.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'

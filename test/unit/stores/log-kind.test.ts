@@ -1,4 +1,4 @@
-// One directory, one log: a storage never begins an empty log beside that of the other kind (H1, H88).
+// One log per directory: a storage never creates an empty log next to a log of the other kind (H1, H88).
 import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -23,7 +23,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(directory, { recursive: true, force: true }))
 
-/** A node has voted there. */
+/** Writes a vote and three entries to the directory with the given storage. */
 async function used(kind: keyof typeof STORAGES): Promise<void> {
   const { logStore } = STORAGES[kind](directory)
   await logStore.open()
