@@ -13,7 +13,7 @@ const IN_PARTS = `
 it.skipIf(process.platform === 'win32').each([
   ['as it is started', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
   ['in parts', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
-])('Atlas KV loads where few files may be open, %s', async (_, program) => {
+])('Atlas KV loads under a low open file limit, %s', async (_, program) => {
   const limited = ['-c', 'ulimit -n 90; exec "$@"', 'sh', process.execPath, ...program, '--version']
   const { stdout } = await promisify(execFile)('sh', limited)
   expect(stdout).toMatch(/^helios-atlasd \d/)

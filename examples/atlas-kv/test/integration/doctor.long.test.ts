@@ -67,14 +67,14 @@ describe('atlasctl doctor', () => {
 
   afterAll(cleanUp)
 
-  it('a clock that is off', async () => {
+  it('doctor reports clock skew', async () => {
     const id = await follower()
     give(id, { clockMs: 90_000 })
     await says('clock', new RegExp(`^The clock of '${id}' is \\d+ s ahead of those of the others\\.$`))
     give(id, { clockMs: 0 })
   }, 360_000)
 
-  it('a partition that only one side sees', async () => {
+  it('doctor reports an asymmetric partition', async () => {
     const id = await follower()
     give(id, { mutePorts: cluster.nodes.map(({ raft }) => raft) })
     await says('partition', new RegExp(`^Messages pass in one direction only: '${id}' hears`))
@@ -82,14 +82,14 @@ describe('atlasctl doctor', () => {
     await cluster.ready()
   }, 360_000)
 
-  it('a disk that is nearly full', async () => {
+  it('doctor reports a nearly full disk', async () => {
     const id = await follower()
     give(id, { isFull: true })
     await says('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MB are free\\.$`))
     give(id, { isFull: false })
   }, 360_000)
 
-  it('a wrong address', async () => {
+  it('doctor reports a member that was added with a wrong address', async () => {
     const [resp = 0, raft = 0, http = 0, wrong = 0] = await freePorts(4)
     const lost = await alone('node-4', { resp, raft, http })
     const { http: member } = cluster.node(await cluster.leader())
@@ -104,7 +104,7 @@ describe('atlasctl doctor', () => {
     await cluster.ask(member, 'DELETE', '/admin/nodes/node-4')
   }, 360_000)
 
-  it('a member that is down, and another cluster in its place', async () => {
+  it('doctor reports a member that is down, and then a different cluster at its address', async () => {
     const id = await follower()
     await cluster.kill(id)
     await says('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
@@ -115,7 +115,7 @@ describe('atlasctl doctor', () => {
     await cluster.ready()
   }, 360_000)
 
-  it('a slow disk, and a learner that never catches up for it, which leaves an even number of voters', async () => {
+  it('doctor reports a slow disk, the lagging learner that it causes, and an even number of voters', async () => {
     const id = await follower()
     await cluster.ask(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
     give(id, { writeMs: 40_000 })

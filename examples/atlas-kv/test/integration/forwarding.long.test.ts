@@ -36,7 +36,7 @@ class CountingClient {
 describe('writes through a follower', () => {
   afterEach(cleanUp)
 
-  it('are each acknowledged and counted once, though the leader is killed and moved', {
+  it('forwarded writes are acknowledged and applied exactly once across leader kills and leadership transfers', {
     timeout: 360_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
@@ -72,7 +72,9 @@ describe('writes through a follower', () => {
     operator.close()
   })
 
-  it('are as large, and answered as exactly, as on the leader', { timeout: 180_000 }, async () => {
+  it('forwarded writes have the same size limit and the same exact replies as writes on the leader', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     const command = { type: 'set', key: 'large', condition: 'always', expiry: null, returnPrevious: true } as const
     const room = MOST_VALUE_BYTES - commandSize({ ...command, value: new Uint8Array(0) })

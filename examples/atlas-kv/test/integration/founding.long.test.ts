@@ -34,8 +34,10 @@ async function get(port: number, key: string): Promise<unknown> {
 /** Ten election timeouts of a running process: what would happen by itself has happened. */
 const longEnough = () => new Promise((resolve) => setTimeout(resolve, 10 * ELECTION_TIMEOUT_MS))
 
-describe.each(['node-1', 'node-3'])('H112: of three listed nodes, %s wiped', (wiped) => {
-  it('is never elected by or with one that never started, and never again', { timeout: 180_000 }, async () => {
+describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three initial members', (wiped) => {
+  it('bootstrap waits for all members, and a wiped member cannot vote until it is removed and added again', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.listed()
     const [survivor, third] = ['node-1', 'node-2', 'node-3'].filter((id) => id !== wiped) as [string, string]
     const [first, second] = [cluster.startNode('node-1'), cluster.startNode('node-2')]
@@ -87,8 +89,8 @@ describe.each(['node-1', 'node-3'])('H112: of three listed nodes, %s wiped', (wi
   })
 })
 
-describe('H122: who may speak', () => {
-  it('is not decided by an old configuration, nor by none', { timeout: 180_000 }, async () => {
+describe('H122: accepting messages from other nodes', () => {
+  it('a node with a stale configuration, or none, still accepts the current leader', { timeout: 180_000 }, async () => {
     const cluster = await AtlasCluster.start()
     await set(cluster.node('node-2').resp, 'k', 'v')
     // A joiner has no configuration at all.

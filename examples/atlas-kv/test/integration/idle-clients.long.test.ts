@@ -33,7 +33,7 @@ async function startLimited(store: string) {
 }
 
 it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
-  'a server on %s turns clients away before they take the files of its log, and says so',
+  "a server on the %s store refuses clients before they use up its log's file descriptors, and logs it",
   { timeout: 120_000 },
   async (store) => {
     const { resp, http, log } = await startLimited(store)

@@ -14,7 +14,7 @@ const LOOPBACK = 'ip link set lo up && ip route get ::1 >&2'
 const hasNamespaces = spawnSync('unshare', [...UNSHARE, LOOPBACK]).status === 0
 
 describe.skipIf(!hasNamespaces)('nodes on bare ports (needs unshare and ip)', () => {
-  it('found and join a cluster over IPv6, and name addresses as Redis does', async () => {
+  it('nodes on bare ports bootstrap and join a cluster over IPv6, and format addresses as Redis does', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'atlas-ipv6-'))
     onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
     const line = [...UNSHARE, `${LOOPBACK} && exec "$0" "$@"`, process.execPath, PROGRAM, directory]

@@ -42,7 +42,7 @@ async function call(...words: [string, ...string[]]): Promise<unknown> {
 }
 
 describe('the log of a server', () => {
-  it('stays in the store that it was begun in', async () => {
+  it('a server keeps using the store its log was created with, and rejects a conflicting --store', async () => {
     const first = server('--store=level')
     await first.says(/is the LEADER/)
     expect(await call('SET', 'k', 'v')).toBe('OK')
@@ -62,7 +62,7 @@ describe('the log of a server', () => {
     await again.kill('SIGTERM')
   })
 
-  it('is verified and dumped by atlasctl, but not under a running server', async () => {
+  it('atlasctl log verify and dump work offline, and verify refuses while the server is running', async () => {
     const running = server()
     await running.says(/is the LEADER/)
     for (let key = 0; key < 50; key++) expect(await call('SET', `k${key}`, 'secret')).toBe('OK')
@@ -81,16 +81,19 @@ describe('the log of a server', () => {
     expect(await atlasctl('log', 'verify', join(data, 'none'))).toMatchObject({ code: 1, stdout: '' })
   })
 
-  it.skipIf(process.platform === 'win32')('may be dumped into a pipe that closes early', async () => {
-    const running = server()
-    await running.says(/is the LEADER/)
-    for (let i = 0; i < 5; i++) expect(await call('SET', 'large', 'x'.repeat(900_000))).toBe('OK')
-    await running.kill('SIGTERM')
-    const pipe = `"${process.execPath}" "${ATLASCTL}" log dump "${data}" --values | head -c 10; exit \${PIPESTATUS[0]}`
-    const child = spawn('bash', ['-c', pipe], { stdio: ['ignore', 'ignore', 'pipe'] })
-    let stderr = ''
-    child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
-    const [code] = (await once(child, 'close')) as [number]
-    expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
-  })
+  it.skipIf(process.platform === 'win32')(
+    'atlasctl log dump exits cleanly when its output pipe closes early',
+    async () => {
+      const running = server()
+      await running.says(/is the LEADER/)
+      for (let i = 0; i < 5; i++) expect(await call('SET', 'large', 'x'.repeat(900_000))).toBe('OK')
+      await running.kill('SIGTERM')
+      const pipe = `"${process.execPath}" "${ATLASCTL}" log dump "${data}" --values | head -c 10; exit \${PIPESTATUS[0]}`
+      const child = spawn('bash', ['-c', pipe], { stdio: ['ignore', 'ignore', 'pipe'] })
+      let stderr = ''
+      child.stderr.on('data', (chunk: Buffer) => (stderr += chunk.toString()))
+      const [code] = (await once(child, 'close')) as [number]
+      expect({ code, stderr }).toEqual({ code: 0, stderr: '' })
+    },
+  )
 })

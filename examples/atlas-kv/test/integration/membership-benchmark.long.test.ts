@@ -149,9 +149,9 @@ function verdict({ load, benchmarks }: Drill): string {
   )
 }
 
-describe('a cluster that changes under redis-benchmark', () => {
+describe('membership changes under redis-benchmark', () => {
   it.skipIf(!isThere)(
-    'grows from 3 to 5, replaces a dead leader, removes a live one, and is back at 3',
+    'under redis-benchmark, a cluster grows from 3 to 5, replaces a dead leader, removes a live one and shrinks to 3',
     { timeout: 360_000 },
     async () => {
       const cluster = await AtlasCluster.start()

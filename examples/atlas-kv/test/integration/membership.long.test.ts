@@ -25,8 +25,10 @@ async function admin(cluster: AtlasCluster, port: number, method: string, path: 
   }
 }
 
-describe('a member that is started again', () => {
-  it('knows its cluster, whatever the flags say of peers', { timeout: 180_000 }, async () => {
+describe('restarting a member', () => {
+  it('a restarted member uses its stored membership and ignores the peers in its flags', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     await cluster.join('node-4', cluster.node('node-1').http)
     await cluster.kill('node-4', 'SIGTERM')
@@ -40,8 +42,10 @@ describe('a member that is started again', () => {
   })
 })
 
-describe('a cluster of which every node has moved', () => {
-  it('serves again with flags that say where all are now, those that joined too', { timeout: 180_000 }, async () => {
+describe('moving every node to a new address', () => {
+  it('a cluster recovers when all nodes, including later joiners, restart with flags that list the new addresses', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     await cluster.join('node-4', cluster.node('node-1').http)
     await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id, 'SIGTERM')))
@@ -58,12 +62,12 @@ describe('a cluster of which every node has moved', () => {
   })
 })
 
-describe('a cluster that changes under load', () => {
+describe('membership changes under load', () => {
   it.each([
     ['without protection', async () => null],
     ['with TLS on every port and a password', protection],
   ])(
-    'grows from 3 to 5, replaces a dead node, lets its leader go, and shrinks to 3, %s',
+    'a cluster under load grows from 3 to 5, replaces a dead node, removes its leader and shrinks to 3, %s',
     { timeout: 360_000 },
     async (_how, protect) => {
       const cluster = await AtlasCluster.start([], await protect())

@@ -40,7 +40,7 @@ function filled(expression: string, node: string): string {
 }
 
 it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
-  'each panel of each dashboard has data under load, when the leader was killed',
+  'every dashboard panel has data under load after the leader is killed',
   { timeout: 540_000 },
   async () => {
     const { by, cluster, load } = await underLoad()
@@ -75,7 +75,7 @@ it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
 )
 
 it.skipIf(!hasPrometheus('promtool on three nodes of Atlas KV'))(
-  'curl and promtool find nothing wrong with the metrics of any node, under load',
+  "every node's metrics pass promtool check under load",
   { timeout: 180_000 },
   async () => {
     const { by, cluster } = await underLoad()

@@ -44,7 +44,7 @@ afterEach(async () => {
 })
 
 describe('a cluster with passwords', () => {
-  it('takes ioredis and node-redis by password, and by user', async () => {
+  it("ioredis and node-redis authenticate by password and by user, with that user's permissions", async () => {
     await ioredis('node-1', { password: 'first-pass' }).set('key', 'value')
     const reader = ioredis('node-2', { username: 'ann', password: 'ann-pass' })
     expect(await reader.get('key')).toBe('value')
@@ -64,7 +64,7 @@ describe('a cluster with passwords', () => {
     }
   })
 
-  it.skipIf(!hasRedisTools)('takes redis-cli and redis-benchmark', () => {
+  it.skipIf(!hasRedisTools)('redis-cli and redis-benchmark authenticate with a password', () => {
     const port = ['-p', String(cluster.node('node-1').resp)]
     const run = (program: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): string => {
       const { stdout, stderr } = spawnSync(program, [...port, ...args], { env: { ...process.env, ...env } })
@@ -83,7 +83,7 @@ describe('a cluster with passwords', () => {
     expect(benchmark.match(/requests per second/g)).toHaveLength(2)
   })
 
-  it('changes its password while clients work', async () => {
+  it('a password is rotated while clients work, and connections that used the old one are closed', async () => {
     const old = ioredis('node-1', { password: 'first-pass' })
     await old.set('key', '1')
     write(files.passwords, 'first-pass', 'second-pass')
@@ -101,7 +101,7 @@ describe('a cluster with passwords', () => {
   })
 })
 
-it('a server tells of a password in the process list, and of one that it can not read', async () => {
+it('a server warns that --requirepass is visible in the process list, and exits on an unreadable password file', async () => {
   const [resp = 0, raft = 0] = await freePorts(2)
   const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${temporaryDirectory()}`]
   const server = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass=first-pass'])

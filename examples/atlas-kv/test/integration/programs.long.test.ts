@@ -10,7 +10,7 @@ describe('the demo', () => {
     ['without protection', []],
     ['with TLS on every port and a password', ['--secure']],
   ])(
-    'loses its leader, goes on, and ends with all nodes at one index, %s',
+    'the demo survives losing its leader and ends with matching commit indexes, %s',
     async (_how, flags) => {
       const demo = new AtlasProcess('demo.js', flags)
       expect(await demo.exited, `${demo.stdout}${demo.stderr}`).toEqual({ code: 0, signal: null })
@@ -29,7 +29,7 @@ describe('the demo', () => {
     180_000,
   )
 
-  it('refuses a flag that it does not know', async () => {
+  it('the demo rejects an unknown flag', async () => {
     const demo = new AtlasProcess('demo.js', ['--kep'])
     expect(await demo.exited).toEqual({ code: 2, signal: null })
     expect(demo.stderr).toBe('demo: unknown flag --kep: did you mean --keep?\n')
@@ -37,7 +37,7 @@ describe('the demo', () => {
 })
 
 describe('raft-example', () => {
-  it('writes its sample keys once, also across restarts of all nodes', async () => {
+  it('raft-example writes its sample keys only once, even across a restart of all nodes', async () => {
     const cwd = temporaryDirectory()
     const start = (): AtlasProcess[] =>
       ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))

@@ -24,7 +24,9 @@ async function call(port: number, ...words: string[]): Promise<unknown> {
 const set = (port: number, key: string) => poll(async () => (await call(port, 'SET', key, 'v')) === 'OK')
 
 describe('atlasctl recover', () => {
-  it('lets a survivor go on, whom the old majority reaches no more', { timeout: 180_000 }, async () => {
+  it('atlasctl recover makes a survivor the only voter, and isolates it from the old majority', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     const [one, two] = [cluster.node('node-1'), cluster.node('node-2')]
     for (let key = 0; key < 10; key++) await set(two.resp, `k${key}`)
@@ -76,7 +78,7 @@ describe('atlasctl recover', () => {
     expect(await call(two.resp, 'GET', 'theirs')).toBeNull()
   })
 
-  it('refuses what is no directory of that node, and makes none', async () => {
+  it("atlasctl recover rejects a directory that is missing, empty or another node's, and creates nothing", async () => {
     const directory = join(temporaryDirectory(), 'none')
     const missing = await atlasctl('recover', '--data-dir', directory, '--members', 'node-1=h:1')
     expect(missing).toMatchObject({ code: 1, stdout: '' })

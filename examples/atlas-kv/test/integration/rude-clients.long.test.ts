@@ -25,7 +25,7 @@ function command(...args: readonly string[]): string {
   return `*${args.length}\r\n${args.map((arg) => `$${arg.length}\r\n${arg}\r\n`).join('')}`
 }
 
-it('a leader sends its heartbeats in time, whatever clients do to it', async () => {
+it('a leader keeps its term and serves writes while misbehaving clients flood all its ports', async () => {
   const cluster = await AtlasCluster.start(['--election-timeout=2s', '--heartbeat-interval=100ms'])
   const leader = cluster.node(await cluster.leader())
   const { currentTerm } = await cluster.status(leader.id)

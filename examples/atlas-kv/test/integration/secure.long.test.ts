@@ -38,7 +38,7 @@ async function serialAt(port: number, { ca }: Protection): Promise<string> {
 }
 
 describe('a cluster with TLS on every port and a password', () => {
-  it('serves ioredis, node-redis, redis-cli and curl', { timeout: 180_000 }, async () => {
+  it('ioredis, node-redis, redis-cli and curl work with TLS and a password', { timeout: 180_000 }, async () => {
     const by = await protection()
     const cluster = await AtlasCluster.start([], by)
     const [one, two, three] = cluster.nodes.map(({ resp }) => resp)
@@ -62,7 +62,7 @@ describe('a cluster with TLS on every port and a password', () => {
     expect(curl(`http://${address}`)).toContain('takes TLS only')
   })
 
-  it('says in its log whom the port for Raft refuses, and why', async () => {
+  it('a plaintext connection to the Raft port is refused, and the reason is logged', async () => {
     const cluster = await AtlasCluster.start([], await protection())
     const { id, raft } = cluster.node('node-1')
     const stranger = connectPlain(raft, '127.0.0.1', () => void stranger.write('HELR'))
@@ -70,7 +70,9 @@ describe('a cluster with TLS on every port and a password', () => {
     stranger.destroy()
   })
 
-  it('comes from a plain one node by node, with a write on each at every step', { timeout: 360_000 }, async () => {
+  it('a plaintext cluster migrates to TLS node by node, and every node accepts writes at each step', {
+    timeout: 360_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     const by = await protection()
     let count = 0
@@ -90,7 +92,7 @@ describe('a cluster with TLS on every port and a password', () => {
     expect(count).toBe(18)
   })
 
-  it('takes new certificates while clients write, without a lost connection', { timeout: 180_000 }, async () => {
+  it('certificates are rotated during writes without losing a connection', { timeout: 180_000 }, async () => {
     const by = await protection()
     const cluster = await AtlasCluster.start([], by)
     const ports = cluster.nodes.map(({ resp }) => resp)

@@ -16,7 +16,7 @@ if (!hasClients)
   console.log('skipped in part: redis-cli with TLS and curl are needed (Debian: apt install redis-tools)')
 afterEach(cleanUp)
 
-it('the guide to securing a cluster starts three nodes of Atlas KV, which clients reach by TLS and password', async () => {
+it('the security guide starts three Atlas KV nodes that clients reach with TLS and a password', async () => {
   const [makeCertificates = '', startNodes = '', useThem = '', ...others] = await movedCommands()
   expect(others).toEqual([])
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
@@ -33,7 +33,7 @@ it('the guide to securing a cluster starts three nodes of Atlas KV, which client
   expect(printed).toMatch(/^OK\n\{"key":"greeting","value":"hello",.*\}\n?.*node-1 .*node-3 /s)
 }, 180_000)
 
-it('the guide to securing a cluster gives flags to systemd and Kubernetes that the server takes', {
+it("the server accepts the security guide's flags for systemd and Kubernetes", {
   timeout: 180_000,
 }, () => {
   const page = readFileSync(join(root, PAGE), 'utf8')
@@ -42,7 +42,7 @@ it('the guide to securing a cluster gives flags to systemd and Kubernetes that t
   for (const flags of [unit, pod.replaceAll('$(POD)', 'atlas-0').replaceAll(',', '')]) expectServerToTake(flags)
 })
 
-it('the guide to securing a cluster renews and replaces certificates', { timeout: 180_000 }, async () => {
+it("the security guide's commands to renew and replace certificates succeed", { timeout: 180_000 }, async () => {
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
   const within = [...readFileSync(join(root, PAGE), 'utf8').matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
   expect(within.length).toBeGreaterThan(2)
@@ -51,7 +51,7 @@ it('the guide to securing a cluster renews and replaces certificates', { timeout
   }
 })
 
-it('helios-certs prints commands that the server takes', { timeout: 180_000 }, async () => {
+it('the server accepts the command lines that helios-certs prints', { timeout: 180_000 }, async () => {
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
   const [makeCertificates = ''] = commandsOf(PAGE)
   const program = typed(makeCertificates, directory)

@@ -17,7 +17,7 @@ function residentBytes(pid: number | undefined): number {
 }
 
 it.runIf(process.platform === 'linux')(
-  '60 clients that ask for 60 MB each and do not read hold little of it',
+  '60 clients that each request 60 MB and never read use less than 400 MiB of server memory',
   async () => {
     const [resp = 0, raft] = await freePorts(2)
     const server = new AtlasProcess('helios-atlasd.js', [

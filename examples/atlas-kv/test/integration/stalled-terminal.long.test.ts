@@ -15,7 +15,7 @@ const SCRIPT = '/usr/bin/script'
 afterEach(cleanUp)
 
 it.runIf(process.platform === 'linux' && existsSync(SCRIPT))(
-  'serves and ends on a terminal that takes nothing',
+  'a server keeps serving and exits on SIGTERM while its terminal is stalled',
   async () => {
     const [resp = 0, raft = 0] = await freePorts(2)
     const addresses = `--listen=127.0.0.1:${resp} --raft-addr=127.0.0.1:${raft}`

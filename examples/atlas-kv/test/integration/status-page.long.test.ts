@@ -68,8 +68,8 @@ async function look(page: Page, picture: string | null): Promise<void> {
   writeFileSync(fileURLToPath(new URL(`${picture}.webp`, PICTURES)), Buffer.from(data, 'base64'))
 }
 
-describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 }, () => {
-  it('follows a cluster that loses its leader and gets it back, and its own node that restarts', async () => {
+describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600_000 }, () => {
+  it('the status page updates live when the leader is killed and returns, and reconnects after its own node restarts', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const [own = '', other = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
@@ -100,7 +100,7 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     await shows(page, 'all 3 members take part')
   })
 
-  it('says that a frozen process is silent, not down', async () => {
+  it('the status page shows a paused process as silent, not down', async () => {
     const cluster = await AtlasCluster.start(CALM)
     const leader = await cluster.leader()
     const [frozen = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
@@ -115,7 +115,7 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     await shows(page, `'${frozen}' is back`)
   })
 
-  it('says that a node whose disk was wiped is refused', async () => {
+  it('the status page shows a node with a wiped disk as refused', async () => {
     const cluster = await AtlasCluster.start(CALM)
     const leader = await cluster.leader()
     const [wiped = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
@@ -129,7 +129,7 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     expect(complaints).toEqual([])
   })
 
-  it('says how far a node with a slow disk is behind', async () => {
+  it('the status page shows how far a node with a slow disk is behind', async () => {
     // A follower answers nothing while it writes: with short timeouts it would count as silent.
     const cluster = await AtlasCluster.listed(CALM)
     const slowDisk = fileURLToPath(new URL('slow-disk.mjs', import.meta.url))
@@ -150,7 +150,7 @@ describe.skipIf(CHROMIUM === null)('the page in Chromium', { timeout: 600_000 },
     expect(complaints).toEqual([])
   })
 
-  it('asks for a password, shows a table without scripts, and is dark where that is wanted', async () => {
+  it('the status page works behind a password, without JavaScript and in dark mode', async () => {
     const by = await protection()
     const cluster = await AtlasCluster.start([], by)
     const url = urlOf(cluster, 'node-1').replace('http:', 'https:')

@@ -8,7 +8,7 @@ afterEach(async () => {
   await cleanUp()
 })
 
-test('a write over HTTP on a follower is one trace over the nodes, below that of its client', async () => {
+test("an HTTP write on a follower produces one trace across the nodes, as a child of the client's span", async () => {
   const receiver = new OtlpReceiver()
   vi.stubEnv('OTEL_EXPORTER_OTLP_ENDPOINT', await receiver.listen())
   vi.stubEnv('OTEL_RESOURCE_ATTRIBUTES', 'deployment.environment=test')

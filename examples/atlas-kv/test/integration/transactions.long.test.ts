@@ -9,7 +9,7 @@ afterEach(async () => {
 })
 
 describe('transactions on a cluster of three processes', () => {
-  it('count right on every node from the first moment on', async () => {
+  it('MULTI/EXEC counts correctly on every node immediately after startup', async () => {
     const cluster = await AtlasCluster.start()
     for (const { id } of cluster.nodes) {
       const client = connect(cluster, id)
@@ -18,7 +18,7 @@ describe('transactions on a cluster of three processes', () => {
     expect(await connect(cluster, 'node-1').get('paid')).toBe('9')
   })
 
-  it('run once and whole when the leader is killed, and lose no update between WATCH and EXEC', async () => {
+  it('transactions stay atomic and run once when the leader is killed, and WATCH prevents lost updates', async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const survivors = cluster.nodes.filter(({ id }) => id !== leader)

@@ -3,10 +3,12 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp } from './atlas-process.js'
 
-describe('a connection that asks for more or for less', () => {
+describe('per-connection durability and consistency', () => {
   afterEach(cleanUp)
 
-  it('waits for the other voters on every node, and is told how many there are', { timeout: 180_000 }, async () => {
+  it('WAIT on any node waits for the other voters and returns how many have the write', {
+    timeout: 180_000,
+  }, async () => {
     const cluster = await AtlasCluster.start()
     for (const { resp } of cluster.nodes) {
       const client = await RespClient.connect(resp)
@@ -25,7 +27,7 @@ describe('a connection that asks for more or for less', () => {
     }
   })
 
-  it('reads by lease on every node, by RESP and HTTP, and sees what was written before', {
+  it('lease reads over RESP and HTTP see earlier writes on every node', {
     timeout: 180_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
@@ -42,7 +44,7 @@ describe('a connection that asks for more or for less', () => {
     for (const client of clients) client.close()
   })
 
-  it('sees its own writes by READONLY, also while nobody leads', { timeout: 180_000 }, async () => {
+  it('a READONLY connection reads its own writes, even while there is no leader', { timeout: 180_000 }, async () => {
     const cluster = await AtlasCluster.start()
     const leader = await cluster.leader()
     const [follower = '', other = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
