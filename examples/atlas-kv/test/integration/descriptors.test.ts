@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 
 const ATLAS = new URL('../../', import.meta.url)
-/** What `bin/helios-atlasd.js` does while the program isn't joined. */
+/** What `bin/helios-atlasd.js` does when the program isn't bundled. */
 const IN_PARTS = `
   const { PARTS, runProgram } = await import('${new URL('bin/run.js', ATLAS)}')
   await runProgram(new URL('${new URL('dist/main.js', ATLAS)}'), PARTS)`

@@ -1,4 +1,4 @@
-// Clusters of real processes that are broken in nine ways, and what `atlasctl doctor` says of each.
+// Breaks clusters of real processes in nine ways, and checks what `atlasctl doctor` reports for each.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, it } from 'vitest'
 import type { Complaint } from '../../src/tools/doctor.js'
@@ -24,7 +24,10 @@ async function doctor(...addresses: readonly string[]): Promise<readonly Complai
   return (JSON.parse(asked.stdout) as { readonly findings: readonly Complaint[] }).findings
 }
 
-/** Asks until it says that, and prints the sentence: of the machine that runs this it may say other things, too. */
+/**
+ * Polls until doctor reports this finding, and prints it. Other findings are ignored, because the test machine may
+ * cause some.
+ */
 async function says(kind: Complaint['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
   const leader = await cluster.leader()
   await poll(async () => {
@@ -40,7 +43,7 @@ async function write(resp: number): Promise<void> {
   client.close()
 }
 
-/** A cluster of one, with data, that has the ports of a member, or ports of its own. */
+/** Starts a single-node cluster with data, on either a member's ports or its own. */
 async function alone(id: string, ports: { readonly resp: number; readonly raft: number; readonly http: number }) {
   const process = new AtlasProcess('helios-atlasd.js', [
     ...[`--raft-node-id=${id}`, `--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
@@ -51,7 +54,7 @@ async function alone(id: string, ports: { readonly resp: number; readonly raft: 
   return process
 }
 
-/** A node that doesn't lead, and is at work. */
+/** Returns the id of a running follower. */
 async function follower(): Promise<string> {
   const leader = await cluster.leader()
   return [...cluster.processes.keys()].find((id) => id !== leader)!

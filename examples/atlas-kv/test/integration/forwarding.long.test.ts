@@ -1,5 +1,5 @@
-// Writes through a node that does not lead, while the leader is killed and leadership moves again and again. The node
-// sends the writes that this interrupts again, so its clients notice only a delay, and nothing is applied twice.
+// Writes through a non-leader while the leader is repeatedly killed and leadership transferred. The node retries
+// interrupted writes, so its clients see only a delay and nothing is applied twice.
 import { afterEach, describe, expect, it } from 'vitest'
 import { MOST_VALUE_BYTES } from '../../src/config/data-limits.js'
 import { commandSize } from '../../src/state-machine/command-codec.js'
@@ -7,10 +7,10 @@ import { type Reply, RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'
 
 const CLIENTS = 8
-/** INCRs that each of them has under way at a time. */
+/** In-flight INCRs per client. */
 const DEPTH = 4
 
-/** A client that counts on a key of its own: whatever is lost, doubled or out of order shows in a reply. */
+/** A client that increments its own key, so any lost, duplicated or reordered write shows up in a reply. */
 class CountingClient {
   readonly key: string
   count = 0
@@ -84,7 +84,7 @@ describe('writes through a follower', () => {
       const client = await RespClient.connect(resp)
       const lines = ['SET n 9223372036854775806', 'INCR n', 'INCR n', 'SET n 1 GET', 'SET n 2 GET', 'INCR n']
       const replies = await Promise.all(lines.map((line) => client.call(...line.split(' '))))
-      // The client of the tests reads numbers: this one as the nearest that it has.
+      // The test client parses integers as doubles, so this one is rounded.
       expect(replies.slice(0, 2)).toEqual(['OK', 2 ** 63])
       expect(String(replies[2])).toBe('Error: ERR increment or decrement would overflow')
       expect(replies.slice(3)).toEqual(['9223372036854775807', '1', 3])

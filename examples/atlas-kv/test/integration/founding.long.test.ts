@@ -1,5 +1,5 @@
-// Which nodes may vote, on real processes: a wiped disk never does (H112, H19), a joiner accepts the leader that adds
-// it, and a node that was away accepts the present leader, whatever its own configuration says (H122).
+// Which nodes may vote, with real processes: a wiped node never does (H112, H19), a joining node accepts the leader
+// that adds it, and a node that was down accepts the current leader regardless of its own configuration (H122).
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'
@@ -8,7 +8,7 @@ const ELECTION_TIMEOUT_MS = 300
 
 afterEach(cleanUp)
 
-/** Asks one node, and again while the answer is that nothing was done yet. */
+/** Sends an admin request to one node, retrying until it succeeds. */
 async function admin(port: number, method: string, path: string, body?: object): Promise<void> {
   await poll(async () => {
     const headers = { 'content-type': 'application/json' }
@@ -18,7 +18,7 @@ async function admin(port: number, method: string, path: string, body?: object):
   })
 }
 
-/** Until it is acknowledged: a leader may just have gone. */
+/** Retries until the write is acknowledged, because the leader may just have failed. */
 async function set(port: number, key: string, value: string): Promise<void> {
   const client = await RespClient.connect(port)
   await poll(async () => (await client.call('SET', key, value)) === 'OK')
@@ -31,7 +31,7 @@ async function get(port: number, key: string): Promise<unknown> {
   return value
 }
 
-/** Ten election timeouts of a running process: what would happen by itself has happened. */
+/** Waits ten election timeouts, long enough for anything spontaneous to have happened. */
 const longEnough = () => new Promise((resolve) => setTimeout(resolve, 10 * ELECTION_TIMEOUT_MS))
 
 describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three initial members', (wiped) => {
@@ -61,7 +61,7 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
     await cluster.kill(third)
     const before = await cluster.status(survivor)
     await longEnough()
-    // One of three with a disk: nobody leads, and nobody has voted for anybody else.
+    // Only one of three nodes has its data: there is no leader, and no node has voted for another.
     await poll(async () => (await cluster.status(survivor)).leader === null)
     expect(await cluster.status(wiped)).toMatchObject({ role: 'follower', currentTerm: 0, leader: null, lastIndex: 0 })
     expect(await cluster.status(survivor)).toMatchObject({ currentTerm: before.currentTerm, suffrage: 'voter' })
@@ -97,14 +97,15 @@ describe('H122: accepting messages from other nodes', () => {
     await cluster.join('node-4', cluster.node('node-1').http)
     expect(await get(cluster.node('node-4').resp, 'k')).toBe('v')
     await cluster.join('node-5', cluster.node('node-1').http)
-    // While node-3 is down, node-4 is replaced by another store under its id, and leads.
+    // While node-3 is down, node-4 is replaced by a new store with the same id, and becomes leader.
     await cluster.kill('node-3')
     await cluster.kill('node-4')
     cluster.wipe('node-4')
     const { http } = cluster.node('node-1')
-    // Not removed yet, it is told that it is a member, and says why nothing comes of that; then it joins by itself.
+    // Until it is removed, it learns that it is already a member and logs why it can't join. After the removal it joins
+    // automatically.
     const wiped = cluster.startJoining('node-4', http)
-    // If the leader has refused its hello by then, the leader says why.
+    // If the leader has already refused its hello, the explanation comes from the leader.
     const byItself = /'node-4' is a member, but .* another store .*RAFT REMOVE node-4/
     const byLeader = /'node-4' is already a member with store .*: remove 'node-4'/
     await wiped.says(new RegExp(`${byItself.source}|${byLeader.source}`))
@@ -119,7 +120,7 @@ describe('H122: accepting messages from other nodes', () => {
     await cluster.ready()
     expect(await get(cluster.node('node-3').resp, 'k')).toBe('w')
     expect((await cluster.status('node-3')).leader?.id).toBe('node-4')
-    // They count for each other, too: without two others these are needed for a quorum.
+    // They also count towards each other's quorum: with two other nodes down, both are needed.
     await cluster.kill('node-1')
     await cluster.kill('node-5')
     await cluster.ready()

@@ -1,4 +1,5 @@
-// More idle clients than the process may have open files. They stay, and the node writes new segments and snapshots all the same.
+// More idle clients than the process has file descriptors. They stay connected, and the node still writes new segments
+// and snapshots.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -50,7 +51,7 @@ it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
     for (let count = 0; count < 80; count++) expect(await write()).toBe('+OK\r\n')
     const status = await fetch(`http://127.0.0.1:${http}/admin/status`)
     expect(status.status).toBe(200)
-    // Of the 23 places the writer has one.
+    // The writer holds one of the 23 client slots.
     expect(await status.json()).toMatchObject({ refusals: { count: 150 - 22 } })
     expect(log().match(/Clients are turned away.*ulimit -n/g)).toHaveLength(1)
     expect(log()).not.toMatch(/EMFILE|Snapshot failed/)

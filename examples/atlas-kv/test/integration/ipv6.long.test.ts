@@ -1,4 +1,4 @@
-// Ports for all interfaces are opened in a network namespace only, which nothing else can reach.
+// Ports on all interfaces are opened only inside a network namespace that nothing else can reach.
 import { execFile, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

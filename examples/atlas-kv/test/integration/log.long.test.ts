@@ -1,5 +1,5 @@
-// The log of a server across restarts and from outside: it stays in the store that it was begun in, and atlasctl reads it
-// while no server does.
+// A server's log across restarts and offline: it stays in the store it was created with, and atlasctl can read it while
+// no server is running.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync } from 'node:fs'

@@ -1,6 +1,6 @@
-// The life of a cluster under the real redis-benchmark: from three nodes to five, one is killed forever and replaced,
-// the leader is removed, back to three. Each acknowledged write is counted, and each step says how long writes were
-// away.
+// Membership changes under the real redis-benchmark: the cluster grows from three nodes to five, one is killed
+// permanently and replaced, the leader is removed, and it shrinks back to three. Every acknowledged write is counted,
+// and each step reports how long writes were unavailable.
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasLoad } from './load.js'
@@ -9,11 +9,11 @@ import { endBenchmarks, hasRedisBenchmark, RedisBenchmarks, RUN_COUNT } from './
 
 const ELECTION_TIMEOUT_MS = 300
 /**
- * Writes are back before a dead leader would be replaced. For each new term as much again: a leader is missed after one to
- * two timeouts, and a machine that is busy with other tests lets one be missed that is alive.
+ * Writes must resume before a dead leader would be replaced. Each new term adds the same allowance again: a leader's
+ * failure is detected after one to two timeouts, and a machine busy with other tests can make a live leader look dead.
  */
 const MAX_GAP_MS = 3 * ELECTION_TIMEOUT_MS
-/** However many elections there were. */
+/** Upper bound, regardless of the number of elections. */
 const LONGEST_GAP_MS = 12 * ELECTION_TIMEOUT_MS
 const CLIENTS = 4
 
@@ -31,7 +31,7 @@ interface NodesAnswer {
   readonly nodes: readonly { readonly id: string; readonly suffrage: string }[]
 }
 
-/** Asks one node, and again while the answer is that nothing was done yet. */
+/** Sends an admin request to one node, retrying on 409 and 503. */
 async function admin(port: number, method: string, path: string, body?: object): Promise<NodesAnswer> {
   for (;;) {
     const init = body === undefined ? { method } : { method, body: JSON.stringify(body) }
@@ -42,7 +42,7 @@ async function admin(port: number, method: string, path: string, body?: object):
   }
 }
 
-/** A cluster under load, and what is done to it step by step. */
+/** A cluster under load, and the steps applied to it. */
 class Drill {
   readonly lines: string[] = []
   readonly out = new Set<string>()
@@ -50,7 +50,7 @@ class Drill {
   readonly load: AtlasLoad
   readonly benchmarks: RedisBenchmarks
 
-  /** @param staying - what redis-benchmark talks to: it gives up for good when its node goes */
+  /** @param staying - the nodes that redis-benchmark connects to; it aborts if its node goes away */
   constructor(cluster: AtlasCluster, staying: readonly string[]) {
     this.cluster = cluster
     this.load = new AtlasLoad({ clients: CLIENTS, ports: () => this.members().map(({ resp }) => resp) })
@@ -65,7 +65,7 @@ class Drill {
     return this.members()[0]?.http ?? 0
   }
 
-  /** One step, with each writer getting acknowledgements before and after it. */
+  /** Runs one step. Every writer gets acknowledgements before and after it. */
   async step(name: string, work: () => Promise<unknown>): Promise<void> {
     const { load, benchmarks } = this
     const { acknowledged, unknown } = load
@@ -85,7 +85,7 @@ class Drill {
     expect(gapMs, name).toBeLessThan(Math.min(LONGEST_GAP_MS, MAX_GAP_MS * (1 + terms)))
   }
 
-  /** Takes a member out, and its process if it has one. */
+  /** Removes a member, and stops its process if it is running. */
   async remove(id: string): Promise<void> {
     this.out.add(id)
     await admin(this.any, 'DELETE', `/nodes/${id}`)
@@ -100,7 +100,7 @@ class Drill {
   }
 }
 
-/** The whole life, on a leader and two that stay. */
+/** Runs all steps, given the first leader. The other two initial members stay throughout. */
 async function live(drill: Drill, first: string): Promise<void> {
   const { cluster } = drill
   await drill.step('3 to 4: node-4 joins', () => cluster.join('node-4', drill.any))
@@ -116,7 +116,7 @@ async function live(drill: Drill, first: string): Promise<void> {
   await drill.end()
 }
 
-/** No acknowledged write is lost, and none is there twice, by one node. */
+/** Checks on one node that no acknowledged write is lost or duplicated. */
 async function count({ load, benchmarks }: Drill, resp: number): Promise<void> {
   const client = await RespClient.connect(resp)
   const numberOf = async (key: string): Promise<number> => Number(await client.call('GET', key))
@@ -133,7 +133,7 @@ async function count({ load, benchmarks }: Drill, resp: number): Promise<void> {
     const part = keys.slice(at, at + 500)
     expect(await client.call('MGET', ...part)).toEqual(part.map((key) => load.values.get(key)))
   }
-  // Any node knows how far each is: the leader tells it.
+  // Every node knows each member's progress, because the leader reports it.
   const lines = String(await client.call('RAFT', 'NODES')).match(/^id=.*$/gm)
   expect(lines).toHaveLength(3)
   for (const line of lines ?? []) expect(line).toMatch(/ suffrage=voter change= leader=[01] .* lag=\d+ /)

@@ -1,11 +1,14 @@
-// A cluster of real processes that grows, loses a node for ever, is rid of it and of its leader, and shrinks, while clients
-// write: nothing acknowledged is lost or doubled, and writes are never away for long.
+// A cluster of real processes grows, permanently loses a node, removes that node and its leader, and shrinks, while
+// clients write. No acknowledged write is lost or duplicated, and writes are never unavailable for long.
 import { afterEach, describe, expect, it } from 'vitest'
 import { AtlasLoad } from './load.js'
 import { AtlasCluster, cleanUp, poll, protection } from './atlas-process.js'
 
 const ELECTION_TIMEOUT_MS = 300
-/** A leader is missed within two election timeouts, elected in the next, and the machine may be busy with other tests. */
+/**
+ * A failed leader is detected within two election timeouts and replaced in the next; the rest is margin for a busy
+ * machine.
+ */
 const MAX_GAP_MS = 12 * ELECTION_TIMEOUT_MS
 
 afterEach(cleanUp)
@@ -16,7 +19,7 @@ interface Listed {
   readonly address: string
 }
 
-/** Asks one node, and again while the answer is that nothing was done yet. */
+/** Sends an admin request to one node, retrying on 409 and 503. */
 async function admin(cluster: AtlasCluster, port: number, method: string, path: string): Promise<{ nodes: Listed[] }> {
   for (;;) {
     const { status, body } = await cluster.ask(port, method, `/admin${path}`)
@@ -33,7 +36,7 @@ describe('restarting a member', () => {
     await cluster.join('node-4', cluster.node('node-1').http)
     await cluster.kill('node-4', 'SIGTERM')
     await cluster.kill('node-1', 'SIGTERM')
-    // As a founding member, with the others; and with one more peer than at bootstrap.
+    // Restart node-4 with the flags of an initial member, and node-1 with one more peer than at bootstrap.
     for (const id of ['node-4', 'node-1']) cluster.startNode(id)
     await cluster.ready()
     const { nodes } = await admin(cluster, cluster.node('node-4').http, 'GET', '/nodes')
@@ -52,7 +55,7 @@ describe('moving every node to a new address', () => {
     await cluster.move()
     cluster.startAll()
     await cluster.ready()
-    // A leader doesn't ask itself; any later leader has already been found.
+    // A leader doesn't update its own address; any later leader's has already been updated.
     await poll(async () => {
       const leader = await cluster.leader()
       const { nodes } = await admin(cluster, cluster.node(leader).http, 'GET', '/nodes')

@@ -1,4 +1,5 @@
-// Three nodes with TLS and passwords, under load, as a real Prometheus sees them: before and after their leader is killed.
+// Monitors three nodes with TLS and passwords under load, using a real Prometheus, before and after the leader is
+// killed.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -29,7 +30,7 @@ async function underLoad() {
   return { by, cluster, load }
 }
 
-/** As Grafana fills in the variables of a dashboard, for data that are collected each second. */
+/** Substitutes dashboard variables as Grafana does, for a scrape interval of one second. */
 function filled(expression: string, node: string): string {
   const values: Readonly<Record<string, string>> = { $job: 'atlas', $node: node, $__rate_interval: '4s' }
   return expression.replaceAll(/\$\w+/g, (name) => {

@@ -1,5 +1,5 @@
-// A cluster of real processes with passwords, and the clients that people use: each gets in as its manual says, and
-// what it may do is what its user may do. The passwords change while all of it runs.
+// A cluster of real processes with passwords, and popular clients: each authenticates in its documented way and gets
+// its user's permissions. Passwords are rotated while everything runs.
 import { spawnSync } from 'node:child_process'
 import { renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ let cluster: AtlasCluster
 let files: { readonly passwords: string; readonly users: string }
 const clients: Redis[] = []
 
-/** Replaces the file as a whole, as editors and orchestrators do. */
+/** Replaces the file atomically, as editors and orchestrators do. */
 function write(path: string, ...lines: readonly string[]): void {
   writeFileSync(`${path}.new`, `${lines.join('\n')}\n`, { mode: 0o600 })
   renameSync(`${path}.new`, path)

@@ -1,4 +1,4 @@
-// The programs that show a cluster: the demo, and the three terminals of raft-example.
+// The demonstration programs: the demo, and raft-example in three terminals.
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
 import { AtlasProcess, cleanUp, temporaryDirectory } from './atlas-process.js'
@@ -55,13 +55,13 @@ describe('raft-example', () => {
   }, 180_000)
 })
 
-/** Of the demo, which the README begins with. */
+/** Returns the text lines of the demo image at the top of the README. */
 function linesOfPicture(): readonly string[] {
   const picture = readFileSync(new URL('../../../../docs/images/demo.svg', import.meta.url), 'utf8')
   return [...picture.matchAll(/>([^<]+)<\/text><\/g>/g)].map(([, line]) => line ?? '')
 }
 
-/** But for what differs from run to run: numbers, roles, and the directory. */
+/** Masks what differs between runs: numbers, roles and the directory. */
 function shapeOf(lines: readonly string[]): readonly string[] {
   const words = (line: string) => line.split(/\s+/).filter((word) => !/^(-+|Leader|Follower)$/.test(word))
   return lines.map((line) => words(line.replace(/\/\S+/, 'PLACE').replaceAll(/\d+/g, 'N')).join(' '))

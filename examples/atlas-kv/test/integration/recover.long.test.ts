@@ -1,5 +1,5 @@
-// H120 on real processes: after a lost quorum `atlasctl recover` makes one survivor go on alone, and the old majority that comes
-// back after all is refused at both ends (H50).
+// H120 with real processes: after quorum loss, `atlasctl recover` lets one survivor continue alone. If the old majority
+// returns, each side refuses the other (H50).
 import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirector
 
 afterEach(cleanUp)
 
-/** Runs atlasctl to its end. */
+/** Runs atlasctl until it exits. */
 async function atlasctl(...args: string[]): Promise<{ code: number | null; stdout: string; stderr: string }> {
   const process = new AtlasProcess('atlasctl.js', args, { cwd: temporaryDirectory() })
   const { code } = await process.exited
@@ -45,7 +45,7 @@ describe('atlasctl recover', () => {
     expect(told.stdout).toContain('nothing was changed')
     const done = await atlasctl('recover', ...args)
     expect(done).toMatchObject({ code: 0, stderr: '' })
-    // A dry run had changed nothing.
+    // The dry run changed nothing.
     expect(done.stdout).toContain(found)
     expect(done.stdout).toContain('node-1 is the only voter now')
 
@@ -55,12 +55,12 @@ describe('atlasctl recover', () => {
     await set(one.resp, 'new')
     const before = await cluster.status('node-1')
 
-    // The old majority is back: it elects its own, and writes what nobody else ever sees.
+    // The old majority returns, elects its own leader, and writes data that the survivor never sees.
     const old = [cluster.startNode('node-2'), cluster.startNode('node-3')]
     await set(two.resp, 'theirs')
     expect(await call(two.resp, 'GET', 'new')).toBeNull()
     await survivor.says(/Peer refused.*founding.*must be wiped and added again/)
-    // Who is asked first refuses: to be asked by the survivor it must be a member there.
+    // The node that is dialled does the refusing, so node-2 must be a member for the survivor to dial it.
     const at = `http://127.0.0.1:${one.http}/admin/nodes`
     const learner = JSON.stringify({ id: 'node-2', address: `127.0.0.1:${two.raft}`, suffrage: 'learner' })
     expect((await fetch(at, { method: 'POST', body: learner })).ok).toBe(true)
@@ -69,7 +69,7 @@ describe('atlasctl recover', () => {
     expect(await call(one.resp, 'GET', 'theirs')).toBeNull()
     expect(await cluster.status('node-1')).toMatchObject({ role: 'leader', currentTerm: before.currentTerm })
 
-    // Wiped and added again it is a member as any other.
+    // Once wiped and added again, it is an ordinary member.
     await Promise.all(['node-2', 'node-3'].map((id) => cluster.kill(id)))
     cluster.wipe('node-2')
     await cluster.rejoin('node-2', one.http)
@@ -95,7 +95,7 @@ describe('atlasctl recover', () => {
     expect(readdirSync(join(empty, 'raft'))).toEqual([])
 
     const data = temporaryDirectory()
-    // What the membership says of a node must be a place where it can be dialled.
+    // A member's stored address must be dialable.
     const [raft] = await freePorts(1)
     const server = new AtlasProcess('helios-atlasd.js', [
       `--data-dir=${data}`,

@@ -1,4 +1,4 @@
-// Clients that do everything that is slow for a server at once, and a cluster that keeps working as if they weren't there.
+// Clients do every kind of expensive thing concurrently, and the cluster keeps working normally.
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
@@ -12,7 +12,7 @@ afterEach(async () => {
   await cleanUp()
 })
 
-/** Sends that and reads nothing. */
+/** Sends the text and never reads the response. */
 function shout(port: number, text: string): Socket {
   const socket = createConnection({ host: '127.0.0.1', port })
   sockets.push(socket.pause())

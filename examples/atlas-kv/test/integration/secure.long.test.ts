@@ -1,5 +1,5 @@
-// Three nodes with TLS on every port and a password: Redis clients and curl work with them, strangers don't, and
-// certificates are replaced while clients write, without a lost connection.
+// Three nodes with TLS on every port and a password: Redis clients and curl work, unauthenticated clients don't, and
+// certificates are rotated during writes without losing a connection.
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { connect as connectPlain } from 'node:net'
@@ -21,14 +21,14 @@ afterEach(async () => {
   await cleanUp()
 })
 
-/** Never connects again, so that a lost connection shows. */
+/** Returns a client that never reconnects, so that a lost connection is noticed. */
 function ioredis(port: number, { ca, password }: Protection): Redis {
   const client = new Redis({ host: '127.0.0.1', port, password, tls: { ca }, retryStrategy: () => null })
   clients.push(client)
   return client
 }
 
-/** The certificate that new clients see. */
+/** Returns the serial number of the certificate that new clients see. */
 async function serialAt(port: number, { ca }: Protection): Promise<string> {
   const socket = connectTls({ host: '127.0.0.1', port, ca })
   await new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))

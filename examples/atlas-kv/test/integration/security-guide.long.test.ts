@@ -1,5 +1,5 @@
-// The guide to securing a cluster, as somebody follows it who runs Atlas KV: each command line of the page is typed, and each
-// flag in its files is one that the server takes.
+// Follows the guide to securing a cluster as an Atlas KV operator would: every command on the page is run, and the
+// server must accept every flag in its files.
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, readFileSync } from 'node:fs'
@@ -71,7 +71,10 @@ function expectServerToTake(flags: string): void {
   expect([status, stderr]).toEqual([0, ''])
 }
 
-/** The commands of the page with ports that are free: 7001 to 7003 become three others in a row, and so do those for clients. */
+/**
+ * Returns the page's commands with free ports: 7001 to 7003 become three other consecutive ports, and so do the client
+ * ports.
+ */
 async function movedCommands(): Promise<readonly string[]> {
   let texts = commandsOf(PAGE)
   const taken = new Set<number>()

@@ -1,4 +1,4 @@
-// What clients that don't read cost a real server: little memory, and nobody else's time.
+// Clients that don't read their replies cost a real server little memory, and don't delay other clients.
 import { readFileSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
@@ -35,7 +35,7 @@ it.runIf(process.platform === 'linux')(
       socket.on('error', () => {})
       socket.write(`MGET${' big'.repeat(60)}\n`)
     }
-    // Its answers come in turn with those of the others, so they have theirs by then.
+    // Connections are served in turn, so by the end the others have been served too.
     for (let i = 0; i < 2_000; i++) expect(await client.call('PING')).toBe('PONG')
     expect(residentBytes(server.child.pid) - before).toBeLessThan(400 * 1024 * 1024)
     client.close()

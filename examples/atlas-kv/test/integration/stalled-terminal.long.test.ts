@@ -1,4 +1,4 @@
-// A server whose terminal has stalled, as under Ctrl-S: it keeps serving, and stops when asked to.
+// A server whose terminal has stalled, as with Ctrl-S, keeps serving and can still be stopped.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js
 
 const SERVER = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
 const CTRL_S = '\u0013'
-/** Of util-linux: runs a command on a terminal of its own, and passes on what is typed and shown. */
+/** From util-linux: runs a command on its own pseudo-terminal, and relays input and output. */
 const SCRIPT = '/usr/bin/script'
 
 afterEach(cleanUp)

@@ -1,5 +1,5 @@
-// The page of Atlas KV in a browser, while real nodes die, lag and are refused. `UPDATE_SCREENSHOTS=1 npx vitest run` with the path of this
-// file takes the pictures of docs/how-to/see-the-cluster.md again.
+// Atlas KV's status page in a browser, while real nodes crash, lag and are refused. Running this file with
+// `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of docs/how-to/see-the-cluster.md.
 import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
@@ -10,7 +10,7 @@ import { connect, disconnect } from './redis-clients.js'
 
 const PICTURES = new URL('../../../../docs/images/', import.meta.url)
 const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
-/** Bars in the first curve that make a picture worth taking. */
+/** Minimum number of bars in the first chart for a useful screenshot. */
 const FEWEST_BARS = 45
 const [PHONE, DESK] = [
   { width: 360, height: 800 },
@@ -26,7 +26,7 @@ afterAll(closeBrowser)
 
 const urlOf = (cluster: AtlasCluster, id: string): string => `http://127.0.0.1:${cluster.node(id).http}/`
 
-/** Without loading the page again: what it shows changes by itself. */
+/** Waits for the text without reloading, because the page updates itself. */
 async function shows(page: Page, text: string): Promise<void> {
   await page.waitForFunction((wanted) => document.body.innerText.includes(wanted), text)
 }
@@ -34,7 +34,7 @@ async function shows(page: Page, text: string): Promise<void> {
 const rowOf = async (page: Page, id: string): Promise<string> =>
   (await page.locator('#members ~ table tbody tr', { hasText: id }).first().innerText()).replace(/\s+/g, ' ')
 
-/** Writes all the time, now more and now less, by way of these nodes. */
+/** Writes continuously through these nodes, at a varying rate. */
 function write(cluster: AtlasCluster, ids: readonly string[]): void {
   for (const [at, id] of ids.entries()) {
     const client = connect(cluster, id)
@@ -50,7 +50,10 @@ function write(cluster: AtlasCluster, ids: readonly string[]): void {
   }
 }
 
-/** Fits on a phone, whatever it says. @param picture - the name of the file that may be made of it */
+/**
+ * Checks that the page fits a phone screen, and optionally takes a screenshot.
+ * @param picture - the screenshot's file name
+ */
 async function look(page: Page, picture: string | null): Promise<void> {
   await page.setViewportSize(PHONE)
   const widths = await page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.clientWidth])
@@ -79,7 +82,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     await shows(page, 'all 3 members take part')
     expect(await rowOf(page, leader)).toMatch(/Leader voter/)
     expect(await rowOf(page, other)).toMatch(new RegExp(`Follower voter .*${leader}`))
-    // A slow write of a busy machine is said for a minute.
+    // A slow write on a busy machine is reported for a minute.
     if (TAKES_PICTURES) await shows(page, 'The cluster is healthy')
     await look(page, 'cluster-healthy')
 
@@ -130,7 +133,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
   })
 
   it('the status page shows how far a node with a slow disk is behind', async () => {
-    // A follower answers nothing while it writes: with short timeouts it would count as silent.
+    // A follower doesn't respond while it writes, so with short timeouts it would count as silent.
     const cluster = await AtlasCluster.listed(CALM)
     const slowDisk = fileURLToPath(new URL('slow-disk.mjs', import.meta.url))
     cluster.environment = { NODE_OPTIONS: `--import=${slowDisk}` }
@@ -157,7 +160,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     const httpCredentials = { username: 'default', password: by.password }
     const browser = { ignoreHTTPSErrors: true, javaScriptEnabled: false, colorScheme: 'dark' } as const
     const { page } = await open(url, { httpCredentials, ...browser })
-    // Without scripts a page shows one moment, and a node may not know of its leader yet.
+    // Without JavaScript the page is a static snapshot, and the node may not know its leader yet.
     await poll(async () => {
       await page.reload()
       return (await page.locator('main').innerText()).includes('all 3 members take part')

@@ -23,7 +23,7 @@ test("an HTTP write on a follower produces one trace across the nodes, as a chil
   })
   expect(answer.status).toBeLessThan(300)
   await answer.arrayBuffer()
-  // A server sends the rest when it ends.
+  // A server flushes its remaining spans on exit.
   await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id, 'SIGTERM')))
   await receiver.close()
 

@@ -1,4 +1,4 @@
-// Transactions on real processes: exactly once, whole or not at all, also when the leader dies.
+// Transactions with real processes: atomic and exactly once, even when the leader crashes.
 import { afterEach, describe, expect, it } from 'vitest'
 import { AtlasCluster, cleanUp } from './atlas-process.js'
 import { connect, disconnect } from './redis-clients.js'
@@ -43,7 +43,7 @@ describe('transactions on a cluster of three processes', () => {
     }
     let swapped = 0
     let doubtful = 0
-    /** Reads, adds one by itself, and writes back unless somebody else was faster. */
+    /** Reads the value, increments it on the client, and writes it back unless another client changed it first. */
     const compareAndSet = async (id: string, target: number): Promise<void> => {
       const client = connect(cluster, id)
       while (acknowledged < target) {
