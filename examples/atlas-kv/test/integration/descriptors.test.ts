@@ -11,8 +11,8 @@ const IN_PARTS = `
   await runProgram(new URL('${new URL('dist/main.js', ATLAS)}'), PARTS)`
 
 it.skipIf(process.platform === 'win32').each([
-  ['as it is started', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
-  ['in parts', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
+  ['from its bin script', [fileURLToPath(new URL('bin/helios-atlasd.js', ATLAS))]],
+  ['unbundled', ['--input-type=module', '--eval', IN_PARTS, 'helios-atlasd']],
 ])('Atlas KV loads under a low open file limit, %s', async (_, program) => {
   const limited = ['-c', 'ulimit -n 90; exec "$@"', 'sh', process.execPath, ...program, '--version']
   const { stdout } = await promisify(execFile)('sh', limited)
