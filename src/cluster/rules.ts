@@ -1,19 +1,19 @@
-// The decisions that the safety of this layer depends on, as pure functions. Tests and the simulator substitute wrong
-// ones, and must notice.
+// The safety-critical decisions of the cluster layer, as pure functions. Tests and the simulator substitute faulty
+// versions and must detect them.
 import type { MemberHealth } from './members/member-health.js'
 import { wantedVoters } from './members/wanted-voters.js'
 
 export interface ClusterRules {
   /**
-   * The start of a process's lease, after a beat that it sent at `sentAt` was answered at `answeredAt`. Others count
-   * from when they applied that beat, which is in between.
+   * Returns the start of a process's lease, given a heartbeat sent at `sentAt` and acknowledged at `answeredAt`. Other
+   * nodes count from when they applied the heartbeat, which lies between the two.
    */
   leaseBegins(times: { readonly sentAt: number; readonly answeredAt: number }): number
-  /** How long it counts, by a clock that may be slower than the leader's. */
+  /** Returns the lease duration, allowing for a local clock that runs slower than the leader's. */
   leaseMs(aliveMs: number, maxClockDriftRatio: number): number
-  /** Whether a process was silent for too long: `heardAt` is when its last beat was applied on the node that asks. */
+  /** Returns whether a process has been silent too long. `heardAt` is when this node applied its last heartbeat. */
   isSilent(times: { readonly heardAt: number; readonly now: number; readonly aliveMs: number }): boolean
-  /** Who should vote; null if all stays as it is. */
+  /** Returns the ids of the members that should vote, or null if nothing should change. */
   wantedVoters(seen: readonly MemberHealth[], wanted: number): readonly string[] | null
 }
 

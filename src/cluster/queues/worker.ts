@@ -1,5 +1,5 @@
-// One call of `work`: tells the cluster in each life of this process how many jobs it takes, runs those that it is
-// given, and reports how each ended. It learns of a job when its own node applies the entry that assigns it.
+// The worker behind one `work` call. In each incarnation of this process it advertises its concurrency, runs the jobs
+// assigned to it, and reports their outcomes. It learns of a job when the local node applies the entry that assigns it.
 import { isRaftError, RaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
@@ -14,16 +14,19 @@ import type { QueueLink } from './queue-link.js'
 import type { Threads } from './threads.js'
 import type { RunJob } from './types.js'
 
-/** How long a close waits for the cluster to hear of jobs that have ended, ms. Those that it doesn't hear of run again. */
+/**
+ * How long closing waits for the outcomes of finished jobs to be applied, in ms. A job whose outcome isn't applied runs
+ * again.
+ */
 const TELL_MS = 1_000
 
 export interface WorkerPlan {
   readonly room: RoomCommand
   readonly work: RunJob<unknown, unknown>
-  /** Where `work` runs the jobs, if not here. */
+  /** The thread pool in which `work` runs the jobs, or null for the main thread. */
   readonly threads: Threads | null
   readonly closeMs: number
-  /** Nothing is given to it any more. */
+  /** Called once no more jobs can be assigned to this worker. */
   readonly onGone: () => void
 }
 
@@ -32,7 +35,10 @@ export class QueueWorker {
   readonly #plan: WorkerPlan
   readonly #stopping = new AbortController()
   readonly #throttle: LogThrottle
-  /** By token, from when a job is given until the cluster has heard how it ended. Null before it begins, and after its function has ended. */
+  /**
+   * Runs by token, from assignment until the outcome is applied. The value is null before the job function starts and
+   * after it returns.
+   */
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
   #life: Incarnation | null = null
@@ -46,7 +52,10 @@ export class QueueWorker {
     void this.#begin(link)
   }
 
-  /** A job that the state lists as running with a worker of this number, in whatever process. */
+  /**
+   * Handles a job that the state has assigned to a worker with this number. Ignores it if that worker is in another
+   * process.
+   */
   given(job: Job, run: Run): void {
     if (run.process !== this.#life) return
     if (!this.#runs.has(run.token)) void this.#take(job, run)
@@ -57,7 +66,7 @@ export class QueueWorker {
     this.#runs.get(token)?.abort(new RaftError('RAFT_ABORTED', 'the job was cancelled'), { how: 'returned' })
   }
 
-  /** A snapshot replaced entries, which may have given or cancelled jobs. */
+  /** Rereads this worker's jobs after a snapshot restore, which may have skipped assignments or cancellations. */
   lookAgain(): void {
     if (this.#life === null) return
     for (const job of this.#engine.state.parts.queues.jobsOf(this.#life)) {
@@ -70,19 +79,22 @@ export class QueueWorker {
     return this.#stopped
   }
 
-  /** Whether a close would have to wait. */
+  /** Whether the worker has unfinished runs that closing must wait for. */
   get isBusy(): boolean {
     return this.#runs.size > 0
   }
 
-  /** Gives the running jobs time to finish. The end of this process's life then aborts the rest and returns them. */
+  /**
+   * Gives the running jobs time to finish. Any that remain are aborted and returned to the queue when the incarnation
+   * ends.
+   */
   async drain(): Promise<void> {
     void this.stop()
     await this.#until(() => this.#busy === 0, this.#plan.closeMs)
     await this.#until(() => this.#runs.size === this.#busy, TELL_MS)
   }
 
-  /** The cluster is closed. */
+  /** Abandons the remaining runs and terminates the threads, after the cluster has closed. */
   leave(): void {
     for (const run of this.#runs.values()) run?.leave()
     this.#plan.threads?.close()
@@ -113,12 +125,15 @@ export class QueueWorker {
       const answer = await this.#tellRoom(life, room.room)
       if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
       if (isFirst) this.#sayShort(answer)
-      // It is checked with each sign of life.
+      // The condition is rechecked on each heartbeat.
       await own.waiters.until(isWorthAsking, { what: 'room', signal })
     }
   }
 
-  /** One after the other: an offer that was refused and sent again must not overtake the stop, or jobs would go to nobody. */
+  /**
+   * Sends a `room` (capacity) command. These are serialized: a retried offer must not overtake the stop, or jobs would
+   * be assigned to a stopped worker.
+   */
   #tellRoom(life: Incarnation, room: number): Promise<QueueAnswer | null> {
     const told = this.#told.then(() => this.#engine.proposeUntilApplied(life, 'queues', { ...this.#plan.room, room }))
     this.#told = told.catch(() => {})
@@ -143,12 +158,12 @@ export class QueueWorker {
       .then(() => this.#until(() => this.#runs.size === 0))
       .finally(onGone)
     await this.#until(() => this.#busy === 0)
-    // After a close they have a moment more to end.
+    // After a close, the threads get a little more time to finish.
     if (!this.#engine.liveness.isClosed) threads?.close()
     await this.#engine.liveness.waiters.settled(gone, { timeoutMs: CALL_TIMEOUT_MS })
   }
 
-  /** Also resolves when the cluster is closed. */
+  /** Waits for the condition or the timeout. Also resolves when the cluster closes. */
   async #until(isSo: () => boolean, timeoutMs?: number): Promise<void> {
     const options = { what: 'jobs', topic: this, timeoutMs }
     await this.#engine.liveness.waiters.until(() => isSo() || undefined, options).catch(() => {})
@@ -158,7 +173,7 @@ export class QueueWorker {
     const { waiters } = this.#engine.liveness
     this.#runs.set(run.token, null)
     this.#busy += 1
-    // Not inside of `apply`.
+    // Yield, so that the job doesn't start inside `apply`.
     await Promise.resolve()
     const end = await this.#perform(job, run)
     this.#runs.set(run.token, null)
@@ -177,7 +192,7 @@ export class QueueWorker {
       return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !liveness.isClosed
     }
     if (run.isPending && isWanted()) await this.#sayBegun(job, run)
-    // Nothing begins while nobody answers this process: the others may declare it dead.
+    // Don't start without a valid lease, because the cluster may declare this process dead.
     while (isWanted() && !liveness.lease.isValid) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
       await liveness.waiters.until(() => liveness.lease.isValid || !isWanted() || undefined, options).catch(() => {})
@@ -204,7 +219,7 @@ export class QueueWorker {
       await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
-      // The node was given a lower limit for commands.
+      // The node is configured with a lower command size limit, so fail the job instead.
       const { error: text } = failureOf(error)
       await this.#engine.release(process, 'queues', {
         type: 'finish',

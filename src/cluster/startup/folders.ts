@@ -1,4 +1,4 @@
-// The file system operations for setting a damaged folder aside. There is no way to delete anything here.
+// The file system operations for quarantining a damaged folder. There is deliberately no delete operation.
 import { readdir, rename } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DirectoryLock } from '../../stores/files/directory-lock.js'
@@ -6,13 +6,13 @@ import { syncDirectory } from '../../stores/files/directory.js'
 import { logFolder } from '../../stores/files/log-kind.js'
 import { hasCode } from '../../values.js'
 
-/** The simulator has its own. */
+/** An interface, so that the simulator can supply its own implementation. */
 export interface Folders {
-  /** None if there is no such directory. */
+  /** Lists a directory. Returns an empty list if it doesn't exist. */
   namesIn(directory: string): Promise<readonly string[]>
   /** Runs `work` while no other process can use the folder. @throws RaftError RAFT_LOCKED */
   holding<T>(folder: string, work: () => Promise<T>): Promise<T>
-  /** Durable when it resolves. */
+  /** Renames a folder. The rename is durable when the promise resolves. */
   rename(folder: string, to: string): Promise<void>
 }
 

@@ -1,22 +1,22 @@
-// A program that is tried out by `helios-raft try`: several copies of it run on this machine, whatever addresses it has
-// for its real deployment. Each copy finds its place in a global that only that command sets, before the program is
-// loaded.
+// Support for `helios-raft try`, which runs several instances of a program on this machine, regardless of the addresses
+// configured for production. Each instance reads its settings from a global that only that command sets, before the
+// program loads.
 import { refuse } from '../../option-checks.js'
 import type { ClusterOptions } from '../options.js'
 
 /** Key of a `TryOut` in the global object. */
 const TRY_OUT: unique symbol = Symbol.for('helios-raft/try-out') as never
 
-/** The place of one copy. */
+/** The settings of one instance. */
 interface TryOut {
   readonly id: string
-  /** Ports of loopback, by id. */
+  /** Loopback addresses, by member id. */
   readonly members: Readonly<Record<string, string>>
   readonly directory: string
   readonly secret: string
 }
 
-/** The program's options; in a trial run, with the ids, addresses and directory of the trial. */
+/** Returns the options unchanged or, under `helios-raft try`, with the trial's ids, addresses and directory. */
 export function triedOut(options: ClusterOptions): ClusterOptions {
   const place = (globalThis as { readonly [TRY_OUT]?: TryOut })[TRY_OUT]
   if (place === undefined || options.transport !== undefined) return options
@@ -26,7 +26,7 @@ export function triedOut(options: ClusterOptions): ClusterOptions {
       `members has ${ids.join(', ')}, and '${place.id}' is tried out: say helios-raft try --ids ${ids.join(',')} PROGRAM`,
     )
   }
-  // The copies create their cluster, so each of them votes.
+  // The instances bootstrap their own cluster, so all of them vote.
   const { join, votes, listen, tls, insecure, storage, ...rest } = options
   return { ...rest, ...place }
 }

@@ -1,6 +1,6 @@
-// Handles a folder or port that is in use at startup. After a restart, the user is the previous process, which is about
-// to exit, so this waits. If it stays in use, the cause is a copy with the same settings or another cluster in this
-// very process, and the error says what to do.
+// Handles a folder or port that is in use at startup. After a restart it is held by the previous process, which is
+// about to exit, so startup waits. If it stays in use, the cause is another instance with the same settings or another
+// cluster in this same process, and the error says what to do.
 import { setTimeout as pause } from 'node:timers/promises'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogStore } from '../../interfaces/log-store.js'
@@ -13,7 +13,10 @@ import type { Quarantine } from './quarantine.js'
 import type { ResolvedClusterOptions } from './resolve-options.js'
 
 const RETRY_MS = 100
-/** The folders that clusters of this process have opened, and whether each still runs. A hot reload may load this module again. */
+/**
+ * The folders opened by clusters in this process, each with a check for whether its node still runs. Process-wide,
+ * because a hot reload may load this module again.
+ */
 const openFolders = processWide('open-folders', () => new Map<string, () => boolean>())
 
 const COPIES =
@@ -21,12 +24,12 @@ const COPIES =
   "id: 'app-' + process.env.NODE_APP_INSTANCE, members: { 'app-0': '127.0.0.1:7100', 'app-1': '127.0.0.1:7101', 'app-2': '127.0.0.1:7102' }. " +
   'They may share the directory. Without members each would be a cluster of its own, and run every job'
 
-/** Of one start. */
+/** Waits for the previous process during one startup. */
 export class Predecessor {
   readonly #options: Pick<ResolvedClusterOptions, 'id' | 'aliveMs'>
   readonly #disk: Quarantine | null
   readonly #logger: Logger
-  /** When the waiting is over; null until it has begun. */
+  /** Deadline of the wait; null until the wait has begun. */
   #until: number | null = null
 
   constructor(options: ResolvedClusterOptions, disk: Quarantine | null, logger: Logger) {
@@ -35,7 +38,10 @@ export class Predecessor {
     this.#logger = logger
   }
 
-  /** Tries `take` again while the folder or the port is in use, for `aliveMs`. @throws RaftError RAFT_LOCKED; what `take` throws */
+  /**
+   * Retries `take` for up to `aliveMs` while the folder or the port is in use.
+   * @throws RaftError RAFT_LOCKED, and the errors of `take`
+   */
   async retryWhileBusy<T>(take: () => Promise<T>): Promise<T> {
     for (;;) {
       try {
@@ -46,18 +52,24 @@ export class Predecessor {
     }
   }
 
-  /** The same for the start of a node, which can be made only once. A store that `directory` didn't make is left alone. */
+  /**
+   * Adds the same retries to the log store's `open`, because a node can be started only once. A store that wasn't
+   * created from `directory` is left unchanged.
+   */
   outlastAt(logStore: LogStore): void {
     if (this.#disk === null) return
     const open = logStore.open.bind(logStore)
     logStore.open = () => this.retryWhileBusy(open)
   }
 
-  /** The node has started. Once `over` aborts or the node is stopped, the next one waits for it. */
+  /**
+   * Marks the folder as open in this process, once the node has started. After `over` aborts or the node stops, a new
+   * start waits for the folder instead of failing.
+   */
   succeed(node: AnyRaftNode, over: AbortSignal): void {
     const folder = this.#disk?.folder
     if (folder === undefined || over.aborted) return
-    // Asked only when needed: a `waitFor` would make each turn of the node compute its status.
+    // Evaluated on demand: `waitFor` would make the node compute its status on every turn.
     const isOpen = (): boolean => node.status().role !== 'stopped'
     openFolders.set(folder, isOpen)
     over.addEventListener('abort', () => void (openFolders.get(folder) === isOpen && openFolders.delete(folder)))
@@ -79,8 +91,8 @@ export class Predecessor {
       )
     }
     await pause(RETRY_MS)
-    // A process that sets the folder aside is starting, not ending. And this start would not know that it must not
-    // create a cluster (H88).
+    // Stop waiting if another process has quarantined the folder: that process is starting, not exiting, and this start
+    // wouldn't know that it must not bootstrap a cluster (H88).
     if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
     if (owner === undefined) throw error
     throw new RaftError(

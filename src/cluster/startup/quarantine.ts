@@ -1,6 +1,6 @@
-// A folder with a damaged log or snapshot is set aside, and its process rejoins as if it had lost its disk (H88).
-// Nothing is ever deleted, and a process with such a folder next to its own never creates a cluster: if all folders
-// were damaged, the new cluster would be empty.
+// Quarantines a folder with a corrupt log or snapshot; the process then rejoins as if it had lost its disk (H88).
+// Nothing is ever deleted. A process with a quarantined folder never bootstraps a cluster, because if every member's
+// folder were corrupt, the new cluster would be empty.
 import { basename, dirname, join } from 'node:path'
 import { RaftError, textOf } from '../../errors.js'
 import type { AnyRaftNode, RaftNodeOptions } from '../../node/raft-node.js'
@@ -12,13 +12,13 @@ import { type Folders, systemFolders } from './folders.js'
 
 const MARK = '.damaged-'
 
-/** How a node finds its cluster. */
+/** The node options that determine how the node joins or bootstraps its cluster. */
 type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
 
-/** The folder of one process, and any copy that was set aside. */
+/** The data folder of one process, and its quarantined predecessor, if any. */
 export class Quarantine {
   readonly folder: string
-  /** The folder that was already set aside when this start began; null for none. */
+  /** The quarantined folder that existed when this start began, or null. */
   readonly #aside: string | null
   readonly #folders: Folders
 
@@ -33,12 +33,16 @@ export class Quarantine {
     return new Quarantine(folder, await asideOf(folder, folders), folders)
   }
 
-  /** Whether another process has set the folder aside since, so that `placeFor` is out of date. @throws RaftError RAFT_STORAGE */
+  /**
+   * Returns whether another process has quarantined the folder since this start began, which makes the options computed
+   * earlier stale.
+   * @throws RaftError RAFT_STORAGE
+   */
   async hasChanged(): Promise<boolean> {
     return (await asideOf(this.folder, this.#folders)) !== this.#aside
   }
 
-  /** `place`, without the bootstrap list if a folder is set aside. The list's addresses are still useful. */
+  /** Returns the node options, without the bootstrap list if a folder is quarantined. The list's addresses are kept. */
   placeFor(place: Place): Place {
     const healing = { ...place, [HEALING]: { checksLog: place.join !== undefined, hasLostData: this.#aside !== null } }
     const { bootstrap, ...rest } = healing
@@ -48,8 +52,8 @@ export class Quarantine {
   }
 
   /**
-   * After the start: says what a process that begins empty waits for.
-   * @throws RaftError RAFT_CORRUPTION, with the node stopped, if it has nobody to ask
+   * Logs what a process that starts empty is waiting for. Call it after the node has started.
+   * @throws RaftError RAFT_CORRUPTION, after stopping the node, if there is no peer to join
    */
   async afterStart(node: AnyRaftNode, place: Place, logger: Logger): Promise<void> {
     if (this.#aside === null || node.status().configuration.members.length > 0) return
@@ -69,14 +73,14 @@ export class Quarantine {
   }
 
   /**
-   * Renames the folder, durably, after a start has failed with `damage`.
-   * @throws `damage` if there is nobody to ask, RAFT_CORRUPTION if a folder is already set aside or this one can't be
-   *   renamed, RAFT_LOCKED if another process has it by now, RAFT_STORAGE
+   * Durably renames the folder after a start has failed with `damage`.
+   * @throws `damage` if there is no peer to join, RAFT_CORRUPTION if a folder is already quarantined or this one can't
+   * be renamed, RAFT_LOCKED if another process now holds the folder, RAFT_STORAGE
    */
   async setAside(damage: RaftError, place: Place): Promise<string> {
     if (place.join === undefined) throw damage
     try {
-      // The start that failed has let go of the folder, and another process may have taken it since.
+      // The failed start released the folder's lock, and another process may have acquired it since.
       return await this.#folders.holding(this.folder, () => this.#rename(damage))
     } catch (error) {
       throw fileFailure(`The damaged folder '${this.folder}' can't be set aside`, error)
@@ -97,7 +101,10 @@ export class Quarantine {
   }
 }
 
-/** Returns whether `machine` has restored a snapshot by then. A restore that fails leaves it as it was. */
+/**
+ * Returns a function that reports whether `machine` has restored a snapshot so far. A failed restore leaves the machine
+ * unchanged.
+ */
 export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'restore'>): () => boolean {
   const restore = machine.restore.bind(machine)
   let wasRestored = false
@@ -108,7 +115,10 @@ export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'rest
   return () => wasRestored
 }
 
-/** The error for a process whose `states` hold what came from the damaged folder: the log of the others can't be applied to that. */
+/**
+ * Returns the error for a process whose `states` already hold a snapshot from the damaged folder. The peers' log can't
+ * be applied on top of that.
+ */
 export function startAgain(damage: RaftError, aside: string): RaftError {
   const text = `The damaged folder was set aside as '${aside}', but the states of this process hold its snapshot already`
   return new RaftError('RAFT_CORRUPTION', `${text}. Start the process again: it then gets its data from the others.`, {
@@ -126,7 +136,10 @@ async function asideOf(folder: string, folders: Folders): Promise<string | null>
   }
 }
 
-/** One at a time, so that a machine with a bad disk or bad memory neither fills its disk nor loops forever. */
+/**
+ * Returns the error for a second corruption. Only one folder is quarantined at a time, so that a machine with a bad
+ * disk or bad memory neither fills its disk nor loops forever.
+ */
 function damagedAgain(
   damage: RaftError,
   { folder, aside }: { readonly folder: string; readonly aside: string },

@@ -1,16 +1,18 @@
-// Maps are read without waiting, so a process applies what it knew to be committed before it is handed to the application.
+// Map reads are synchronous, so a process replays the entries that it knows are committed before the application gets
+// the cluster.
 import { isRaftError } from '../../errors.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 
 /**
- * Call it right after the start. Resolves when that much is applied, or after the deadline of a call: an `apply` of the application may
- * wait for something that comes only after `openCluster`.
- * @throws RaftError with which the node failed meanwhile; it is stopped then
+ * Resolves when the entries known to be committed are applied, or after the default call timeout, because an
+ * application's `apply` may wait for something that happens only after `openCluster`. Call it right after the node
+ * starts.
+ * @throws RaftError the node's error if it fails in the meantime; the node is then stopped
  */
 export async function replay(node: AnyRaftNode): Promise<void> {
   const { commitIndex, lastApplied } = node.status()
   if (lastApplied >= commitIndex) return
-  // Its failure must fail the opening, not go unnoticed.
+  // A node failure must make `openCluster` reject, so listen for it here.
   const hear = (): void => undefined
   node.on('fatal', hear)
   try {

@@ -1,5 +1,5 @@
-// The validated options of `openCluster`: which process this is, where it listens, what it stores, and how it enters
-// its cluster.
+// Validates and resolves the options of `openCluster`: the process's id, its listen address, its storage, and how it
+// joins its cluster.
 import { randomBytes } from 'node:crypto'
 import { hostname } from 'node:os'
 import { resolve as resolvePath } from 'node:path'
@@ -16,28 +16,28 @@ import type { MemberTags } from '../../node/rules/member-tags.js'
 import type { ClusterOptions } from '../options.js'
 import { triedOut } from './local-trial.js'
 
-/** A way into the cluster. */
+/** How the process becomes a member. */
 type Entrance =
-  /** Creates it, together with the others. */
+  /** Bootstraps the cluster together with the other initial members. */
   | { readonly members: Readonly<Record<string, string>> }
-  /** Asks a member. */
+  /** Joins through an existing member. */
   | { readonly join: NonNullable<ClusterOptions['join']> }
-  /** Creates its own cluster. */
+  /** Bootstraps a single-process cluster. */
   | 'alone'
 
 export interface ResolvedClusterOptions {
   readonly id: string
   readonly entrance: Entrance
   readonly tags: MemberTags
-  /** How many `members` has. */
+  /** Number of initial members in `members`. */
   readonly founders: number
-  /** Where else to ask to join; empty if nowhere. */
+  /** Additional addresses to join through; may be empty. */
   readonly join: readonly string[]
   readonly storage: RaftStorage
   /** Where `storage` is located, if it was created from the option `directory`. */
   readonly folder: string | null
   readonly transport: Transport
-  /** Where the others reach this process, if it listens under a name; null if that has to be found out. */
+  /** The advertised address, if `listen` has a host name; null if the address must be discovered. */
   readonly address: string | null
   readonly states: NonNullable<ClusterOptions['states']>
   readonly aliveMs: number
@@ -61,21 +61,24 @@ const OWN: ReadonlyMap<string, string> = new Map([
   ['transport', 'transport'],
 ])
 const DEFAULT_ALIVE_MS = 10_000
-/** A shorter silence is nothing unusual while another leader is elected. */
+/** Lower limit of `aliveMs`. Shorter gaps between heartbeats are normal during an election. */
 const MIN_ALIVE_MS = 1_000
 const ALONE = 'a'
 const LOOPBACK_ANY_PORT = '127.0.0.1:0'
 const ID = /^[A-Za-z0-9._-]{1,64}$/
 const MOST_VOTERS = 9
-/** Characters available for the state names that a process announces: its metadata has room for 1,024 in total. */
+/**
+ * Maximum length of the state names in a process's member tags. Member metadata is limited to 1,024 characters in
+ * total.
+ */
 const MAX_STATES_MARK = 100
 
-/** Key of a class in the options that takes the place of `TcpTransport`. Not part of the public API. */
+/** Option key for a class that replaces `TcpTransport`. Not part of the public API. */
 export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
 
 /**
- * @param onWarning - called for what the transport refuses.
- * @throws RaftError RAFT_INVALID_OPTION that says what to write instead
+ * @param onWarning - called with the transport's warnings, such as refused connections
+ * @throws RaftError RAFT_INVALID_OPTION, with a message that says how to fix the option
  */
 export async function resolveClusterOptions(
   given: ClusterOptions,
@@ -111,7 +114,10 @@ export async function resolveClusterOptions(
   return { id, entrance, tags, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
 }
 
-/** A codec of the application carries the commands of the layer too, and values of maps are bytes in them. */
+/**
+ * Checks that a custom codec round-trips bytes. It also encodes the cluster layer's commands, which contain map values
+ * as bytes.
+ */
 function checkCodec(codec: NonNullable<RaftNodeOptions['codec']>): void {
   const sample = { part: 'cluster', command: ['maps', 1, { type: 'set', value: Uint8Array.of(0, 255) }] }
   try {
@@ -126,7 +132,10 @@ function checkCodec(codec: NonNullable<RaftNodeOptions['codec']>): void {
   )
 }
 
-/** A retried call gets the answer that was kept. One of the layer that can't be kept would be lost. */
+/**
+ * Checks that a custom result codec round-trips the cluster layer's results. A retried call gets the cached result, so
+ * an unencodable one would be lost.
+ */
 function checkResultCodec(codec: NonNullable<RaftNodeOptions['resultCodec']>): void {
   const sample = { type: 'alive', process: 1 }
   try {
@@ -163,7 +172,7 @@ function idOf(options: ClusterOptions, members: Readonly<Record<string, string>>
   const host = hostname()
   const named = ids.filter((each) => isNameOf(host, each)).sort((one, other) => other.length - one.length)
   if (named[0] !== undefined) return named[0]
-  // Each start is a new process, which must not be mistaken for the one before.
+  // Without a disk, each start is a new member, so it needs an id that differs from the previous one.
   if (join !== undefined && hasNoStore(options))
     return `${host.replaceAll(/[^\w.-]/g, '-').slice(0, 55)}-${randomBytes(4).toString('hex')}`
   const choice = ids.length === 0 ? 'a name that no other process has' : oneOf(ids)
@@ -173,7 +182,7 @@ function idOf(options: ClusterOptions, members: Readonly<Record<string, string>>
   )
 }
 
-/** `web-1` is the name of the hosts `web-1` and `web-1.example`, and not of `web-10`. */
+/** Returns whether the host name matches the id: `web-1` matches `web-1` and `web-1.example`, but not `web-10`. */
 function isNameOf(host: string, id: string): boolean {
   return host.startsWith(id) && !/^[A-Za-z0-9]/.test(host.slice(id.length))
 }
@@ -235,7 +244,7 @@ function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStor
   return walStorage({ directory: folderOf(directory, id) })
 }
 
-/** A folder for each id: several processes of one machine may be given the same directory. */
+/** Returns a separate folder for each id, because several processes on one machine may share a directory. */
 function folderOf(directory: string, id: string): string {
   return resolvePath(directory, `node-${id}`)
 }
@@ -255,7 +264,7 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
   }
   const own = members !== null && Object.hasOwn(members, id) ? members[id] : undefined
   const address = options.listen ?? own ?? (await freePortFor(options, onWarning))
-  // A name may not resolve yet when its process starts, or may resolve to something in front of this machine.
+  // Don't bind to a host name: it may not resolve yet at startup, or may resolve to a proxy in front of this machine.
   const listen = isNamed(address) ? address.replace(/^.*(?=:\d+$)/, '') : address
   const Tcp = (options as { readonly [TCP_CLASS]?: typeof TcpTransport })[TCP_CLASS] ?? TcpTransport
   return new Tcp({ listen, tls, secret, insecure, onWarning })
@@ -263,12 +272,12 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
 
 async function freePortFor(options: ClusterOptions, onWarning: Place['onWarning']): Promise<string> {
   const { join, tls, secret, insecure } = options
-  // A port that nothing protects is never opened to other machines.
+  // An unprotected port is never exposed to other machines.
   if (join === undefined || (tls === undefined && secret === undefined && insecure !== true)) return LOOPBACK_ANY_PORT
   return (await ownAddressTowards([join].flat(), onWarning)) ?? LOOPBACK_ANY_PORT
 }
 
-/** Whether the machine in `host:port` is given by a name. */
+/** Returns whether the host in `host:port` is a name rather than an IP address or `localhost`. */
 function isNamed(address: string): boolean {
   return !/^(localhost|[\d.]*|\[.*\]):/i.test(address)
 }

@@ -1,5 +1,5 @@
-// The option `signals`: on SIGTERM and SIGINT, all clusters of this process that asked for it close, and then the
-// process ends. It listens only while such a cluster is open.
+// The `signals` option: on SIGTERM or SIGINT, every cluster in this process that enabled it closes, and then the
+// process exits. The handlers are installed only while such a cluster is open.
 import { constants } from 'node:os'
 import { isRaftError } from '../../errors.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -8,25 +8,27 @@ import { processWide } from '../../process-wide.js'
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const
 /**
- * A signal this soon after the first counts as the same one, ms: Ctrl+C reaches a process from the terminal, and again
- * from npm, which passes it on.
+ * A second signal within this time counts as a duplicate of the first, in ms. Ctrl+C reaches a process from the
+ * terminal, and again from npm, which forwards it.
  */
 const ECHO_MS = 500
 
 interface Closable {
-  /** What the application has to finish while the cluster still serves it. */
+  /** The application's shutdown work, which runs while the cluster is still usable. */
   readonly finish: (() => unknown) | undefined
   readonly close: () => Promise<void>
   readonly logger: Logger
 }
 
 const open = new Set<Closable>()
-/** When the first signal came; null before. */
+/** Arrival time of the first signal; null until then. */
 let signalledAt: number | null = null
 
-/** Returns what to call when the cluster has closed, for whatever reason. */
+/**
+ * Registers a cluster to be closed on a signal. Returns a function to call once the cluster has closed, for any reason.
+ */
 export function closeAtSignals(cluster: Closable): () => void {
-  // One copy of the library listens for all: otherwise the first to finish would end the process.
+  // One copy of the library handles signals for all copies; otherwise the first to finish would exit the process.
   return processWide('close-at-signals', () => listenFor)(cluster)
 }
 
@@ -48,13 +50,14 @@ function onSignal(signal: NodeJS.Signals): void {
 
 async function closeAll(): Promise<void> {
   const [first] = open
-  // Closing rejects the calls that wait. A program that doesn't catch that would end before the others were told.
+  // Closing rejects pending calls. A program that doesn't catch those rejections would crash before its peers were
+  // notified.
   process.on('uncaughtException', (error: unknown) => {
     if (first !== undefined && !isOfClosing(error)) reportError(first.logger, {}, 'Uncaught while closing', error)
   })
-  // All of them first: a request may use several clusters.
+  // Run all shutdown functions before closing any cluster, because a request may use several clusters.
   await Promise.all([...open].map(finish))
-  // One that was being opened may come meanwhile.
+  // Loop, because a cluster that was still opening may be added in the meantime.
   while (open.size > 0) await Promise.all([...open].map(close))
 }
 
@@ -71,7 +74,10 @@ async function close(cluster: Closable): Promise<void> {
   open.delete(cluster)
 }
 
-/** An API that receives a task's signal throws its own error, with the reason as the cause. */
+/**
+ * Returns whether the close caused this error. An API that was given a task's signal throws its own error, with the
+ * abort reason as the cause.
+ */
 function isOfClosing(error: unknown): boolean {
   const cause = (error as { readonly cause?: unknown } | null | undefined)?.cause
   return isRaftError(error, 'RAFT_STOPPED') || isRaftError(cause, 'RAFT_STOPPED')
@@ -80,7 +86,7 @@ function isOfClosing(error: unknown): boolean {
 function endBy(signal: NodeJS.Signals): void {
   stopListening()
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
-  // The signal doesn't end a process that has other listeners, nor the first process of a container.
+  // Re-raising the signal doesn't terminate a process that has other listeners, or PID 1 in a container.
   process.exit(128 + constants.signals[signal])
 }
 

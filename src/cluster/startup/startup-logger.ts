@@ -1,15 +1,15 @@
-// A process that waits silently looks like one that works, so this reports what it is waiting for and the transport's
-// errors.
+// Logs what a starting process is waiting for, along with the transport's errors. A process that waits silently would
+// look like one that works.
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 
-/** After this long without an answer, the reason is reported, and again whenever it changes, ms. */
+/** After this long without a response from the cluster, the reason is logged, and again whenever it changes, in ms. */
 const PATIENCE_MS = 5_000
 
 export class StartupLogger {
   readonly #logger: Logger
-  /** Null until the node is followed. */
+  /** The node's clock; null until `follow` is called. */
   #clock: Clock | null = null
   #lastWarning: { readonly text: string; readonly at: number } | null = null
 
@@ -17,14 +17,19 @@ export class StartupLogger {
     this.#logger = logger
   }
 
-  /** Of the transport. While processes start and stop, failed connections are nothing unusual. */
+  /**
+   * Logs a transport warning. Once the node runs it is logged as info, because failed connections are normal while
+   * processes start and stop.
+   */
   warned(warning: string): void {
     if (this.#clock === null) return this.#logger.warn({}, warning)
     this.#lastWarning = { text: warning, at: this.#clock.now() }
     this.#logger.info({}, warning)
   }
 
-  /** Looks at the node now and then, until `over` aborts. A `waitFor` would make each turn of the node compute its status. */
+  /**
+   * Polls the node's status until `over` aborts. Using `waitFor` would make the node compute its status on every turn.
+   */
   follow(node: AnyRaftNode, clock: Clock, over: AbortSignal): void {
     this.#clock = clock
     let said: string | null = null
@@ -35,7 +40,7 @@ export class StartupLogger {
       // A moment without a leader isn't worth reporting.
       if (!ready && !wasReady && explanation !== said) {
         const last = this.#lastWarning
-        // A transport doesn't say when a problem is over.
+        // Include the warning's age, because a transport doesn't report when a problem is resolved.
         const met =
           last === null ? '' : ` Last warning, ${Math.round((clock.now() - last.at) / 1_000)} s ago: ${last.text}`
         this.#logger.warn({ node: node.id }, `The cluster does not answer yet: ${explanation}${met}`)

@@ -1,4 +1,5 @@
-// New jobs: one, many, or a flow over several queues. A job whose id already exists isn't added, but may get a parent.
+// Adds jobs: a single job, a batch, or a flow across several queues. A job whose id already exists isn't added again,
+// but may gain a parent.
 import type { AddedId, FullBull, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
 import { fits, list, wakeIfFree } from './flows.js'
@@ -7,13 +8,16 @@ import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
 import { enqueue } from './moves.js'
 import type { Store } from './store.js'
 
-/** Counted for an id that is made here. */
+/** The longest possible generated id, used to estimate a job's size. */
 const LONGEST_ID = String(Number.MAX_SAFE_INTEGER)
 
 export function add(store: Store, jobs: readonly NewJob[]): readonly AddedId[] | Refused {
   const refused = limitOf(store, jobs)
   if (refused !== null) return { refused }
-  /** They were given a child that has completed, but more children may follow. */
+  /**
+   * Parents that gained an already completed child. They are woken only after the whole batch, because more children
+   * may follow.
+   */
   const parents: JobName[] = []
   const ids = jobs.map((job) => addOne(store, job, parents))
   const lacking = new Set(jobs.flatMap(({ parent }, at) => (parent && isLost(ids[at]) ? keyOf(parent) : [])))

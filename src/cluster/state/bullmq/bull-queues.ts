@@ -1,4 +1,5 @@
-// The queues of `helios-raft/bullmq`: passes each command on to its rule, and then hands out the jobs that it has made ready.
+// The replicated state of `helios-raft/bullmq`. It routes each command to its handler and then dispatches the jobs that
+// became ready.
 import type { StateEmitter } from '../events.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 import { add } from './adding.js'
@@ -18,7 +19,7 @@ import { BullTable } from './table.js'
 const MAKERS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
 
 export class BullQueues implements StatePart<BullCommand, BullAnswer> {
-  /** Read-only. */
+  /** Callers must treat the store as read-only. */
   readonly store: Store = new Store()
   readonly #tell: StateEmitter['tell']
   #loading = new BullTable('')
@@ -49,7 +50,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     this.#settle()
   }
 
-  /** Workers ask for what is due, by their own dates. What only has to be forgotten waits for the next sign of life. */
+  /** Needs no timer: workers request due jobs by their own clocks, and cleanup can wait for the next heartbeat. */
   nextDue(): null {
     return null
   }
@@ -66,7 +67,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
       const job = store.firstToForget
       if (job === undefined) break
-      // Nobody asked for this, so a parent that waits for a failed child must not begin without it.
+      // This eviction wasn't requested by the application, so don't unblock a parent that is waiting for the failed
+      // child.
       store.remove(job)
     }
     this.#settle()

@@ -1,4 +1,4 @@
-// Changes to a job, or to a whole queue, that need no lock.
+// Changes to a job or to a whole queue that don't require the job's lock.
 import type { Asked, Fields, Outcome } from './commands.js'
 import { kindOf, list } from './flows.js'
 import { type BullJob, hasEnded, sizeOf } from './job.js'
@@ -7,7 +7,7 @@ import { line, toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable } from './table.js'
 
-/** What a log row or a setting counts for besides its text. */
+/** Size overhead of a log row or a queue setting, excluding its text. */
 const ROW_SIZE = 8
 
 export function changeJob(
@@ -46,7 +46,7 @@ export function changeJob(
   }
 }
 
-/** Answers 1 while there may be more. */
+/** Moves one batch of jobs back to waiting. Returns 1 if more may remain. */
 export function reviveAll(store: Store, table: BullTable, { stage, until }: Asked<'reviveAll'>): Outcome {
   for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
     const job = table.stages[stage].first
@@ -57,7 +57,7 @@ export function reviveAll(store: Store, table: BullTable, { stage, until }: Aske
   return 1
 }
 
-/** Answers how many fields are new or gone. */
+/** Updates a queue's settings. Returns the number of fields added or removed. */
 export function setMeta(store: Store, table: BullTable, set: Fields, unset: readonly string[]): Outcome {
   const meta = new Map([...table.head.meta, ...set])
   const added = meta.size - table.head.meta.size
@@ -75,7 +75,7 @@ export function pause(store: Store, table: BullTable, isPaused: boolean): number
   return store.emit(table.name, ['event', isPaused ? 'paused' : 'resumed'])
 }
 
-/** Answers whether there was a window. */
+/** Rate-limits the queue for `forMs`, or lifts the limit for 0. Returns 1 if a window was open. */
 export function limit(store: Store, table: BullTable, forMs: number): number {
   const wasOpen = table.head.windowEnd > store.logTime
   const full = { begun: Number.MAX_SAFE_INTEGER, windowEnd: store.logTime + forMs }
@@ -89,7 +89,7 @@ function log(store: Store, job: BullJob, { row, keep }: Asked<'log'>): Outcome {
   let [first, logSize] = [all.length, 0]
   for (; first > least; first--) {
     const size = ROW_SIZE + (all[first - 1]?.length ?? 0)
-    // The latest row stays whatever its length: a command is bounded.
+    // Always keep the latest row, whatever its length; the command size limit bounds it.
     if (logSize > 0 && logSize + size > BULL_LIMITS.logSize) break
     logSize += size
   }

@@ -1,4 +1,4 @@
-// The workers and readers of events of all of BullMQ's queues: how much room each has, and which jobs it has.
+// The workers and event readers of all BullMQ queues, with each client's capacity and assigned jobs.
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation } from '../part.js'
 import type { BullJob } from './job.js'
@@ -19,7 +19,9 @@ export class Clients {
     return this.#all.get(process)?.get(client)
   }
 
-  /** By number: a node that began with a snapshot has them in another order. */
+  /**
+   * Returns a process's clients sorted by number, because insertion order differs on a node that restored a snapshot.
+   */
   of(process: Incarnation): readonly Client[] {
     return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.client - other.client)
   }
@@ -39,7 +41,7 @@ export class Clients {
     this.#enter(own)
   }
 
-  /** Adds a job to the count of the client that has it, or removes it. */
+  /** Adds a job to its client's runs, or removes it. */
   count({ id, run }: BullJob, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.client)
     if (run === null || own === undefined) return
@@ -50,7 +52,7 @@ export class Clients {
     this.#enter(own)
   }
 
-  /** Forgets one that is closed, once its last run has ended. */
+  /** Removes a closed client once its last run has ended. */
   forgetIfOver(process: Incarnation, client: number): void {
     const own = this.get(process, client)
     if (own === undefined || !own.isClosed || own.runs.size > 0) return
@@ -73,7 +75,7 @@ export class Clients {
   }
 }
 
-/** A copy with nothing else in it. */
+/** Returns a copy with only the record's own fields. */
 export function recordOf(given: ClientRecord): ClientRecord {
   const { process, client, name, workerName, maxStalls, max, durationMs, room, turn, isClosed } = given
   return { process, client, name, workerName, maxStalls, max, durationMs, room, turn, isClosed }

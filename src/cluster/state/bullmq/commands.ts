@@ -1,5 +1,6 @@
-// What the backend for BullMQ asks of the state, and the answers it gets. Data, options, results and progress are JSON
-// that nothing here reads. No answer holds a job, because every node keeps answers until they are acknowledged.
+// The commands that the BullMQ backend sends to the state, and their results. Job data, options, return values and
+// progress are opaque JSON here. No result contains a job, because every node retains results until they are
+// acknowledged.
 
 export const STAGES = ['wait', 'prioritized', 'delayed', 'waiting-children', 'active', 'completed', 'failed'] as const
 export type Stage = (typeof STAGES)[number]
@@ -10,7 +11,7 @@ export interface JobName {
   readonly id: string
 }
 
-/** What the failure of a child does to its parent. */
+/** How a child's failure affects its parent. */
 export const ON_FAILURE = ['waits', 'fails', 'continues', 'ignores', 'forgets'] as const
 
 export interface Parent extends JobName {
@@ -19,7 +20,7 @@ export interface Parent extends JobName {
 
 export interface Deduplication {
   readonly id: string
-  /** 0: until the job has finished. */
+  /** Lifetime of the key; 0 means until the job finishes. */
   readonly ttlMs: number
   readonly extends: boolean
   readonly replaces: boolean
@@ -27,7 +28,7 @@ export interface Deduplication {
   readonly keepsLast: boolean
 }
 
-/** What a job takes from its options. Left out means 0 or false. */
+/** The job fields derived from its options. An omitted field means 0 or false. */
 export interface Template {
   readonly opts: string
   readonly priority?: number | undefined
@@ -36,7 +37,7 @@ export interface Template {
 
 export interface NewJob extends Template {
   readonly queue: string
-  /** Left out: the next number of the queue. */
+  /** If omitted, the queue's next sequence number is used. */
   readonly id?: string | undefined
   readonly name: string
   readonly data: string
@@ -47,26 +48,29 @@ export interface NewJob extends Template {
   readonly deduplication?: Deduplication | undefined
 }
 
-/** A worker, a reader of events, or whatever else takes a job. `client` is a number that the process gives to no other. */
+/**
+ * The settings of a client: a worker, an event reader, or anything else that fetches jobs. `client` is a number that is
+ * unique within the process.
+ */
 export interface ClientPlan {
   readonly client: number
-  /** The name under which BullMQ lists it. */
+  /** The name shown in BullMQ's client list. */
   readonly name: string
   readonly workerName: string
   readonly maxStalls: number
-  /** The jobs that may begin in a window, and its length. 0 for no limit. */
+  /** Rate limit: the number of jobs that may start per window (0 for no limit), and the window's length. */
   readonly max: number
   readonly durationMs: number
 }
 
-/** Ends a run. */
+/** Fields common to the commands that end a run. */
 export interface OfRun {
   readonly id: string
-  /** 0: the caller has no lock. Omitted: matches any holder. */
+  /** The run number that the caller has locked: 0 if it has no lock, omitted to match any holder. */
   readonly run?: number | undefined
-  /** The client that takes the next job in this entry. */
+  /** The client that fetches its next job in the same log entry. */
   readonly next?: number | undefined
-  /** The worker of this run is given no more jobs until it asks. */
+  /** If true, this run's worker is assigned no more jobs until it fetches again. */
   readonly rests?: boolean | undefined
   readonly failedReason?: string | undefined
   readonly stacktrace?: string | undefined
@@ -75,14 +79,17 @@ export interface OfRun {
 export interface Finish extends OfRun {
   readonly type: 'finish'
   readonly stage: EndStage
-  /** The result, or the reason. */
+  /** The job's return value, or its failure reason. */
   readonly value: string
   readonly attempts: number
-  /** Which finished jobs of the queue stay, and how many go at once for their age. Left out: all stay. */
+  /**
+   * Retention of the queue's finished jobs: maximum count, maximum age, and how many expired jobs to remove at a time.
+   * If omitted, all are kept.
+   */
   readonly keepCount?: number | undefined
   readonly keepMs?: number | undefined
   readonly keepLimit?: number | undefined
-  /** Minutes of metrics. */
+  /** Number of one-minute metrics data points to keep. */
   readonly points?: number | undefined
 }
 
@@ -91,16 +98,16 @@ export interface Schedule extends Template {
   readonly id: string
   readonly name: string
   readonly data: string
-  /** What is only shown again, as JSON. */
+  /** The scheduler's display-only fields, as JSON. */
   readonly shown: string
-  /** 0: the caller has computed `dueAt`. */
+  /** The repeat interval, or 0 if the caller has computed `dueAt`. */
   readonly everyMs: number
   readonly dueAt: number
   readonly offsetMs: number
   readonly startAt: number
 }
 
-/** The job `after` of a scheduler has begun. */
+/** Schedules a scheduler's next job, once its job `after` has started. */
 export interface Repeat extends Template {
   readonly type: 'repeat'
   readonly id: string
@@ -111,28 +118,31 @@ export interface Repeat extends Template {
 export type Fields = readonly (readonly [name: string, value: string])[]
 
 export type BullRequest =
-  /** All of them, or none if they don't fit. Each names its own queue. */
+  /** Adds all the jobs, or none if they exceed a limit. Each job names its own queue. */
   | { readonly type: 'add'; readonly jobs: readonly NewJob[] }
   | ({ readonly type: 'open' } & ClientPlan)
-  /** With `room` the client is given jobs from now on whenever it has fewer. Without, it takes one. */
+  /**
+   * With `room` (capacity), the client is assigned jobs whenever it has fewer than that. Without it, the client fetches
+   * one job.
+   */
   | { readonly type: 'take'; readonly client: number; readonly room?: number | undefined }
-  /** It is given no more jobs, and returns those of these runs, which never began. */
+  /** Stops assigning jobs to the client, and returns the jobs of these runs, which never started, to the queue. */
   | { readonly type: 'rest'; readonly client: number; readonly runs: readonly number[]; readonly closes: boolean }
   | Finish
   | ({ readonly type: 'delay'; readonly delay: number; readonly isAttempt: boolean } & OfRun)
   | ({ readonly type: 'retry'; readonly isLifo: boolean } & OfRun)
   | ({ readonly type: 'return' } & OfRun)
   | ({ readonly type: 'await'; readonly child?: string | undefined } & OfRun)
-  /** Nobody renewed the lock of this run. */
+  /** Reports that this run's lock expired without being renewed. */
   | { readonly type: 'unlock'; readonly id: string; readonly run: number }
-  /** Jobs without a lock wait again. */
+  /** Moves active jobs whose locks have expired back to waiting. */
   | { readonly type: 'recover'; readonly maxStalls: number }
   | { readonly type: 'data' | 'progress'; readonly id: string; readonly value: string }
-  /** Adds the row, if there is one, and then keeps this many rows. */
+  /** Appends `row`, if given, to the job's log and then trims the log to `keep` rows. */
   | { readonly type: 'log'; readonly id: string; readonly row?: string | undefined; readonly keep: number }
   | { readonly type: 'postpone'; readonly id: string; readonly delay: number }
   | { readonly type: 'prioritize'; readonly id: string; readonly priority: number; readonly isLifo: boolean }
-  /** A job that is delayed or has finished waits again. */
+  /** Moves a delayed or finished job back to waiting. */
   | {
       readonly type: 'revive'
       readonly id: string
@@ -142,24 +152,24 @@ export type BullRequest =
     }
   | { readonly type: 'reviveAll'; readonly stage: EndStage | 'delayed'; readonly until: number }
   | { readonly type: 'remove'; readonly id: string; readonly withChildren: boolean }
-  /** `prune` removes the children that are open, `detach` takes the job from its parent. */
+  /** `prune` removes the job's unprocessed children; `detach` removes the job from its parent. */
   | { readonly type: 'prune' | 'detach'; readonly id: string }
   /** Removes the jobs that the caller has chosen, if they are still at these positions. */
   | { readonly type: 'drop'; readonly ids: readonly string[]; readonly places: readonly number[] }
   | { readonly type: 'obliterate'; readonly isForced: boolean }
-  /** Ends a deduplication key: with `id`, only if that job has it. */
+  /** Removes a deduplication key; with `id`, only if that job holds it. */
   | { readonly type: 'free'; readonly key: string; readonly id?: string | undefined }
   | Schedule
   | Repeat
   | { readonly type: 'unschedule'; readonly id: string }
   | { readonly type: 'meta'; readonly set: Fields; readonly unset: readonly string[] }
   | { readonly type: 'pause'; readonly isPaused: boolean }
-  /** No job begins for that time. 0 ends the window. */
+  /** Prevents jobs from starting for `forMs`. A value of 0 ends the rate-limit window. */
   | { readonly type: 'limit'; readonly forMs: number }
   | { readonly type: 'publish'; readonly fields: Fields }
   | { readonly type: 'trim'; readonly keep: number }
 
-/** `now` is the caller's time, from which BullMQ counts delays and stamps jobs. */
+/** `now` is the caller's wall-clock time, which BullMQ uses for delays and job timestamps. */
 export type BullCommand = BullRequest & { readonly queue: string; readonly now: number }
 export type Asked<Type extends BullRequest['type']> = BullCommand & { readonly type: Type }
 
@@ -186,14 +196,17 @@ export interface Refused {
   readonly refused: Refusal
 }
 
-/** From `add`, for each job: its id, or null if that is the one which was given. */
+/** The result of `add` for one job: its id, or null if that is the id that the caller supplied. */
 export type AddedId = string | null | Refused
 
-/** By the type of the command. All others answer with a number: a count, or 1 for yes. Those that take a job say for how many ms none may begin. */
+/**
+ * Result types by command type. All other commands return a number: a count, or 1 for success. Commands that fetch a
+ * job return the remaining rate-limit delay, in ms.
+ */
 export interface Outcomes {
   readonly add: readonly AddedId[]
   readonly recover: readonly string[]
-  /** The positions in `ids` of those that stay. */
+  /** Indexes into `ids` of the jobs that were not removed. */
   readonly drop: readonly number[]
   readonly schedule: readonly [id: string, delay: number]
   readonly repeat: string | null

@@ -1,17 +1,21 @@
-// Deduplication keys: while a job has one, others with that key aren't added. A key ends with its job, or by log time.
+// Deduplication keys: while a job holds a key, other jobs with that key aren't added. A key is removed when its job
+// finishes, or expires by log time.
 import type { Deduplication, JobName } from './commands.js'
 import type { BullJob } from './job.js'
 import { enqueue, toDelayed } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Key } from './table.js'
 
-/** Also undefined when it has expired but hasn't been removed yet. */
+/** Returns the key, or undefined if it doesn't exist or has expired but not yet been removed. */
 export function keyIn(table: BullTable, name: string, logTime: number): Key | undefined {
   const key = table.keys.get(name)
   return key !== undefined && (key.until === 0 || key.until > logTime) ? key : undefined
 }
 
-/** The id of the job that takes the place of this new one; null if it is to be added, and has the key now. */
+/**
+ * Returns the id of the existing job that makes this one a duplicate, or null if the new job should be added and now
+ * holds the key.
+ */
 export function deduplicate(store: Store, job: BullJob, rule: Deduplication): string | null {
   const table = store.touch(job.queue)
   const key = keyIn(table, rule.id, store.logTime)
@@ -26,7 +30,8 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   const { jobId } = key
   const holder = table.jobs.get(jobId)
   if (rule.replaces && holder?.stage === 'delayed') {
-    // As on Redis, a parent that it gained in the meantime keeps waiting: it must not begin without that work.
+    // As on Redis, a parent that the replaced job has gained keeps waiting, because it must not start without that
+    // work.
     store.remove(holder)
     store.emitOf(holder, 'removed', 'prev', 'delayed')
     tell(job, holder)
@@ -40,7 +45,10 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
   return jobId
 }
 
-/** The job has finished: its key ends unless it has a time, or goes to the job that was kept for now. */
+/**
+ * Handles the key of a finished job: passes it to the duplicate that was held back, if any, or removes it unless it has
+ * a TTL.
+ */
 export function passKeyOn(store: Store, job: BullJob): void {
   const table = store.touch(job.queue)
   const key = keyOfJob(table, job)
@@ -52,7 +60,7 @@ export function passKeyOn(store: Store, job: BullJob): void {
   } else if (key.until === 0) store.setKey(table, key.key, null)
 }
 
-/** The job is removed. */
+/** Removes the key of a job that is being removed. */
 export function freeKey(store: Store, job: BullJob): void {
   const table = store.touch(job.queue)
   const key = keyOfJob(table, job)

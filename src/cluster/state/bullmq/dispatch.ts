@@ -1,5 +1,6 @@
-// Who gets which job. A client takes one, or says how many it has room for: then the entry that makes a job ready gives it out, as with
-// `cluster.queue`. A job stays with its client until the process says otherwise or ends, and is never taken away by log time.
+// Assigns jobs to clients. A client either fetches one job or advertises its capacity, in which case the entry that
+// makes a job ready also assigns it, as with `cluster.queue`. A job stays with its client until the process releases it
+// or ends; it never expires by log time.
 import { MAX_SPAN_MS } from '../command-schema.js'
 import type { Incarnation } from '../part.js'
 import type { Asked, Outcome } from './commands.js'
@@ -9,7 +10,7 @@ import { toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable, Client } from './table.js'
 
-/** BullMQ's exact wording: programs compare them. */
+/** BullMQ's exact wording, because applications compare against it. */
 const STALLED_TOO_OFTEN = 'job stalled more than allowable limit'
 
 export function open(store: Store, command: Asked<'open'>, process: Incarnation): Outcome {
@@ -19,13 +20,16 @@ export function open(store: Store, command: Asked<'open'>, process: Incarnation)
   return 1
 }
 
-/** Undefined unless it is open, and belongs to that queue. */
+/** Returns the client if it is open and belongs to this queue. */
 export function clientOf(store: Store, table: BullTable, process: Incarnation, number: number): Client | undefined {
   const client = store.clients.get(process, number)
   return client?.table === table && !client.isClosed ? client : undefined
 }
 
-/** Returns for how long the rate limit holds jobs back. BullMQ's worker sleeps through that time, so it has no room until it asks again. */
+/**
+ * Handles a fetch, and returns the remaining rate-limit delay. BullMQ's worker sleeps through that delay, so its
+ * capacity is 0 until it fetches again.
+ */
 export function take(store: Store, client: Client, room?: number): number {
   const { table } = client
   promoteDue(store, table)
@@ -65,7 +69,10 @@ export function recover(store: Store, table: BullTable, maxStalls: number): read
   return jobs.map(({ id }) => id)
 }
 
-/** Its jobs wait again at once. After a close that is not a stall, so deployments don't fail jobs. */
+/**
+ * Returns an ended process's jobs to waiting immediately. A clean close doesn't count as a stall, so deployments don't
+ * fail jobs.
+ */
 export function processEnded(store: Store, process: Incarnation, isClosed: boolean): void {
   for (const client of store.clients.of(process)) {
     store.touch(client.table.name)
@@ -79,23 +86,27 @@ export function processEnded(store: Store, process: Incarnation, isClosed: boole
 }
 
 /**
- * Hands out jobs until either the clients with room or the runnable jobs run out.
- * @param author - the process whose entry this is. Any other one may be dead by now
+ * Assigns jobs until there are no more runnable jobs or no more clients with spare capacity.
+ * @param author - the process that proposed this entry. Any other process may be dead by now
  */
 export function settle(store: Store, table: BullTable, author: Incarnation | null): void {
   for (let client = table.free.first; client !== undefined; client = table.free.first) {
     const job = table.next
     if (job === undefined) return
     const isLimited = table.limitedMs(table.maxOr(client.max), store.logTime) > 0
-    // The end of a dead process counts a stall for a job that it never saw. That must neither add up nor fail the job.
+    // A job assigned to a dead process is counted as stalled although it never ran. Such stalls must neither accumulate
+    // nor fail the job.
     const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
-    // A live process sees that its client has no room any more, and asks.
+    // A live process notices that its client's capacity was reset, and fetches again.
     if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
     else give(store, job, client)
   }
 }
 
-/** Uses a worker's time, so a producer whose clock is ahead doesn't make other producers' jobs run early. */
+/**
+ * Moves due delayed jobs to waiting. It uses a worker's clock, so that a producer whose clock is ahead can't make other
+ * producers' jobs run early.
+ */
 export function promoteDue(store: Store, table: BullTable): void {
   for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
     const job = table.stages.delayed.first
@@ -136,7 +147,7 @@ function stall(store: Store, job: BullJob, maxStalls: number): void {
   store.emitOf(job, 'stalled')
 }
 
-/** The latest first: each of them goes to the front, and so they keep their order. */
+/** Returns the runs' jobs, latest first. Each is then pushed to the front of the queue, which preserves their order. */
 function jobsOf({ table, runs }: Client, numbers: readonly number[]): readonly BullJob[] {
   const ids = [...new Set(numbers)].sort((one, other) => other - one).flatMap((number) => runs.get(number) ?? [])
   return ids.flatMap((id) => table.jobs.get(id) ?? [])

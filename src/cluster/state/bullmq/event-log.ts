@@ -1,8 +1,8 @@
-// The latest events of BullMQ's queues. Each node derives them while it applies entries, with the same numbers, and snapshots don't hold
-// them: so nothing that is replicated may depend on what is here.
+// The recent events of the BullMQ queues. Each node derives them, with identical numbers, while applying entries. They
+// aren't in snapshots, so no replicated state may depend on them.
 import { RECORD_SIZE } from './limits.js'
 
-/** Across all queues. Beyond it the oldest are dropped. */
+/** Maximum total size of the events of all queues. Beyond it, the oldest are dropped. */
 const MAX_SIZE = 33_554_432
 
 export interface BullEvent {
@@ -17,7 +17,7 @@ export class EventLog {
   readonly #byQueue = new Map<string, Fifo>()
   #size = 0
 
-  /** @param keep - of its queue */
+  /** @param keep - the maximum number of events to keep for the event's queue */
   add(event: BullEvent, keep: number): void {
     let own = this.#byQueue.get(event.queue)
     if (own === undefined) this.#byQueue.set(event.queue, (own = new Fifo()))
@@ -38,7 +38,7 @@ export class EventLog {
     else while (own !== undefined && own.size > keep) own.shift()
   }
 
-  /** Up to `count` events of the queue that have a greater number. */
+  /** Returns up to `count` events of the queue with a number greater than `number`. */
   after(queue: string, number: number, count: number): readonly BullEvent[] {
     return this.#byQueue.get(queue)?.after(number, count) ?? []
   }
@@ -57,7 +57,7 @@ function sizeOf({ fields }: BullEvent): number {
   return size
 }
 
-/** `shift` of a long array copies all of it. */
+/** A FIFO queue with a head index, because `shift` on a long array copies the whole array. */
 class Fifo {
   #events: (BullEvent | undefined)[] = []
   #first = 0
@@ -74,7 +74,7 @@ class Fifo {
     this.#events.push(event)
   }
 
-  /** Only while there is one. */
+  /** Removes the first event. The queue must not be empty. */
   shift(): BullEvent {
     const event = this.first as BullEvent
     this.#events[this.#first++] = undefined

@@ -1,4 +1,5 @@
-// Parents and children, possibly across queues: what a parent knows of each child, and when it stops waiting for them.
+// Parent-child flows, possibly across queues: what a parent records about each child, and when it stops waiting for
+// them.
 import type { JobName } from './commands.js'
 import { type BullJob, keyOf } from './job.js'
 import { BULL_LIMITS, RECORD_SIZE } from './limits.js'
@@ -14,7 +15,7 @@ export function countOf(store: Store, parent: JobName, kind: Kind): number {
   return familyOf(store, parent)?.[kind].size ?? 0
 }
 
-/** The kind under which its parent lists it; undefined if no parent does. */
+/** Returns the kind under which the parent lists this child, or undefined if it isn't listed. */
 export function kindOf(store: Store, child: BullJob): Kind | undefined {
   const family = child.parent === null ? undefined : familyOf(store, child.parent)
   if (family === undefined) return undefined
@@ -22,12 +23,12 @@ export function kindOf(store: Store, child: BullJob): Kind | undefined {
   return KINDS.find((kind) => family[kind].has(key))
 }
 
-/** Lists a child with its parent under that kind and no other. Null removes it. */
+/** Moves a child to the given kind in its parent's lists. Null removes it from all of them. */
 export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
   const parent = store.job(child.parent)
   if (parent === undefined) return
   const [family, key] = [madeFamily(store.touch(parent.queue), parent.id), keyOf(child)]
-  // The key, and its two parts.
+  // Count the key twice: once whole, and once as its queue and id.
   const size = RECORD_SIZE + 2 * key.length
   let { familySize } = parent
   for (const each of KINDS) {
@@ -50,7 +51,7 @@ export function madeFamily({ families }: BullTable, id: string): Family {
   return family
 }
 
-/** Whether a parent has room for this result or reason. */
+/** Returns whether this result or failure reason can be stored with a parent without exceeding the size limit. */
 export function fits(store: Store, value: string): boolean {
   return store.open.size + value.length <= BULL_LIMITS.openSizeWithResults
 }
@@ -73,7 +74,7 @@ export function childFailed(store: Store, child: BullJob, reason: string): void 
   else if (parent.stage === 'waiting-children') wake(store, parent)
 }
 
-/** The job, if it waits for children although none is open. */
+/** Returns the job if it is waiting for children but has no unprocessed ones left. */
 export function freeParent(store: Store, name: JobName | null): BullJob | undefined {
   const parent = store.job(name)
   return parent?.stage === 'waiting-children' && countOf(store, parent, 'unprocessed') === 0 ? parent : undefined
@@ -84,7 +85,7 @@ export function wakeIfFree(store: Store, name: JobName | null): void {
   if (parent !== undefined) wake(store, parent)
 }
 
-/** Its parent doesn't wait for it any more. Returns whether it did. */
+/** Stops the parent from waiting for this child. Returns whether it was waiting. */
 export function detach(store: Store, child: BullJob): boolean {
   if (kindOf(store, child) !== 'unprocessed') return false
   list(store, child, null)

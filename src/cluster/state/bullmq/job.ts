@@ -1,4 +1,4 @@
-// A job of BullMQ. A record is replaced and never changed, so that a snapshot may keep it.
+// The record of a BullMQ job. Records are replaced rather than mutated, so a snapshot can hold on to them.
 import type { Incarnation } from '../part.js'
 import type { JobName, NewJob, Parent, Stage } from './commands.js'
 
@@ -6,7 +6,7 @@ export interface BullRun {
   readonly number: number
   readonly process: Incarnation
   readonly client: number
-  /** False once its process has said that nobody renewed the lock. */
+  /** False once the run's process has reported that the lock expired. */
   readonly isLocked: boolean
 }
 
@@ -19,42 +19,45 @@ export interface BullJob extends JobName {
   readonly priority: number
   readonly isLifo: boolean
   readonly parent: Parent | null
-  /** Its deduplication key. */
+  /** The job's deduplication key. */
   readonly key: string | null
-  /** The scheduler that made it, and the delay that it was given then. */
+  /** The scheduler that created the job, and the job's initial delay. */
   readonly scheduler: readonly [id: string, delay: number] | null
   readonly stage: Stage
-  /** Orders its stage: the priority, or the date at which it is due, began to wait for children, or finished. */
+  /**
+   * Sort key within the stage: the priority, or the time at which the job is due, began waiting for children, or
+   * finished.
+   */
   readonly rank: number
-  /** Orders jobs of one rank. New with each move, and negative for one that went to the front. */
+  /** Tie-breaker within a rank. Reassigned on each move, and negative for a job pushed to the front. */
   readonly place: number
-  /** Counts its changes, for the digest. */
+  /** Number of changes to this job, for the digest. */
   readonly revision: number
-  /** Only while it is active. */
+  /** The current run; null unless the job is active. */
   readonly run: BullRun | null
   readonly attemptsMade: number
   readonly attemptsStarted: number
   readonly stalls: number
-  /** Its last run ended with its process: the next worker reports the stall. */
+  /** Whether the last run ended because its process did. The next worker reports the stall. */
   readonly isOrphan: boolean
   readonly processedOn: number | null
   readonly processedBy: string
-  /** These are empty for none. */
+  /** In these string fields, an empty string means not set. */
   readonly progress: string
   readonly result: string
   readonly failedReason: string
   readonly stacktrace: string
-  /** The next worker fails it with this reason, and doesn't run it. */
+  /** Deferred failure reason: the next worker fails the job with it instead of running the job. */
   readonly doom: string
   readonly logs: readonly string[]
   readonly logSize: number
-  /** Of what it knows of its children. */
+  /** Size of the records that the job keeps about its children. */
   readonly familySize: number
 }
 
 const NO_LOGS: readonly string[] = []
 
-/** It has no place yet. */
+/** Creates a job record that is not yet positioned in a stage. */
 export function newJob(given: NewJob, id: string): BullJob {
   const { queue, name, data, opts, timestamp, delay = 0, priority = 0, isLifo = false, parent } = given
   // biome-ignore format: one line for what was given, then what becomes of it
@@ -67,7 +70,7 @@ export function newJob(given: NewJob, id: string): BullJob {
   }
 }
 
-/** A copy, so that nothing is stored that isn't counted. */
+/** Copies only the known fields, so that nothing is stored without counting towards the size limits. */
 export function parentOf(parent: Parent | undefined): Parent | null {
   return parent === undefined ? null : { queue: parent.queue, id: parent.id, onFailure: parent.onFailure }
 }
@@ -81,12 +84,12 @@ export function hasEnded({ stage }: BullJob): boolean {
   return stage === 'completed' || stage === 'failed'
 }
 
-/** The fields of the event that reports how it finished. */
+/** Returns the fields of a finished job's `completed` or `failed` event. */
 export function endFieldsOf({ stage, result, failedReason }: BullJob): readonly string[] {
   return [...(stage === 'completed' ? ['returnvalue', result] : ['failedReason', failedReason]), 'prev', 'active']
 }
 
-/** What it counts towards a bound. */
+/** Returns the job's size for the purpose of the limits. */
 export function sizeOf(job: BullJob): number {
   const { id, name, data, opts, parent, key, scheduler, progress, result, failedReason, stacktrace } = job
   const given = id.length + name.length + data.length + opts.length + (key?.length ?? 0) + (scheduler?.[0].length ?? 0)
