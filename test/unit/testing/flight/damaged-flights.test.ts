@@ -27,7 +27,7 @@ test.each([
   ['no state and no start', { ...ORIGIN, start: null }, { type: 'tick', now: 2_000 }],
   ['nothing as an event', ORIGIN, undefined],
   ['an event without a time', ORIGIN, { type: 'tick' }],
-])('a recording with %s is damaged, and says where', async (_what, origin, event) => {
+])('replay rejects a recording with %s as corrupt, and names the byte offset', async (_what, origin, event) => {
   const damage = { name: 'RaftError', code: 'RAFT_CORRUPTION', message: /damaged at byte \d+/ }
   await expect(replay(flightOf(origin, event))).rejects.toMatchObject({
     ...damage,
@@ -35,7 +35,7 @@ test.each([
   })
 })
 
-test('bytes that were left out share their memory, and can be no more than a frame has', () => {
+test('redacted byte arrays share one buffer, and cannot be larger than a frame', () => {
   const reader = new PlainReader()
   const count = [0x80, 0x80, 0x40] // a MiB
   reader.open(Uint8Array.of(TAG.zeros, ...count, TAG.zeros, ...count))

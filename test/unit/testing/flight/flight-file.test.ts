@@ -45,7 +45,7 @@ async function beginningsOf(recording: Uint8Array): Promise<string[]> {
 }
 
 describe('flightRecorder with a file', () => {
-  it('holds all of it when its node has stopped, where the process may end at once', async () => {
+  it('the recording file is complete as soon as the node has stopped, so the process can exit immediately', async () => {
     const recorder = flightRecorder({ file })
     const { detach, core } = recordSolo(recorder, 100)
     detach()
@@ -57,7 +57,7 @@ describe('flightRecorder with a file', () => {
     expect(statSync(file).mode & 0o777).toBe(0o600)
   })
 
-  it('is bounded by two files, which together are replayed', async () => {
+  it('the recording rotates between two files within maxBytes, which replay separately and together', async () => {
     const recorder = flightRecorder({ file, maxBytes })
     const watched = new WatchedCore(recorder, soloStart())
     for (let now = 1_001; now < 9_000; now++) {
@@ -75,7 +75,7 @@ describe('flightRecorder with a file', () => {
     expect(Buffer.from(recorder.dump()).equals(both())).toBe(true)
   })
 
-  it('goes on behind an earlier life, without what its end cut off', async () => {
+  it('a new incarnation appends to the recording file, dropping a truncated tail', async () => {
     recordSolo(flightRecorder({ file }), 5).detach()
     const whole = statSync(file).size
     appendFileSync(file, readFileSync(file).subarray(0, whole - 10))
@@ -91,7 +91,7 @@ describe('flightRecorder with a file', () => {
       (text: Buffer) => Buffer.from(text.toString('latin1').replace(/"build":"\w{4}/, '"build":"0000'), 'latin1'),
     ],
     ['that is no recording', () => Buffer.from('{"format":"something else"}\n')],
-  ])('lays a file %s aside', async (_, alter) => {
+  ])('flightRecorder rotates away an existing file %s', async (_, alter) => {
     const other = join(directory, 'deeper', 'other')
     recordSolo(flightRecorder({ file: other }), 5).detach()
     const altered = alter(readFileSync(other))
@@ -101,14 +101,14 @@ describe('flightRecorder with a file', () => {
     expect(await beginningsOf(readFileSync(file))).toEqual(['init'])
   })
 
-  it('writes in the background, without anyone who asks for it', async () => {
+  it('flightRecorder writes to its file in the background, without an explicit flush', async () => {
     const watched = recordSolo(flightRecorder({ file }), 2_000)
     await written(64 * 1024)
     expect((await replay(readFileSync(file))).divergedAt).toBeNull()
     watched.detach()
   })
 
-  it('leaves out what is too large for its room, and goes on behind it', async () => {
+  it('flightRecorder skips an event too large for its buffer, and resumes after it', async () => {
     const recorder = flightRecorder({ file, maxBytes })
     const watched = recordSolo(recorder, 1)
     const large = new Uint8Array(HALF)
@@ -119,7 +119,7 @@ describe('flightRecorder with a file', () => {
     expect(await beginningsOf(recorder.dump())).toEqual(['init', 'resume'])
   })
 
-  it('ends with one warning when the disk can not be written, and its node goes on', () => {
+  it('flightRecorder stops with one warning if the file cannot be written, and the node continues', () => {
     writeFileSync(join(directory, 'deeper'), 'a file where a directory is needed')
     const warnings: unknown[] = []
     const logger: Logger = {

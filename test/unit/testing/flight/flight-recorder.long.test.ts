@@ -5,7 +5,7 @@ import { recordSeed } from './flights.js'
 
 describe('flightRecorder', () => {
   it.each(['default', 'snapshots', 'membership', 'sessions', 'storage'] as const)(
-    'records what cores of the profile %s take, and they take the same steps again',
+    'recordings from the %s profile replay without diverging',
     async (profile) => {
       for (const [node, { recorder, steps }] of await recordSeed(1n, { profile })) {
         expect(await replay(recorder.dump()), node).toEqual({ steps, divergedAt: null })
@@ -15,7 +15,7 @@ describe('flightRecorder', () => {
   )
 
   it.each(['default', 'snapshots', 'membership', 'sessions'] as const)(
-    'replays the rest when the oldest part was dropped, also without payloads, in the profile %s',
+    'a redacted recording still replays after its oldest part was dropped, in the %s profile',
     async (profile) => {
       const maxBytes = 64 * 1024
       let dropped = 0

@@ -37,13 +37,13 @@ async function* inChunks(bytes: Uint8Array, size: number): AsyncGenerator<Uint8A
 }
 
 describe('flightRecorder', () => {
-  it('records what cores take, and they take the same steps again', async () => {
+  it('the recording of every node in a simulated run replays without diverging', async () => {
     for (const [node, { recorder, steps }] of await recordSeed(22n)) {
       expect(await replay(recorder.dump()), node).toEqual({ steps, divergedAt: null })
     }
   })
 
-  it('keeps an eighth less than all of its room at least, and says how much is missing', async () => {
+  it('a full recorder retains most of maxBytes, and its replay starts with the number of dropped steps', async () => {
     const maxBytes = 64 * 1024
     const recorder = flightRecorder({ maxBytes })
     const { core } = recordSolo(recorder, 5_000)
@@ -58,7 +58,7 @@ describe('flightRecorder', () => {
     expect(steps.at(-1)?.status).toMatchObject({ role: 'leader', commitIndex, lastApplied, lastIndex: log.lastIndex })
   })
 
-  it('goes on with the timings that its node had changed', async () => {
+  it('replay of a truncated recording uses the timings that the node was reconfigured with', async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     const watched = recordSolo(recorder, 10)
     const timings = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 }
@@ -70,7 +70,7 @@ describe('flightRecorder', () => {
     expect(divergedAt).toBeNull()
   })
 
-  it('keeps no payload when asked not to, and every configuration', async () => {
+  it('redactPayloads removes command payloads, and the recording still replays identically', async () => {
     const secret = Buffer.from('hunter2 hunter2')
     const plain = flightRecorder()
     recordSolo(plain, 3, secret)
@@ -82,7 +82,7 @@ describe('flightRecorder', () => {
     expect({ steps, divergedAt }).toEqual(whole)
   })
 
-  it('records each life of its node behind the other, also after one that nobody stopped', async () => {
+  it('flightRecorder records successive incarnations of its node, even after one that was never stopped', async () => {
     const recorder = flightRecorder()
     const first = recordSolo(recorder, 10)
     const second = new WatchedCore(recorder, soloStart(2))
@@ -97,7 +97,7 @@ describe('flightRecorder', () => {
     expect(begins).toMatchObject([{ options: { boot: 1 } }, { options: { boot: 2 } }])
   })
 
-  it('records the event at which a core found itself wrong', async () => {
+  it('flightRecorder records the event on which the core threw', async () => {
     const recorder = flightRecorder()
     const watched = recordSolo(recorder, 2)
     watched.fail({ type: 'applied', now: 20_000, index: 1_000 }, false)
@@ -111,13 +111,13 @@ describe('flightRecorder', () => {
     expect((await replay(healed)).divergedAt).not.toBeNull()
   })
 
-  it('serves one node', () => {
+  it('a flight recorder cannot be attached to a second node', () => {
     const recorder = flightRecorder()
     attach(recorder, 'a')
     expect(() => attach(recorder, 'b')).toThrow(/^the flight recorder of node 'a' was given to 'b' too/)
   })
 
-  it('ends with one warning, and never throws, at what it can not record', async () => {
+  it('flightRecorder stops with one warning, and does not throw, on an event that it cannot serialize', async () => {
     const recorder = flightRecorder()
     const warnings: unknown[] = []
     const nothing = (): void => {}
@@ -138,11 +138,11 @@ describe('flightRecorder', () => {
     [{ maxbytes: 65_536 }, /^unknown option of flightRecorder 'maxbytes': use file, maxBytes or redactPayloads/],
     [{ redactPayloads: 'yes' }, /^redactPayloads is 'yes'/],
     [5, /^the argument of flightRecorder is 5/],
-  ])('refuses the options %j', (options, message) => {
+  ])('flightRecorder rejects the options %j', (options, message) => {
     expect(() => flightRecorder(options as never)).toThrow(message)
   })
 
-  it.each([65_536, 1_073_741_824])('takes maxBytes %d', (maxBytes) => {
+  it.each([65_536, 1_073_741_824])('flightRecorder accepts maxBytes %d', (maxBytes) => {
     expect(flightRecorder({ maxBytes }).dump()).toHaveLength(0)
   })
 })
@@ -154,13 +154,13 @@ describe('replay of a recording', () => {
     return recorder
   }
 
-  it('takes it in chunks of any size', async () => {
+  it('replay reads a recording in chunks of any size', async () => {
     const recording = recorded().dump()
     const whole = await replay(recording)
     for (const size of [1, 7, 1_000, 1 << 20]) expect(await replay(inChunks(recording, size))).toEqual(whole)
   })
 
-  it('ends where the process ended in the midst of a write', async () => {
+  it('replay stops cleanly at a final frame that was cut off mid-write', async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     recordSolo(recorder, 300)
     const recording = recorder.dump()
@@ -171,7 +171,7 @@ describe('replay of a recording', () => {
     expect(cut.steps).toBeGreaterThan(whole.steps / 2)
   })
 
-  it('names the byte from which on it is damaged', async () => {
+  it('replay of a corrupt recording names the byte offset of the damage', async () => {
     const recording = recorded().dump()
     const bent = Uint8Array.from(recording)
     const at = recording.length - 20
@@ -183,7 +183,7 @@ describe('replay of a recording', () => {
     )
   })
 
-  it('stops at the first event that was changed', async () => {
+  it('replay diverges at the first event that was altered', async () => {
     const recorder = flightRecorder()
     recordSolo(recorder, 50, Buffer.from('abc'))
     const recording = recorder.dump()
@@ -194,7 +194,7 @@ describe('replay of a recording', () => {
     expect(reader.divergedAt).toBeLessThan(15)
   })
 
-  it('refuses that of another build, and says both', async () => {
+  it('replay rejects a recording from another build or version, and names both', async () => {
     const recording = recorded().dump()
     const [, build = ''] = /"build":"(\w{16})"/.exec(Buffer.from(recording).toString('latin1')) ?? []
     const [, library = ''] = /"library":"([^"]+)"/.exec(Buffer.from(recording).toString('latin1')) ?? []

@@ -17,8 +17,8 @@ function travelled(values: readonly unknown[], isRedacting = false): unknown[] {
   })
 }
 
-describe('plain data', () => {
-  it('comes back as it was, with its types and its order', () => {
+describe('PlainWriter and PlainReader', () => {
+  it('plain data round-trips with its types and key order', () => {
     const [leaf, key] = [
       fc.oneof(fc.string({ unit: 'binary' }), fc.double(), fc.integer(), fc.constant(undefined)),
       fc.string(),
@@ -46,7 +46,7 @@ describe('plain data', () => {
     )
   })
 
-  it('writes names and short texts once', () => {
+  it('PlainWriter writes field names and short strings only once', () => {
     const writer = new PlainWriter(false)
     const sizes = [1, 2, 3].map((term) => {
       writer.value({ type: 'heartbeat', term, addedAt: 0 })
@@ -55,12 +55,12 @@ describe('plain data', () => {
     expect(sizes).toEqual([36, 6, 6])
   })
 
-  it('has no end of what it takes behind the texts and shapes that get a number', () => {
+  it('plain data still round-trips after the string and shape tables are full', () => {
     const values = Array.from({ length: 4_100 }, (_, at) => ({ [`name ${at}`]: `text ${at}` }))
     expect(travelled([...values, ...values])).toEqual([...values, ...values])
   })
 
-  it('keeps of bytes how many they are, when asked to, but for configurations and digests', () => {
+  it('redaction keeps only the length of byte arrays, except for configurations and digests', () => {
     const data = Uint8Array.of(1, 2, 3)
     const zeros = new Uint8Array(3)
     expect(
@@ -93,14 +93,14 @@ describe('plain data', () => {
     ])
   })
 
-  it('refuses a cycle, and what is no data', () => {
+  it('PlainWriter rejects cycles and values that are not plain data', () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
     expect(() => travelled([cycle])).toThrow('deeper than 32')
     expect(() => travelled([{ big: 1n }])).toThrow('a bigint is no plain data')
   })
 
-  it('is never read beyond its end', () => {
+  it('PlainReader throws on truncated input instead of reading past the end', () => {
     const writer = new PlainWriter(false)
     writer.value({ type: 'text', list: [1, 2.5, 'x'.repeat(100)], bytes: new Uint8Array(9), map: new Map([[1, 2]]) })
     const bytes = writer.take()

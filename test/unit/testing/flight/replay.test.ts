@@ -61,20 +61,20 @@ describe('replay', () => {
     lines = await traceOf(RICH_SEED)
   })
 
-  it('takes the same steps again', async () => {
+  it('a simulator trace replays without diverging', async () => {
     const { steps, divergedAt } = await replay(lines.join('\n'))
     expect(divergedAt).toBeNull()
     expect(steps).toBeGreaterThan(50)
   })
 
-  it('takes the same steps again where clients count replicas', async () => {
+  it('a trace in which clients count replicas replays without diverging', async () => {
     const trace: string[] = []
     await runSeed(1n, { profile: 'sessions', onTrace: (line) => trace.push(line) })
     lineOf(trace, 'replicas')
     expect((await replay(trace.join('\n'))).divergedAt).toBeNull()
   }, 180_000)
 
-  it('goes the way of a seeded bug with the bug, up to where a core found itself wrong, and another way without it', async () => {
+  it("a seeded bug's trace replays up to the core's failure with the bug enabled, and diverges without it", async () => {
     const bug = 'truncate-always'
     const trace = await firstTrace(bug, (lines) => lines.some((line) => line.includes('"step":"failed"')))
     expect((await replay(trace.join('\n'))).divergedAt).toBeNull()
@@ -84,7 +84,7 @@ describe('replay', () => {
     expect(divergedAt).toBeLessThanOrEqual(lineOf(trace, 'failed'))
   })
 
-  it('shows each event with the status of its node after it', async () => {
+  it("replay passes each event to onStep, with the node's status after it", async () => {
     const steps: ReplayedStep[] = []
     const result = await replay(lines.join('\n'), { onStep: (step) => steps.push(step) })
     expect(result.steps).toBe(steps.length)
@@ -103,7 +103,7 @@ describe('replay', () => {
       expect(JSON.parse(lines[number - 1] as string)).toMatchObject({ number, node })
   })
 
-  it('reads bytes in any chunks, with or without a line feed at the end', async () => {
+  it('replay reads a trace in chunks of any size, with or without a trailing newline', async () => {
     const whole = await replay(lines.join('\n'))
     const bytes = new TextEncoder().encode(`${lines.join('\n')}\n`)
     expect(await replay(inChunks(bytes, 1_000))).toEqual(whole)
@@ -126,12 +126,12 @@ describe('replay', () => {
     ['commit', (line: Fields) => Object.assign(line, { last: 1_000 })],
     ['becomeLeader', (line: Fields) => Object.assign(line, { term: 50 })],
     ['configuration', (line: Fields) => Object.assign(line, { index: 3 })],
-  ])('diverges at an altered line of step %s', async (step, alter) => {
+  ])("replay diverges at an altered '%s' line", async (step, alter) => {
     const number = lineOf(lines, step)
     expect((await replay(altered(lines, number, alter))).divergedAt).toBe(number)
   })
 
-  it('diverges when a core takes an event that was never there', async () => {
+  it('replay diverges when the core takes a step that is missing from the trace', async () => {
     const number = lineOf(lines, 'becomeFollower')
     const without = lines
       .filter((_, at) => at !== number - 1)
@@ -139,7 +139,7 @@ describe('replay', () => {
     expect((await replay(without.join('\n'))).divergedAt).toBe(number)
   })
 
-  it('names the line at which one is missing, doubled, damaged or cut off', async () => {
+  it('replay names the trace line that is missing, duplicated, corrupt or truncated', async () => {
     const drop = lines.filter((_, at) => at !== 99)
     expect(await codeOf(drop.join('\n'))).toMatch(/^RAFT_CORRUPTION: line 100 of the trace says that it is line 101/)
     const twice = [...lines.slice(0, 100), ...lines.slice(99)]
@@ -165,7 +165,7 @@ describe('replay', () => {
     )
   })
 
-  it('refuses a trace of another format or of another version of the library', async () => {
+  it('replay rejects a trace with another format version or library version', async () => {
     const format = altered(lines, 1, (header) => Object.assign(header, { version: 2 }))
     expect(await codeOf(format)).toMatch(/^RAFT_VERSION: the trace has format version 2, this library reads 1/)
     const library = altered(lines, 1, (header) => Object.assign(header, { library: '9.9.9' }))

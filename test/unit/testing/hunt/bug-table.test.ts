@@ -11,7 +11,7 @@ const result = (bug: string, seeds: number | null): HuntResult => {
 }
 
 describe('the table of seeded bugs', () => {
-  it('names each bug once, with what is done wrong and its hazard', () => {
+  it('every seeded bug has a unique name, a description and a hazard', () => {
     expect(new Set(bugNames()).size).toBe(bugNames().length)
     for (const [name, { description, hazard }] of Object.entries(BUGS)) {
       expect(name).toMatch(/^[a-z0-9]+(-[a-z0-9]+)*$/)
@@ -20,7 +20,7 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it('has the bugs of every file, and none hides another of the same name', async () => {
+  it('BUGS includes the bugs of every file, with no name collisions', async () => {
     const folder = new URL('../../../../src/testing/bugs/', import.meta.url)
     const files = readdirSync(folder).filter((file) => file.endsWith('.ts'))
     const modules: object[] = await Promise.all(files.map((file) => import(fileURLToPath(new URL(file, folder)))))
@@ -28,7 +28,7 @@ describe('the table of seeded bugs', () => {
     expect(tables.flatMap(([, table]) => Object.keys(table)).sort()).toEqual(bugNames().toSorted())
   })
 
-  it('is written with a row for each bug, also for one that was not found', () => {
+  it('markdownTable has a row for each bug, including one that was not found', () => {
     const table = markdownTable(
       rowsOf(
         bugNames(),
@@ -40,7 +40,7 @@ describe('the table of seeded bugs', () => {
     expect(table).toContain(`Found ${bugNames().length - 1} of ${bugNames().length} bugs.`)
   })
 
-  it('is in the docs with exactly these bugs, as they are described here', () => {
+  it('seeded-bugs.md lists exactly the bugs in BUGS, with the same descriptions and hazards', () => {
     const page = readFileSync(
       fileURLToPath(new URL('../../../../docs/internals/seeded-bugs.md', import.meta.url)),
       'utf8',
@@ -52,7 +52,7 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it('gives the median and the worst of several hunts, and the checks by how often they found it', () => {
+  it("a bug's row shows the median and worst seed count, and the detecting checks by frequency", () => {
     const [bug = ''] = bugNames()
     const results = [result(bug, 9), { ...result(bug, 1), check: 'step' as const }, result(bug, 4)]
     const [row] = rowsOf([bug], results)
@@ -61,7 +61,7 @@ describe('the table of seeded bugs', () => {
     expect(markdownTable(row === undefined ? [] : [row], 'Here.')).toContain('| 4 | 9 | liveness, step |')
   })
 
-  it('counts a bug as found only if every hunt found it', () => {
+  it('a bug counts as found only if every repeated search found it', () => {
     const [one = '', other = ''] = bugNames()
     const rows = rowsOf([one, other], [result(one, 3), result(one, null), result(other, 7)])
     expect(rows.map(({ isFound }) => isFound)).toEqual([false, true])
@@ -69,7 +69,7 @@ describe('the table of seeded bugs', () => {
     expect(markdownTable(rows, 'Here.')).toContain('| not found | not found |')
   })
 
-  it('is written between its markers, and nowhere else', () => {
+  it('withTable replaces only the text between the markers, and returns null without them', () => {
     const page = 'before\n<!-- begin: npm run bugs -->\nold\n<!-- end: npm run bugs -->\nafter\n'
     expect(withTable(page, 'new')).toBe(page.replace('old', 'new'))
     expect(withTable('before\n<!-- end: npm run bugs -->\n', 'new')).toBeNull()

@@ -35,31 +35,34 @@ function run(
 const orders = { first: () => 0, last: (open: number) => open - 1, middle: (open: number) => open >> 1 }
 
 describe('HuntPlan', () => {
-  it.each(Object.keys(orders))('ends each hunt with its first violation, whichever thread is faster: %s', (order) => {
-    const pick = orders[order as keyof typeof orders]
-    for (let threads = 1; threads <= 4; threads++) {
-      const { results } = run({ 0: [3, 4, 5], 1: [0], 2: [], 3: [6] }, { maxSeeds: 7, threads, pick })
-      expect(results.map(({ bug, seeds }) => [bug, seeds])).toEqual([
-        ['bug-0', 4],
-        ['bug-1', 1],
-        ['bug-2', null],
-        ['bug-3', 7],
-      ])
-    }
-  })
+  it.each(Object.keys(orders))(
+    "HuntPlan reports each bug's lowest failing seed, whichever thread finishes first: %s",
+    (order) => {
+      const pick = orders[order as keyof typeof orders]
+      for (let threads = 1; threads <= 4; threads++) {
+        const { results } = run({ 0: [3, 4, 5], 1: [0], 2: [], 3: [6] }, { maxSeeds: 7, threads, pick })
+        expect(results.map(({ bug, seeds }) => [bug, seeds])).toEqual([
+          ['bug-0', 4],
+          ['bug-1', 1],
+          ['bug-2', null],
+          ['bug-3', 7],
+        ])
+      }
+    },
+  )
 
-  it('runs nothing beyond what it needs on one thread', () => {
+  it("with one thread, HuntPlan runs no seed after a bug's first violation", () => {
     expect(run({ 0: [3], 1: [0], 2: [] }, { maxSeeds: 7, threads: 1, pick: orders.first }).taskCount).toBe(4 + 1 + 7)
   })
 
-  it('lets a thread that has nothing left help with a hunt that goes on', () => {
+  it('HuntPlan lets an idle thread help with an unfinished search', () => {
     const plan = new HuntPlan([{ bug: 'slow', firstSeed: 5n }], 10, () => {})
     const [one, other] = [plan.take(0), plan.take(1)]
     expect([one?.attempt, other?.attempt]).toEqual([0, 1])
     expect(plan.seedOf(other ?? { hunt: 0, attempt: 0 })).toBe(6n)
   })
 
-  it('waits for the seeds before a violation before it says which one was first', () => {
+  it('HuntPlan waits for all earlier seeds before it reports a violation as the first', () => {
     const results: HuntResult[] = []
     const plan = new HuntPlan([{ bug: 'one', firstSeed: 1n }], 10, (result) => results.push(result))
     const [early, late] = [plan.take(0) as HuntTask, plan.take(1) as HuntTask]

@@ -3,7 +3,7 @@ import { parseBenchArguments } from '../../../tools/src/linearizability/bench-ar
 import { UsageError } from '../../../tools/src/base/command-line.js'
 
 describe('parseBenchArguments', () => {
-  it('checks a million operations of seed 1 unless told otherwise', () => {
+  it('parseBenchArguments defaults to one million operations and seed 1', () => {
     const assumed = { operationCount: 1_000_000, seed: 1n, isStrict: false, wantsHelp: false }
     expect(parseBenchArguments([])).toEqual(assumed)
     expect(parseBenchArguments(['--operations', '10000', '--seed', '7', '--strict'])).toEqual({
@@ -20,7 +20,7 @@ describe('parseBenchArguments', () => {
     [['--operations', '1e6'], /--operations is '1e6'/],
     [['--seed', '18446744073709551616'], /--seed is/],
     [['--speed', '9'], /--speed/],
-  ])('refuses %j and names it', (argv, message) => {
+  ])('parseBenchArguments rejects %j with an explanation', (argv, message) => {
     expect(() => parseBenchArguments(argv)).toThrow(UsageError)
     expect(() => parseBenchArguments(argv)).toThrow(message)
   })

@@ -14,24 +14,27 @@ const seeds = sized({ quick: [1n], long: [1n, 2n, 3n, 4n] })
 const cases = shapes.flatMap((shape) => seeds.map((seed) => [seed, shape] as const))
 
 describe('checkLinearizability on generated histories', () => {
-  it.each(cases)('seed %s: finds what a correct store did ok, in %j', (seed, shape) => {
+  it.each(cases)('seed %s: a history from a correct store is linearizable, with %j', (seed, shape) => {
     const history = correctHistory(new SimulationRandom(seed), shape)
     expect(checkLinearizability(models.kv(), history)).toEqual({ verdict: 'ok', failure: null })
   })
 
-  it.each(cases)('seed %s: finds one stale read, and nothing without it, in %j', (seed, shape) => {
-    const history = correctHistory(new SimulationRandom(seed), shape)
-    const culprit = plantStaleRead(history)
-    const { verdict, failure } = checkLinearizability(models.kv(), history)
-    expect(verdict).toBe('illegal')
-    expect(failure?.key).toBe(culprit.input.key)
-    expect(failure?.window).toContain(culprit)
-    expect(failure?.window.length).toBeLessThan(10)
-    const others = history.filter((operation) => operation !== culprit)
-    expect(checkLinearizability(models.kv(), others).verdict).toBe('ok')
-  })
+  it.each(cases)(
+    'seed %s: one planted stale read is detected, and the history is ok without it, with %j',
+    (seed, shape) => {
+      const history = correctHistory(new SimulationRandom(seed), shape)
+      const culprit = plantStaleRead(history)
+      const { verdict, failure } = checkLinearizability(models.kv(), history)
+      expect(verdict).toBe('illegal')
+      expect(failure?.key).toBe(culprit.input.key)
+      expect(failure?.window).toContain(culprit)
+      expect(failure?.window.length).toBeLessThan(10)
+      const others = history.filter((operation) => operation !== culprit)
+      expect(checkLinearizability(models.kv(), others).verdict).toBe('ok')
+    },
+  )
 
-  it('takes twenty thousand operations on one register without recursion', () => {
+  it('checkLinearizability handles 20,000 operations on one register without overflowing the stack', () => {
     const history: Operation<any, any>[] = Array.from({ length: 20_000 }, (_, n) => ({
       client: n % 2,
       input: n % 2 === 0 ? { op: 'write', value: String(n) } : { op: 'read' },

@@ -14,8 +14,8 @@ function bare(model: LinearizabilityModel<unknown, any, any>): LinearizabilityMo
   return rest
 }
 
-describe('checkLinearizability beside brute force', () => {
-  it.each(names)('%s: gives the same verdict for any history of eight operations', (name) => {
+describe('checkLinearizability compared with brute force', () => {
+  it.each(names)('%s: checkLinearizability agrees with brute force on histories of up to eight operations', (name) => {
     const { model } = objects[name]
     const counts = { ok: 0, illegal: 0, undecided: 0 }
     const property = fc.property(arbHistory(objects[name]), (history) => {
@@ -30,27 +30,24 @@ describe('checkLinearizability beside brute force', () => {
     expect(counts.illegal).toBeGreaterThan(CASES / 10)
   })
 
-  it.each(names)(
-    '%s: finds a window that is illegal whatever the others did, and that needs each of its own',
-    (name) => {
-      const { model } = objects[name]
-      let windows = 0
-      const property = fc.property(arbHistory(objects[name]), (history) => {
-        const { failure } = checkLinearizability(model(), history)
-        if (failure === null) return
-        windows += 1
-        expect(bruteForce(model(), failure.window)).toBe('illegal')
-        expect(bruteForce(model(), onlyCertain(history, failure.window))).toBe('illegal')
-        for (const operation of failure.window) {
-          const others = failure.window.filter((other) => other !== operation)
-          expect(bruteForce(model(), onlyCertain(history, others))).toBe('ok')
-        }
-        expect(failure.text.split('\n')).toHaveLength(failure.window.length + 1)
-      })
-      fc.assert(property, { numRuns: 1_000 })
-      expect(windows).toBeGreaterThan(100)
-    },
-  )
+  it.each(names)('%s: the failure window is minimal, and illegal regardless of the other operations', (name) => {
+    const { model } = objects[name]
+    let windows = 0
+    const property = fc.property(arbHistory(objects[name]), (history) => {
+      const { failure } = checkLinearizability(model(), history)
+      if (failure === null) return
+      windows += 1
+      expect(bruteForce(model(), failure.window)).toBe('illegal')
+      expect(bruteForce(model(), onlyCertain(history, failure.window))).toBe('illegal')
+      for (const operation of failure.window) {
+        const others = failure.window.filter((other) => other !== operation)
+        expect(bruteForce(model(), onlyCertain(history, others))).toBe('ok')
+      }
+      expect(failure.text.split('\n')).toHaveLength(failure.window.length + 1)
+    })
+    fc.assert(property, { numRuns: 1_000 })
+    expect(windows).toBeGreaterThan(100)
+  })
 })
 
 /** All others may or may not have happened. Operations of other keys are not in the way. */

@@ -26,16 +26,16 @@ const exploding: readonly KvOperation[] = [
 ]
 
 describe('checkLinearizability', () => {
-  it('finds an empty history ok, whatever the time', () => {
+  it('an empty history is linearizable, even with a timeout of 0', () => {
     expect(checkLinearizability(models.kv(), [], { timeoutMs: 0 })).toEqual({ verdict: 'ok', failure: null })
   })
 
-  it('refuses an operation that the model does not know, rather than to take it for one that does nothing', () => {
+  it('checkLinearizability throws on an operation unknown to the model, instead of treating it as a no-op', () => {
     const put = { op: 'put', key: 'a', value: 'b' } as unknown as KvInput
     expect(() => verdictOf([op(put, [0, 1], true)])).toThrow(/"op":"put".*must be get, set, del, cas, add/)
   })
 
-  it('stops shrinking a failure when the time runs out', () => {
+  it('checkLinearizability stops shrinking a failure when it times out', () => {
     const writes = [0, 1, 2, 3, 4].map((at) => op(set('a', `${at}`), [2 * at, 2 * at + 1], true))
     const check = () => checkLinearizability(models.kv(), [...writes, op(get('a'), [10, 11], '0')], { timeoutMs: 1 })
     const now = vi.spyOn(performance, 'now').mockReturnValue(0)
@@ -46,12 +46,12 @@ describe('checkLinearizability', () => {
     expect(check()).toMatchObject({ verdict: 'illegal', failure: { window: { length: 6 } } })
   })
 
-  it('is undecided when the time ran out', () => {
+  it("the verdict is 'undecided' if the search times out", () => {
     expect(verdictOf(exploding, 30)).toBe('undecided')
     expect(verdictOf([op(get('a'), [0, 1], null)], 0)).toBe('undecided')
   })
 
-  it('finds the easy illegal key beside one that explodes', () => {
+  it("checkLinearizability finds an easy illegal key even if another key's search is infeasible", () => {
     const easy = [op(set('easy', 'a'), [0, 1], true), op(set('easy', 'b'), [2, 3], true), op(get('easy'), [4, 5], 'a')]
     const { verdict, failure } = checkLinearizability(models.kv(), [...exploding, ...easy], { timeoutMs: Infinity })
     expect(verdict).toBe('illegal')
@@ -59,12 +59,12 @@ describe('checkLinearizability', () => {
     expect(failure?.window).toEqual(easy)
   })
 
-  it('takes a return and an invocation of the same millisecond as concurrent', () => {
+  it('a return and an invocation in the same millisecond count as concurrent', () => {
     expect(verdictOf([op(set('a', '1'), [0, 5], true), op(get('a'), [5, 6], null)])).toBe('ok')
     expect(verdictOf([op(set('a', '1'), [0, 4], true), op(get('a'), [5, 6], null)])).toBe('illegal')
   })
 
-  it('lets an unknown write happen at any later time, once, or never', () => {
+  it('a write with an unknown outcome may take effect once at any later time, or never', () => {
     const write = unknown(set('a', '1'), 5)
     expect(verdictOf([write, op(get('a'), [6, 7], null), op(get('a'), [90, 91], '1')])).toBe('ok')
     expect(verdictOf([write, op(get('a'), [6, 7], null)])).toBe('ok')
@@ -72,32 +72,35 @@ describe('checkLinearizability', () => {
     expect(verdictOf([write, op(get('a'), [1, 2], '1')])).toBe('illegal')
   })
 
-  it('leaves out what was rejected, and takes an answer that never came back as certain', () => {
+  it('a rejected operation is ignored, and an ok operation without a return time counts as certain', () => {
     const rejected = { ...op(set('a', '1'), [0, 1], true), outcome: 'rejected' as const }
     expect(verdictOf([rejected, op(get('a'), [2, 3], '1')])).toBe('illegal')
     expect(verdictOf([op(set('a', '1'), [0, Infinity], true), op(get('a'), [2, 3], '1')])).toBe('ok')
     expect(verdictOf([op({ op: 'del', key: 'a' }, [0, Infinity], true)])).toBe('illegal')
   })
 
-  it('judges a history in any order of its operations', () => {
+  it('the verdict does not depend on the order of the history array', () => {
     const history = [op(get('a'), [4, 5], '2'), op(set('a', '2'), [2, 3], true), op(set('a', '1'), [0, 1], true)]
     expect(verdictOf(history)).toBe('ok')
     expect(verdictOf([op(get('a'), [4, 5], '1'), ...history.slice(1)])).toBe('illegal')
   })
 
-  it.each([[{ timeoutMs: -1 }], [{ timeoutMs: Number.NaN }]])('refuses %j', (options) => {
-    expect(() => checkLinearizability(models.kv(), [], options)).toThrow(/timeoutMs is (-1|NaN)/)
-  })
+  it.each([[{ timeoutMs: -1 }], [{ timeoutMs: Number.NaN }]])(
+    'checkLinearizability rejects the options %j',
+    (options) => {
+      expect(() => checkLinearizability(models.kv(), [], options)).toThrow(/timeoutMs is (-1|NaN)/)
+    },
+  )
 
-  it('refuses an operation that returned before it was invoked', () => {
+  it('checkLinearizability rejects an operation that returned before it was invoked', () => {
     expect(() => verdictOf([op(get('a'), [5, 4], null)])).toThrow(/invoked at 5 and returned at 4/)
   })
 })
 
-describe('the shortcut for unknown writes', () => {
+describe('pruning of unknown writes', () => {
   const { effect: _, ...withoutShortcut } = models.kv()
 
-  it('keeps a write that a del or a refused cas saw without reading it', () => {
+  it('pruning keeps an unknown write that a del or a failed cas observed without reading it', () => {
     const write = unknown(set('a', 'unique'), 0)
     const refused: KvInput = { op: 'cas', key: 'a', from: null, to: 'x' }
     expect(verdictOf([write, op({ op: 'del', key: 'a' }, [5, 6], true)])).toBe('ok')
@@ -107,7 +110,7 @@ describe('the shortcut for unknown writes', () => {
     ).toBe('ok')
   })
 
-  it('changes no verdict', () => {
+  it('pruning unknown writes never changes the verdict', () => {
     const counts = { ok: 0, illegal: 0, undecided: 0 }
     const histories = fc.array(arbHistory(objects.kv), { minLength: 3, maxLength: 4 }).map((parts) =>
       parts.flatMap((part, number) =>
@@ -129,7 +132,7 @@ describe('the shortcut for unknown writes', () => {
     expect(counts.illegal).toBeGreaterThan(50)
   })
 
-  it('decides an illegal read beside hundreds of unknown writes', () => {
+  it('pruning lets the checker decide a history with hundreds of unknown writes', () => {
     const writes = Array.from({ length: 300 }, (_, number) => unknown(set('a', `v${number}`), number))
     const steps = Array.from({ length: 100 }, (_, n) => op(set('a', `s${n}`), [2_000 + 4 * n, 2_001 + 4 * n], true))
     expect(verdictOf([...writes, ...steps, op(get('a'), [9_000, 9_001], 's98')])).toBe('illegal')
@@ -137,8 +140,8 @@ describe('the shortcut for unknown writes', () => {
   })
 })
 
-describe('the text of a failure', () => {
-  it('is the smallest window as a timeline', () => {
+describe('failure text', () => {
+  it('the failure text shows the smallest window as a timeline', () => {
     const history: KvOperation[] = [
       op(set('k', 'a'), [0, 4], true),
       op(get('k'), [5, 9], 'a'),
@@ -156,7 +159,7 @@ describe('the text of a failure', () => {
     ])
   })
 
-  it('shows inputs and outputs as they are when the model has no words for them', () => {
+  it('the failure text shows raw inputs and outputs if the model has no describe function', () => {
     const { describe: _, key: _key, ...plain } = models.kv()
     const text = checkLinearizability(plain, [op(get('k'), [1, 2], 'a')]).failure?.text.split('\n')
     expect(text).toEqual([
@@ -165,7 +168,7 @@ describe('the text of a failure', () => {
     ])
   })
 
-  it('prints the last sixty operations of a bigger window', () => {
+  it('the failure text shows only the last 60 operations of a larger window', () => {
     const adds = Array.from({ length: 61 }, (_, n) => op({ op: 'add', key: 'n', by: 1 }, [2 * n, 2 * n], n + 1))
     const text = (count: number) => {
       const read = op(get('n'), [1_000, 1_001], count - 1)

@@ -22,7 +22,7 @@ describe('isUnseenWrite', () => {
   const judge = (observers: readonly KvOperation[], others: readonly KvOperation[] = []) =>
     isUnseenWrite(models.kv(), { observers, optional: new OptionalOperations(models.kv(), [write, ...others]) }, 0)
 
-  it('leaves out what no answer allows', () => {
+  it('isUnseenWrite is true if no operation could have observed the write', () => {
     expect(judge([])).toBe(true)
     expect(judge([ok({ op: 'get', key }, 'other'), ok({ op: 'get', key }, null)])).toBe(true)
     expect(judge([ok({ op: 'cas', key, from: 'other', to: 'x' }, true)])).toBe(true)
@@ -34,17 +34,17 @@ describe('isUnseenWrite', () => {
     ['a del that found something', ok({ op: 'del', key }, true)],
     ['a cas that was refused', ok({ op: 'cas', key, from: null, to: 'x' }, false)],
     ['an add that was refused', ok({ op: 'add', key, by: 1 }, null)],
-  ])('keeps what %s may have seen', (_, observer) => {
+  ])('isUnseenWrite is false if %s may have observed the write', (_, observer) => {
     expect(judge([observer])).toBe(false)
     const returnedMs = 0.5
     expect(judge([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
   })
 
-  it('keeps what an unknown cas may have changed', () => {
+  it('isUnseenWrite is false if an unknown cas may have changed the written value', () => {
     expect(judge([], [unknown({ op: 'cas', key, from: 'unique', to: 'x' })])).toBe(false)
   })
 
-  it('keeps what does not overwrite', () => {
+  it('isUnseenWrite is false for an operation that does not overwrite the state', () => {
     const add = new OptionalOperations(models.kv(), [unknown({ op: 'add', key, by: 1 })])
     expect(isUnseenWrite(models.kv(), { observers: [], optional: add }, 0)).toBe(false)
   })
@@ -60,7 +60,7 @@ describe('FailedConfigurations', () => {
     return { pending, budget, failed: new FailedConfigurations(models.kv(), pending, budget) }
   }
 
-  it('compares sets and states exactly, also when their hashes are the same', () => {
+  it('FailedConfigurations compares sets and states exactly, even when their hashes collide', () => {
     const { pending, failed } = create()
     pending.lift(1)
     failed.add({ state: 'a', setHash, optional: used })
@@ -73,7 +73,7 @@ describe('FailedConfigurations', () => {
     expect(failed.has({ state: 'a', setHash, optional: used })).toBe(false)
   })
 
-  it('covers configurations that used more unknown operations, never those that used fewer', () => {
+  it('a failed configuration subsumes those that used more unknown operations, never those that used fewer', () => {
     const { failed } = create()
     const withUsed = (counts: readonly [number, number]) => {
       const placed = [0, 1].filter((number) => (counts[number] ?? 0) > 0)
@@ -86,7 +86,7 @@ describe('FailedConfigurations', () => {
     expect(failed.has({ state: 'a', setHash, optional: withUsed([0, 0]) })).toBe(false)
   })
 
-  it('forgets the others when the budget is spent, and stores nothing that is beyond it', () => {
+  it('FailedConfigurations evicts older entries at its memory budget, and skips an entry that exceeds it', () => {
     // Four pending operations take 6 words, and every configuration 8 more.
     for (const [words, kept] of [
       [13, [false, false]],

@@ -28,24 +28,24 @@ const register = (first: unknown): Model => ({
 
 const verdictOf = (model: Model, ...calls: readonly Call[]) => checkLinearizability(model, history(calls)).verdict
 
-describe('a model whose state is null at first', () => {
-  it('is refused where null may mean both that state and an impossible answer', () => {
+describe('a model with a null initial state', () => {
+  it('a model is rejected if null could mean both its initial state and an impossible output', () => {
     expect(() => verdictOf(register(null), ['read', null])).toThrow(/the state of the model is null.*\{ value: null \}/)
   })
 
-  it('works where that makes no difference', () => {
+  it('a model with a null initial state works if the ambiguity never arises', () => {
     expect(verdictOf(register(null), ['write', 'a'], ['read', 'a'])).toBe('ok')
     expect(verdictOf(register(null), ['write', 'a'], ['write', 'b'], ['read', 'a'])).toBe('illegal')
   })
 })
 
-describe('a model of a user', () => {
-  it.each([undefined, Number.NaN, 0, ''])('may begin with %o', (first) => {
+describe('user-defined models', () => {
+  it.each([undefined, Number.NaN, 0, ''])('a model may have the initial state %o', (first) => {
     expect(verdictOf(register(first), ['read', first], ['write', 'a'], ['read', 'a'])).toBe('ok')
     expect(verdictOf(register(first), ['write', 'a'], ['read', 'b'])).toBe('illegal')
   })
 
-  it('may change its state, or the one object that init always returns', () => {
+  it('a model may mutate its state, even if init always returns the same object', () => {
     const shared: unknown[] = []
     const appending: Model = {
       init: () => shared,
@@ -75,11 +75,11 @@ describe('a model of a user', () => {
     ['begins with a promise', { init: async () => 0 }, /init of the model returned a promise/],
     ['draws by lot', { step: () => Math.random() }, /isn't deterministic: step\(.* returned 0\.\d+, and 0\.\d+/],
     ['has objects for keys', { key: (input) => input as never }, /key of the model returned an object/],
-  ])('that %s is refused', (_, wrong, message) => {
+  ])('a model that %s is rejected', (_, wrong, message) => {
     expect(() => verdictOf({ ...register('x'), ...wrong }, ['write', 'a'], ['read', 'b'])).toThrow(message)
   })
 
-  it('may have undefined for a state that an operation leads to', () => {
+  it("a model's step may return undefined as a valid state", () => {
     expect(verdictOf(register('x'), ['write', undefined], ['read', undefined])).toBe('ok')
   })
 })

@@ -44,18 +44,18 @@ async function trouble(happens: (lab: { leader: string | null; changes: number }
 }
 
 describe('expectSteadyLeader', () => {
-  it('is content with a leader that goes on to lead', async () => {
+  it('expectSteadyLeader passes if the leader stays in office', async () => {
     expect(await trouble(() => {})).toBeNull()
   })
 
-  it('refuses a change of leader (H9, H14)', async () => {
+  it('expectSteadyLeader flags a leader change (H9, H14)', async () => {
     const change = (lab: { leader: string | null; changes: number }): void => {
       Object.assign(lab, { leader: 'n3', changes: 2 })
     }
     expect(await trouble(change)).toMatch(/leadership moved 1 times/)
   })
 
-  it('refuses a leader that steps down and has no successor', async () => {
+  it('expectSteadyLeader flags a leader that steps down without a successor', async () => {
     const stepDown = (lab: { leader: string | null }): void => {
       lab.leader = null
     }
