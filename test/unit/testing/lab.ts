@@ -1,4 +1,5 @@
-// A judge with disks, and what is shown to it: the start of the tests of invariants, witnesses and histories.
+// An invariant checker with virtual disks, and helpers to feed it. Shared by the tests of Invariants, NodeObserver and
+// History.
 import type { CoreState } from '../../../src/core/index.js'
 import type { HardState, LogEntry } from '../../../src/core/types.js'
 import { chainOf, EMPTY_CHAIN, type JudgedEntry } from '../../../src/testing/checkers/committed-log.js'
@@ -9,12 +10,12 @@ import { ProcessGate } from '../../../src/testing/world/process-gate.js'
 import { runTurns, Timeline } from '../../../src/testing/world/timeline.js'
 import { VirtualDisk } from '../../../src/testing/disk/virtual-disk.js'
 
-/** A command of one byte. */
+/** Returns an entry with a one-byte command. */
 export const entry = (index: number, term: number, byte = index): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: Uint8Array.of(byte) }
 }
 
-/** Entries with their chains, as one log. */
+/** Returns the entries as one log, each with its chain hash. */
 export function logOf(...entries: LogEntry[]): JudgedEntry[] {
   let chain = EMPTY_CHAIN
   return entries.map((one) => {
@@ -23,7 +24,7 @@ export function logOf(...entries: LogEntry[]): JudgedEntry[] {
   })
 }
 
-/** A follower in term 2; `terms` are of runs that begin at 1 and 2. */
+/** Returns the state of a follower in term 2. `terms` are the terms of the runs that start at indexes 1 and 2. */
 export function coreState({ lastIndex, terms }: { lastIndex: number; terms: readonly number[] }): CoreState {
   const runs = terms.map((term, at) => ({ first: at + 1, term }))
   const log = { baseIndex: 0, baseTerm: 0, lastIndex, runs, configurations: [] }
@@ -40,7 +41,7 @@ export function coreState({ lastIndex, terms }: { lastIndex: number; terms: read
   return { ...own, log } as unknown as CoreState
 }
 
-/** Disks by id, and who judges what is done with them. */
+/** Virtual disks by node id, and the checkers that observe them. */
 export class Lab {
   readonly timeline = new Timeline()
   readonly disks = new Map<string, VirtualDisk>()
@@ -52,7 +53,7 @@ export class Lab {
       this.disks.set(id, new VirtualDisk({ timeline: this.timeline, random: new SimulationRandom(1n) }))
   }
 
-  /** In term 1, where the node votes for a. */
+  /** Writes entries in term 1, with a vote for `a`. */
   write(id: string, ...entries: LogEntry[]): Promise<void> {
     return this.vote(id, { currentTerm: 1, votedFor: 'a' }, entries)
   }
@@ -63,7 +64,7 @@ export class Lab {
     await runTurns(() => this.timeline.step(Number.POSITIVE_INFINITY))
   }
 
-  /** Commits and applies without further questions. */
+  /** Reports the entries to the checker as committed and applied on `a`. */
   commit(...judged: JudgedEntry[]): void {
     for (const one of judged) {
       this.invariants.commits('a', one, one.entry.term)

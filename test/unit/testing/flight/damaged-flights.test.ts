@@ -1,4 +1,4 @@
-// Recordings whose frames are whole, but hold what no recorder writes.
+// Recordings with intact frames whose content no recorder would write.
 import { expect, test } from 'vitest'
 import { FRAME, flightHeader, frameOf, RECORD } from '../../../../src/testing/flight/flight-format.js'
 import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
@@ -10,7 +10,7 @@ import { soloStart } from './flights.js'
 const { options, ...start } = soloStart()
 const ORIGIN = { options, start, state: null, steps: 0 }
 
-/** A segment that begins with `origin`, and a step with that event. */
+/** Builds a recording of one segment that starts at `origin` and has one step with `event`. */
 function flightOf(origin: unknown, event: unknown): Uint8Array {
   const writer = new PlainWriter(false)
   writer.value(origin)
@@ -37,7 +37,7 @@ test.each([
 
 test('redacted byte arrays share one buffer, and cannot be larger than a frame', () => {
   const reader = new PlainReader()
-  const count = [0x80, 0x80, 0x40] // a MiB
+  const count = [0x80, 0x80, 0x40] // 1 MiB as a varint
   reader.open(Uint8Array.of(TAG.zeros, ...count, TAG.zeros, ...count))
   const [one, other] = [reader.value(), reader.value()] as Uint8Array[]
   expect(one).toHaveLength(1024 * 1024)

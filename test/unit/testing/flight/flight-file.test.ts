@@ -22,18 +22,18 @@ function both(): Buffer {
   return Buffer.concat([readFileSync(`${file}.1`), readFileSync(file)])
 }
 
-/** Lets the writes in the background end. */
+/** Waits until background writes have grown the file to `bytes`. */
 async function written(bytes: number): Promise<void> {
   while (statSync(file).size < bytes) await turn()
 }
 
-/** Lets the disk catch up: what it lags behind by more than the room is left out of a recording. */
+/** Waits for the disk to catch up, because the recorder drops data when the disk lags by more than its buffer. */
 async function onDisk(recorder: FlightRecorder): Promise<void> {
   const size = (name: string): number => statSync(name, { throwIfNoEntry: false })?.size ?? 0
   while (recorder.dump().length !== size(`${file}.1`) + size(file)) await turn()
 }
 
-/** Events of the lives in it, by their first events. */
+/** Replays the recording and returns the type of each starting event: 'init' or 'resume'. */
 async function beginningsOf(recording: Uint8Array): Promise<string[]> {
   const types: string[] = []
   const onStep = ({ event }: ReplayedStep): void => {

@@ -1,4 +1,4 @@
-// The flights of all nodes of simulated clusters, of each profile.
+// Flight recordings of every node of simulated clusters, in several profiles.
 import { describe, expect, it } from 'vitest'
 import { replay } from '../../../../src/testing/index.js'
 import { recordSeed } from './flights.js'
@@ -19,7 +19,7 @@ describe('flightRecorder', () => {
     async (profile) => {
       const maxBytes = 64 * 1024
       let dropped = 0
-      // One run may be too short to fill the room.
+      // A single run may be too short to fill the buffer.
       for (const seed of [4n, 5n, 6n, 7n, 8n, 9n]) {
         for (const [node, { recorder, steps }] of await recordSeed(seed, { profile, maxBytes, redactPayloads: true })) {
           const recording = recorder.dump()

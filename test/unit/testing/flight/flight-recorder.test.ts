@@ -13,7 +13,7 @@ async function refusalOf(trace: Uint8Array): Promise<string> {
   return `${error.code}: ${error.message}`
 }
 
-/** The recording with its first occurrence of `from` as `to`, and all checksums right. */
+/** Returns the recording with the first occurrence of `from` replaced by `to`, and the checksums recomputed. */
 function reworded(recording: Uint8Array, from: string | Uint8Array, to: string | Uint8Array): Uint8Array {
   const bytes = Buffer.from(recording)
   const frames: Uint8Array[] = []

@@ -1,5 +1,5 @@
-// Recordings to test with: of the cores of simulated clusters, whose traces have every event that a core can take, and of single
-// cores that a test steps.
+// Builds test recordings, both from simulated clusters, whose traces contain every kind of core event, and from single
+// cores stepped by a test.
 import { type CoreEvent, type CoreOptions, Output, RaftCore } from '../../../../src/core/index.js'
 import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../src/node/rules/internals.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
@@ -18,14 +18,14 @@ interface Attached {
   readonly detach: () => void
 }
 
-/** Attaches the recorder to a node of that id, as the node does. */
+/** Attaches the recorder to a fake node with this id, the way a real node does. */
 export function attach(recorder: FlightRecorder, id: string, logger: Logger = SILENT): Attached {
   const detach = recorder.attach?.({ id } as never) as () => void
   const watching = recorder as unknown as { [INTERNALS](node: { id: string; logger: Logger }): Observer }
   return { observer: watching[INTERNALS]({ id, logger }), detach }
 }
 
-/** A core that a recorder watches, driven as the event loop does. */
+/** A core observed by a recorder, driven the way the node's event loop drives it. */
 export class WatchedCore {
   readonly core: RaftCore
   readonly detach: () => void
@@ -47,7 +47,7 @@ export class WatchedCore {
     this.#observer.observe(this.core.state, event, this.#output)
   }
 
-  /** The core finds itself wrong at that event. */
+  /** Steps the core with an event on which it throws, and records the failure. */
   fail(event: CoreEvent, joins: boolean): void {
     if (!joins) this.#handOut()
     try {
@@ -68,7 +68,7 @@ const OPTIONS: CoreOptions = {
   ...{ maxClockDriftRatio: 0.1, appendEntries: 100, inflightMessages: 8 },
 }
 
-/** What a lone voter begins with. */
+/** Returns the initial state of a single-voter cluster. */
 export function soloStart(boot = 1): CoreStart {
   const members = [{ id: 'a', address: 'a:1', suffrage: 'voter' as const }]
   const restored = {
@@ -78,7 +78,7 @@ export function soloStart(boot = 1): CoreStart {
   return { options: { ...OPTIONS, boot }, restored, now: 1_000 }
 }
 
-/** A lone voter that leads and has taken so many commands. */
+/** Records a single voter that becomes leader and commits `commands` commands. */
 export function recordSolo(
   recorder: FlightRecorder,
   commands: number,
@@ -101,7 +101,7 @@ export function recordSolo(
   return watched
 }
 
-/** A recording of each node of a simulated cluster, and how many steps its cores took. */
+/** Runs a simulation, and returns each node's recorder and the number of steps that its cores took. */
 export async function recordSeed(
   seed: bigint,
   { profile, ...options }: FlightRecorderOptions & { profile?: Profile } = {},

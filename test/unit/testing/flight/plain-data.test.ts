@@ -4,7 +4,7 @@ import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
 import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
 import { sized } from '../../../support/sized.js'
 
-/** Through bytes and back, one after the other in one stream. */
+/** Round-trips the values through one writer and one reader, in sequence. */
 function travelled(values: readonly unknown[], isRedacting = false): unknown[] {
   const writer = new PlainWriter(isRedacting)
   const reader = new PlainReader()
@@ -37,7 +37,7 @@ describe('PlainWriter and PlainReader', () => {
     })).value
     fc.assert(
       fc.property(fc.array(plain), (values) => {
-        // A negative zero is written as zero: the core makes no difference.
+        // Negative zero is written as zero, because the core doesn't distinguish them.
         const read = travelled(values)
         expect(read).toEqual(values.map(withoutNegativeZero))
         expect(JSON.stringify(read)).toBe(JSON.stringify(values))

@@ -13,14 +13,14 @@ async function traceOf(seed: bigint, bug?: string): Promise<string[]> {
   return lines
 }
 
-/** The lines with line `number` changed. */
+/** Returns the trace text with line `number` modified by `alter`. */
 function altered(lines: readonly string[], number: number, alter: (line: Fields) => void): string {
   const line = JSON.parse(lines[number - 1] as string) as Fields
   alter(line)
   return lines.map((text, at) => (at === number - 1 ? JSON.stringify(line) : text)).join('\n')
 }
 
-/** Number of the first line of that step for which `holds`. */
+/** Returns the number of the first line of type `step` that satisfies `holds`. */
 function lineOf(lines: readonly string[], step: string, holds: (line: Fields) => boolean = () => true): number {
   const at = lines.findIndex((text) => {
     const line = JSON.parse(text) as Fields
@@ -43,7 +43,7 @@ async function* inChunks(bytes: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let from = 0; from < bytes.length; from += size) yield bytes.subarray(from, from + size)
 }
 
-/** The trace of the first seed with that bug of which `fits` says so. */
+/** Returns the trace of the first seed that satisfies `fits` when run with `bug`. */
 async function firstTrace(bug: string, fits: (lines: readonly string[]) => boolean): Promise<string[]> {
   for (let seed = 1n; seed <= 30n; seed++) {
     const trace = await traceOf(seed, bug)
@@ -52,7 +52,7 @@ async function firstTrace(bug: string, fits: (lines: readonly string[]) => boole
   throw new Error(`no seed up to 30 with ${bug} fits`)
 }
 
-/** Its run is short and has all kinds of steps. */
+/** A seed whose run is short and contains every kind of step. */
 const RICH_SEED = 22n
 
 describe('replay', () => {

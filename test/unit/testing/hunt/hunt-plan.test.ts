@@ -4,10 +4,10 @@ import { type Finding, HuntPlan, type HuntResult, type HuntTask } from '../../..
 const NOTHING: Finding = { check: null, violation: null }
 const VIOLATION: Finding = { check: 'liveness', violation: 'it stood still' }
 
-/** Which attempts of which hunt end with a violation. */
+/** For each bug search, the attempts that end in a violation. */
 type Truth = Readonly<Record<number, readonly number[]>>
 
-/** Runs a plan with threads that take turns in an order of their own. */
+/** Runs a plan on simulated threads, which finish in the order that `pick` chooses. */
 function run(
   truth: Truth,
   { maxSeeds, threads, pick }: { maxSeeds: number; threads: number; pick(open: number): number },

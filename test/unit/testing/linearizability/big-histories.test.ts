@@ -1,4 +1,4 @@
-// Histories that are too big for brute force, whose verdict is known from how they were made.
+// Histories too large for brute force, whose verdict is known by construction.
 import { checkLinearizability, models, type Operation } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { correctHistory, plantStaleRead } from '../../../tools/src/linearizability/bench-history.js'

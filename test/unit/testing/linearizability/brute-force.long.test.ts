@@ -8,7 +8,7 @@ import { objects } from './objects.js'
 const CASES = 2_000
 const names = Object.keys(objects) as (keyof typeof models)[]
 
-/** A model that says only what it must. */
+/** Returns the model without its optional `effect` and `hash`. */
 function bare(model: LinearizabilityModel<unknown, any, any>): LinearizabilityModel<unknown, any, any> {
   const { effect: _, hash: _hash, ...rest } = model
   return rest
@@ -50,7 +50,7 @@ describe('checkLinearizability compared with brute force', () => {
   })
 })
 
-/** All others may or may not have happened. Operations of other keys are not in the way. */
+/** Marks all other operations as unknown, so they may or may not have happened. Drops operations on other keys. */
 function onlyCertain(history: readonly Operation<any, any>[], certain: readonly Operation<any, any>[]) {
   const others = history.filter((operation) => operation.outcome !== 'rejected' && !certain.includes(operation))
   const isVisible = ({ input }: Operation<any, any>) => input.key === certain[0]?.input.key || certain.length === 0

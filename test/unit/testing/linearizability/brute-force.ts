@@ -1,6 +1,6 @@
-// Linearizability by its definition, with nothing clever: every order of every subset that has all answered operations.
-// All keys at once, so that cutting by key is judged too. For at most eight operations. An unknown operation that has an
-// output may be left out, but must answer that if it's placed.
+// Checks linearizability directly from its definition: tries every order of every subset that contains all completed
+// operations. It checks all keys together, so that partitioning by key is tested too. For at most eight operations. An
+// unknown operation with an output may be omitted, but must produce that output if it is included.
 import type { LinearizabilityModel, Operation } from 'helios-raft/testing'
 
 export function bruteForce<State, Input, Output>(

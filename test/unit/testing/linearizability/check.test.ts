@@ -19,7 +19,10 @@ const set = (key: string, value: string): KvInput => ({ op: 'set', key, value })
 const verdictOf = (history: readonly KvOperation[], timeoutMs = Infinity) =>
   checkLinearizability(models.kv(), history, { timeoutMs }).verdict
 
-/** Every subset of the unknown adds has another sum, and none is negative: more than anyone can go through. */
+/**
+ * A history with an infeasible search: every subset of the unknown adds has a different sum, and none matches the
+ * negative read.
+ */
 const exploding: readonly KvOperation[] = [
   ...Array.from({ length: 40 }, (_, bit) => unknown({ op: 'add', key: 'hard', by: 2 ** bit }, 0)),
   op(get('hard'), [10, 11], -1),
@@ -181,7 +184,7 @@ describe('failure text', () => {
   })
 })
 
-/** Adds that don't say their sum: each is needed to show that the read is wrong. */
+/** Converts to counter operations whose adds return no sum, so that every add is needed to prove the read wrong. */
 function asCounter({ input, output, ...rest }: KvOperation): Operation<any, any> {
   return input.op === 'add'
     ? { ...rest, input: { op: 'add', by: input.by }, output: null }

@@ -1,5 +1,5 @@
-// Random small histories of a real object: each operation takes effect at a moment between its invocation and its return,
-// an unknown one at any later moment or never; some answers are then replaced by lies.
+// Generates small random histories from a real object. Each operation takes effect between its invocation and its
+// return, and an unknown one at any later time or never. Some outputs are then replaced with wrong ones.
 import * as fc from 'fast-check'
 import type { Operation } from 'helios-raft/testing'
 import type { TestedObject } from './objects.js'
@@ -12,7 +12,8 @@ export function arbHistory(object: TestedObject): fc.Arbitrary<readonly Operatio
     input: object.input,
     invokedMs: fc.nat(14),
     lastsMs: fc.nat(6),
-    // Where between invocation and return it takes effect; of an unknown one, how much later.
+    // The point between invocation and return at which it takes effect, in percent. For an unknown operation, how much
+    // later.
     point: fc.integer({ min: 0, max: 100 }),
     outcome: fc.constantFrom('ok', 'ok', 'ok', 'ok', 'ok', 'unknown', 'unknown', 'rejected'),
     happened: fc.boolean(),

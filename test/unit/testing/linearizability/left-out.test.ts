@@ -1,4 +1,4 @@
-// What the search leaves out, by its parts: big histories would need luck to show that a part is wrong.
+// Unit tests of the search's pruning steps. Large histories would expose a bug in one of them only by luck.
 import { type KvInput, type KvOutput, models, type Operation } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 import { FailedConfigurations, MemoBudget } from '../../../../src/testing/linearizability/failed-configurations.js'

@@ -1,13 +1,13 @@
-// Real sequential objects, written without the models: what each operation answers, and inputs and outputs to draw from.
+// Real sequential objects, implemented independently of the models, with arbitraries for their inputs and outputs.
 import * as fc from 'fast-check'
 import { type LinearizabilityModel, models } from 'helios-raft/testing'
 
 export interface TestedObject {
   readonly model: () => LinearizabilityModel<unknown, any, any>
   readonly input: fc.Arbitrary<any>
-  /** What a lying object may answer. */
+  /** Outputs that a faulty object may return. */
   readonly lie: fc.Arbitrary<any>
-  /** A fresh object; each call is one operation. */
+  /** Creates a fresh object, as a function that performs one operation per call. */
   readonly create: () => (input: any) => unknown
 }
 
@@ -52,7 +52,7 @@ function ttlKv(): (input: any) => unknown {
   const map = new Map<string, { value: string; until: number }>()
   let logTime = 0
   return (input) => {
-    // Log time is that of the entry: the inputs carry what the object says here.
+    // Each entry advances log time, and a timed input is stamped with it here.
     logTime += 2
     if (input.isTimed) input.nowMs = logTime
     const found = map.get(input.key)
@@ -97,7 +97,7 @@ export const objects: Readonly<Record<keyof typeof models, TestedObject>> = {
   },
   ttlKv: {
     model: models.ttlKv,
-    // `isTimed` stays in the input: the model doesn't look at it.
+    // `isTimed` stays in the input; the model ignores it.
     input: fc.oneof(
       fc.record({ op: fc.constantFrom('get', 'get', 'del'), key, isTimed: fc.boolean() }),
       fc.record({ op: fc.constant('set'), key, value, ttlMs: fc.constantFrom(null, 3, 5), isTimed: fc.boolean() }),

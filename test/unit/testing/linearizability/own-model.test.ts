@@ -1,4 +1,4 @@
-// Models as users write them at first. A verdict that only a broken model explains must not be given.
+// Models as users might first write them. The checker must not return a verdict that results only from a broken model.
 import { checkLinearizability, type LinearizabilityModel, type Operation } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 
@@ -11,7 +11,7 @@ type Model = LinearizabilityModel<unknown, Input, unknown>
 
 type Call = readonly [op: 'read' | 'write', value: unknown]
 
-/** One after the other. */
+/** Builds a sequential history from the calls. */
 const history = (calls: readonly Call[]): Operation<Input, unknown>[] =>
   calls.map(([op, value], at) => {
     const call = { client: 1, invokedMs: 10 * at, returnedMs: 10 * at + 5, outcome: 'ok' } as const

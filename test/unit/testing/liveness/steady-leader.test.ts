@@ -9,7 +9,7 @@ const LIST = ['n1', 'n2', 'n3'].map((id) => ({ id, address: id }))
 
 type AnyCluster = Cluster<unknown, unknown, StateMachine<unknown, unknown>>
 
-/** What the phase reports of a cluster led by n1, to which `happens` while n2 or n3 is half connected. */
+/** Returns the violation, if any, for a cluster led by n1 when `happens` runs while n2 or n3 is partially connected. */
 async function trouble(happens: (lab: { leader: string | null; changes: number }) => void): Promise<string | null> {
   const lab = { leader: 'n1' as string | null, changes: 1 }
   let violation: string | null = null
