@@ -23,9 +23,9 @@ function flightOf(origin: unknown, event: unknown): Uint8Array {
 }
 
 test.each([
-  ['nothing as its beginning', null, { type: 'tick', now: 2_000 }],
+  ['a null origin', null, { type: 'tick', now: 2_000 }],
   ['no state and no start', { ...ORIGIN, start: null }, { type: 'tick', now: 2_000 }],
-  ['nothing as an event', ORIGIN, undefined],
+  ['an undefined event', ORIGIN, undefined],
   ['an event without a time', ORIGIN, { type: 'tick' }],
 ])('replay rejects a recording with %s as corrupt, and names the byte offset', async (_what, origin, event) => {
   const damage = { name: 'RaftError', code: 'RAFT_CORRUPTION', message: /damaged at byte \d+/ }

@@ -87,10 +87,10 @@ describe('flightRecorder with a file', () => {
 
   it.each([
     [
-      'of another build',
+      'from another build',
       (text: Buffer) => Buffer.from(text.toString('latin1').replace(/"build":"\w{4}/, '"build":"0000'), 'latin1'),
     ],
-    ['that is no recording', () => Buffer.from('{"format":"something else"}\n')],
+    ['that is not a recording', () => Buffer.from('{"format":"something else"}\n')],
   ])('flightRecorder rotates away an existing file %s', async (_, alter) => {
     const other = join(directory, 'deeper', 'other')
     recordSolo(flightRecorder({ file: other }), 5).detach()

@@ -67,14 +67,18 @@ describe('user-defined models', () => {
       /returned undefined or false.*return null/,
     ],
     [
-      'says false',
+      'returns false instead of null',
       { step: (state, { value }, output) => value ?? (output === state && state) },
       /returned undefined or false.*return null/,
     ],
     ['is async', { step: async (state) => state }, /step of the model returned a promise/],
-    ['begins with a promise', { init: async () => 0 }, /init of the model returned a promise/],
-    ['draws by lot', { step: () => Math.random() }, /isn't deterministic: step\(.* returned 0\.\d+, and 0\.\d+/],
-    ['has objects for keys', { key: (input) => input as never }, /key of the model returned an object/],
+    ['has an async init', { init: async () => 0 }, /init of the model returned a promise/],
+    [
+      'is not deterministic',
+      { step: () => Math.random() },
+      /isn't deterministic: step\(.* returned 0\.\d+, and 0\.\d+/,
+    ],
+    ['uses objects as keys', { key: (input) => input as never }, /key of the model returned an object/],
   ])('a model that %s is rejected', (_, wrong, message) => {
     expect(() => verdictOf({ ...register('x'), ...wrong }, ['write', 'a'], ['read', 'b'])).toThrow(message)
   })
