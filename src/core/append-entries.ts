@@ -1,5 +1,5 @@
-// The follower's side of §5.3: AppendEntries and the heartbeat of the leader of this term. Only entries that this message verified are
-// acknowledged, and nothing at or below commitIndex is ever dropped.
+// The follower's side of log replication (§5.3): handles AppendEntries and heartbeats from the current leader. A
+// follower acknowledges only the entries that a message verified, and never truncates at or below commitIndex.
 import { assert } from './assert.js'
 import { observeFreshness } from './read-index.js'
 import type { Core } from './core.js'
@@ -18,25 +18,25 @@ import type { LogEntry, NodeId } from './types.js'
 
 interface AppendContext {
   readonly from: NodeId
-  /** Bytes of entries that the node can still take in. */
+  /** Remaining capacity of the node for new entries, in bytes. */
   readonly budgetBytes: number
 }
 
-/** AppendEntries RPC, receiver implementation, 1 to 5 (figure 2). */
+/** Handles AppendEntries, following steps 1 to 5 of the receiver implementation in figure 2. */
 export function handleAppendEntries(core: Core, message: AppendEntries, context: AppendContext): void {
   const { state, rules } = core
   const { prevLogIndex, prevLogTerm, entries } = message
   const { from } = context
   if (message.term < state.currentTerm) {
-    // Our term tells a leader of an earlier term that it was replaced (H10). Index 0 says nothing about its log: by now, it may lead our
-    // term.
+    // The term in the response makes a stale leader step down (H10). Index 0 carries no information about the log,
+    // because the sender may have become the leader of the current term by the time it arrives.
     answer(core, from, message, { outcome: 'mismatch', index: 0 })
     return
   }
   followLeader(core, from)
   noteKnownCommit(core, from, message)
   if (state.installing !== null) {
-    // A snapshot is about to replace the log, so nothing is compared with it or added to it.
+    // A snapshot is about to replace the log, so skip the consistency check and append nothing.
     answer(core, from, message, { outcome: 'busy', index: prevLogIndex })
     return
   }
@@ -61,7 +61,10 @@ export function handleAppendEntries(core: Core, message: AppendEntries, context:
   answer(core, from, message, { outcome: 'success', index: verified })
 }
 
-/** The leader is alive. Answered without waiting for entries, so that a slow disk doesn't look like a dead follower. */
+/**
+ * Handles a leader's heartbeat. Responds without waiting for log writes, so that a slow disk doesn't look like a dead
+ * follower.
+ */
 export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): void {
   const { state, options, rules } = core
   const { addedAt, round, prevLogIndex, prevLogTerm } = message
@@ -80,8 +83,9 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
       observeFreshness(state, message.echoMs - message.quorumAgeMs, message.leaderCommit)
     }
   }
-  // The answer carries our term. If it echoed the round and clock of an earlier term's heartbeat, it could confirm reads that came later:
-  // the sender may have restarted, be counting its rounds from 1 again, and be the leader of our term by now (H64).
+  // The response carries the current term, so it must not echo the round and clock of a heartbeat from an earlier term.
+  // That could confirm later reads: the sender may have restarted, reset its round counter to 1, and become the leader
+  // of the current term (H64).
   const confirmed = isOfThisTerm
     ? { round, echoMs: message.sentMs, leaseMs: promiseTo(core, message) }
     : { round: 0, echoMs: 0, leaseMs: 0 }
@@ -90,7 +94,8 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
 }
 
 /**
- * A valid message from this term's leader: apart from a granted vote request, the only message that restarts the election timer (H15).
+ * Records a valid message from the current leader. Apart from a granted vote request, this is the only kind of message
+ * that resets the election timer (H15).
  */
 export function followLeader(core: Core, leader: NodeId): void {
   const { state } = core
@@ -103,7 +108,7 @@ export function followLeader(core: Core, leader: NodeId): void {
   resetElectionTimer(core)
 }
 
-/** Drops the suffix that conflicts, if there is one, and appends. */
+/** Truncates the conflicting suffix of the log, if any, and appends `entries`. */
 function replaceSuffix(core: Core, entries: readonly LogEntry[]): void {
   const { state, output } = core
   const { index: first } = entries[0] as LogEntry
@@ -141,7 +146,7 @@ function sizeBytes(entries: readonly LogEntry[]): number {
   return bytes
 }
 
-/** Adds the entries to the log trail: a run for each term, nearly always only one, and the configurations. */
+/** Records the entries in the `LogTrail`: one run per term (nearly always just one), and any configurations. */
 function noteEntries(log: LogTrail, entries: readonly LogEntry[]): void {
   const { index: first, term } = entries[0] as LogEntry
   let run = { first, last: first - 1, term }

@@ -1,16 +1,19 @@
-// Handles a state machine that hangs, or takes very long to apply one entry. A leader in that state keeps sending heartbeats and
-// committing, so nobody replaces it, but it answers none of the commands that it accepts. So it offers leadership to each voter in turn,
-// with TimeoutNow (thesis §3.10). A voter whose own state machine hangs declines: if one entry hangs on every node, the leader stays, and
-// doubles its wait before each new offer.
+// Handles a state machine that hangs or is very slow to apply an entry. A leader in that state keeps sending heartbeats
+// and committing, so it is never replaced, but it completes none of the commands that it accepts. It therefore offers
+// leadership to each voter in turn with TimeoutNow (thesis §3.10). A voter whose own state machine is stalled declines.
+// If one entry stalls every node, the leader stays and doubles its backoff before each new round of offers.
 import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
 import { type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
 import { beginTransfer, bestOf } from './transfer.js'
 
-/** The state machine counts as healthy once it has had no stall for this multiple of the limit. A single entry applied in time may be luck. */
+/**
+ * The state machine counts as healthy after this multiple of the stall limit without a stall. One timely apply could be
+ * luck.
+ */
 const SOUND_AFTER = 10
 
-/** Entries are committed, and nothing has been applied for too long. */
+/** Handles `applyStalled`: committed entries are waiting, and none has been applied within the limit. */
 export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEvent): void {
   const { state } = core
   const { applyStall } = state
@@ -19,7 +22,7 @@ export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEven
   checkApplyStall(core)
 }
 
-/** Something was applied. After a long period without stalls, the next stall counts as the first one. */
+/** Records that an entry was applied. Resets the stall history and its backoff after a long period without stalls. */
 export function noteApplied(state: CoreState): void {
   const { applyStall } = state
   if (applyStall === NO_APPLY_STALL) return
@@ -28,11 +31,14 @@ export function noteApplied(state: CoreState): void {
   else if (state.now - lateAt >= SOUND_AFTER * limitMs) state.applyStall = NO_APPLY_STALL
 }
 
-/** Runs with each heartbeat round: the voter that was asked last may have declined. */
+/**
+ * Offers leadership to the next voter if the state machine is stalled. Runs every heartbeat round, because the last
+ * voter may have declined.
+ */
 export function checkApplyStall(core: Core): void {
   const { state, options, rules } = core
   const { applyStall } = state
-  // While its disk hangs too, only a voter that proved to be faster will do.
+  // If the disk is also stalled, `checkStorageStall` takes precedence: the successor must have a provably faster disk.
   const isStalled = applyStall.since !== null && state.storageStall.since === null
   if (!isStalled || state.role !== 'leader' || state.transfer !== null) return
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
@@ -54,16 +60,16 @@ export function checkApplyStall(core: Core): void {
 }
 
 /**
- * A node whose state machine hangs, or did a moment ago, leaves elections to others where it can. An entry that takes too
- * long on every node, again and again, would move the leadership each time.
+ * Returns whether the state machine is stalled or recently was. Such a node leaves elections to other nodes where
+ * possible. Otherwise, entries that are repeatedly slow on every node would move leadership each time.
  */
 export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' | 'now'>): boolean {
   return applyStall.since !== null || now - applyStall.lateAt < applyStall.limitMs
 }
 
 /**
- * Whether this node declines a TimeoutNow, because it would be no better a leader. An offer is made only once. A leader that must step down
- * repeats the message, and the second one is obeyed.
+ * Returns whether this node declines a TimeoutNow because its own state machine is slow. An offer is sent only once. A
+ * leader that must step down repeats the message, and the repeat is obeyed.
  */
 export function declines({ state, options }: Core): boolean {
   if (!isSlowToApply(state)) return false
@@ -74,8 +80,9 @@ export function declines({ state, options }: Core): boolean {
 }
 
 /**
- * A new leader first learns who is there. Also, other nodes that hang on the same entry got it later. They must notice their stall before
- * they are asked, or leadership would move for nothing.
+ * Returns whether the stall has lasted long enough to offer leadership. A new leader first needs time to learn which
+ * peers are reachable. Peers that stall on the same entry received it later, and must detect their own stall before the
+ * offer arrives, or leadership would move needlessly.
  */
 function isTimeToAsk({ state, options, rules }: Core): boolean {
   const { since, askedAt, patienceMs } = state.applyStall

@@ -1,4 +1,5 @@
-// The only way the core throws: a broken invariant is a programming error and must stop the node before it can send out anything false.
+// Assertions, the only way the core throws. A broken invariant is a programming error and must stop the node before it
+// sends an incorrect message.
 
 /** A protocol invariant was violated inside this node. The driver turns it into RAFT_INVARIANT and stops. */
 export class InvariantViolation extends Error {
@@ -6,8 +7,8 @@ export class InvariantViolation extends Error {
 }
 
 /**
- * Stays on in production. Each `%` of the message is replaced by one of `values`. The text is only built when the check fails, because
- * formatting numbers costs more than the step that they are checked in.
+ * Asserts `condition`, also in production. Each `%` in `message` is replaced by the next of `values`. The text is built
+ * only on failure, because formatting numbers would cost more than the step being checked.
  * @throws InvariantViolation when `condition` does not hold
  */
 export function assert(condition: boolean, message: string, ...values: readonly unknown[]): asserts condition {

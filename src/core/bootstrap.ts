@@ -1,6 +1,7 @@
-// How a cluster is bootstrapped: one member, the founder, creates it. The founder's log begins with a configuration in which it is the only
-// voter, so it becomes leader immediately and adds the others with an ordinary membership change. Until that is in force it accepts no
-// proposals. A store without a configuration never votes and never campaigns, so that nobody else can create the cluster.
+// Cluster bootstrap. One initial member, the bootstrap node, creates the cluster. Its log starts with a configuration
+// in which it is the only voter, so it becomes leader immediately and adds the others with an ordinary membership
+// change. It accepts no proposals until that change takes effect. A node without a configuration never votes or
+// campaigns, so no other node can create the cluster.
 import { assert } from './assert.js'
 import { type Core, currentConfiguration } from './core.js'
 import { bringIntoForce } from './members.js'
@@ -8,13 +9,13 @@ import { becomeFollower } from './roles.js'
 import { isTermDurable } from './send.js'
 import type { Member } from './types.js'
 
-/** Where the log of every cluster begins, and with it the replication sessions of its first members. */
+/** Index of the first entry in every cluster's log. Also identifies the replication sessions of the initial members. */
 const FIRST_INDEX = 1
 
 /**
- * The caller has heard from all listed members that their stores are empty, as this one is. The founder's term becomes
- * durable before its first entry exists. If that entry is lost in a crash, the next attempt has a later term, so no two
- * entries share index and term.
+ * Starts the bootstrap. The caller has confirmed that the stores of all listed members are empty. The new term is
+ * persisted before the first entry is created. If a crash loses that entry, the next attempt uses a later term, so no
+ * two entries share an index and term.
  */
 export function onFound(core: Core, members: readonly Member[]): void {
   const { state, options } = core
@@ -27,7 +28,10 @@ export function onFound(core: Core, members: readonly Member[]): void {
   becomeFollower(core, state.currentTerm + 1, 'founds the cluster')
 }
 
-/** Called when a write is durable: once the founder's term is, its log begins. Does nothing on any other node. */
+/**
+ * Appends the first configuration once the bootstrap node's term is durable. Called after each durable write; a no-op
+ * on other nodes.
+ */
 export function continueFounding(core: Core): void {
   const { state } = core
   if (state.founding === null || currentConfiguration(state) !== null || !isTermDurable(state)) return
@@ -36,7 +40,10 @@ export function continueFounding(core: Core): void {
   assert(index === FIRST_INDEX, 'the log begins with it')
 }
 
-/** The others begin as learners, because none of them has any entry yet. */
+/**
+ * Returns a member's record for the first configuration. Other members start as learners, because their logs are still
+ * empty.
+ */
 function asFirst({ options }: Core, member: Member): Member {
   return { ...member, suffrage: member.id === options.id ? 'voter' : 'learner', addedAt: FIRST_INDEX }
 }

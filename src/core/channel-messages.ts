@@ -1,29 +1,33 @@
-// The messages of channels, as plain data. They travel between nodes like other messages, but the node intercepts them before they reach the core.
+// Channel messages, as plain data. They use the same transport as Raft messages, but the node intercepts them before
+// they reach the core.
 import type { Term } from './types.js'
 
 /**
- * Application messages on one channel, numbered from `first`. A batch without items only announces that number, so that the loss of the
- * last messages is noticed. Since version 5 of the protocol.
+ * A batch of application messages on one channel, numbered from `first`. An empty batch only announces that number, so
+ * that the receiver can detect the loss of the last messages. Since protocol version 5.
  */
 export interface ChannelBatch {
   readonly type: 'channelBatch'
   /** Always 0: channels don't use terms. */
   readonly term: Term
   readonly boot: number
-  /** Together with `boot`, identifies the numbering. It changes when the sender has forgotten the receiver, and counts from 1 again. */
+  /**
+   * Identifies the numbering sequence, together with `boot`. Changes when the sender has dropped its state for the
+   * receiver and restarts numbering at 1.
+   */
   readonly link: number
   /** Bytes sent on all channels of this link so far, including this batch. */
   readonly sentBytes: number
   readonly wantsReceipt: boolean
   /** The channel's name. */
   readonly name: string
-  /** The highest `last` of a receipt so far: a receiver that has restarted counts its losses from there. */
+  /** Highest `last` in any receipt so far. A restarted receiver counts lost messages from this number. */
   readonly confirmed: number
   readonly first: number
   readonly items: readonly Uint8Array[]
 }
 
-/** A ChannelBatch has arrived. It repeats the fields of that batch. Since version 5 of the protocol. */
+/** Acknowledges a ChannelBatch and echoes its fields. Since protocol version 5. */
 export interface ChannelReceipt {
   readonly type: 'channelReceipt'
   /** Always 0. */
@@ -32,6 +36,6 @@ export interface ChannelReceipt {
   readonly link: number
   readonly sentBytes: number
   readonly name: string
-  /** The number of its last item; `first - 1` if it had none. */
+  /** Number of the batch's last item, or `first - 1` for an empty batch. */
   readonly last: number
 }

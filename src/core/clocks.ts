@@ -1,18 +1,18 @@
-// Compares the two clocks of an event. A machine's monotonic clock may stop while it is suspended, and only the wall clock shows the gap:
-// anything measured before it is older than it seems.
+// Detects a suspended machine by comparing the monotonic and wall clocks of an event. The monotonic clock may stop
+// during a suspend, so only the wall clock shows the gap, and earlier timestamps are older than they appear.
 import type { Core } from './core.js'
 import { noticeWallClock } from './log-time.js'
 import { RULES, type Rules } from './rules.js'
 import type { CoreState } from './state.js'
 
-/** Both clocks of a machine, ms. The first never goes back; the second is ms since 1970, and can be adjusted. */
+/** Readings of a machine's two clocks, in ms. `now` is monotonic; `wallTime` is ms since 1970 and can be adjusted. */
 interface Clocks {
   readonly now: number
   /** Read after `now`. */
   readonly wallTime: number
 }
 
-/** Records both clocks of an event. After a jump, leases, confirmations and freshness from before it no longer count. */
+/** Records both clocks of an event. A clock jump invalidates all earlier leases, quorum confirmations and freshness. */
 export function noticeClocks(core: Core, clocks: Clocks): void {
   const { state, rules } = core
   if (hasJumped(state, clocks, rules)) {
@@ -29,7 +29,10 @@ export function noticeClocks(core: Core, clocks: Clocks): void {
   state.wallAheadMs = clocks.wallTime - clocks.now
 }
 
-/** Whether the machine was suspended since the last event that brought both clocks, or its wall clock was set forward. */
+/**
+ * Returns whether the machine was suspended, or its wall clock set forward, since the last event that carried both
+ * clocks.
+ */
 export function hasJumped(
   { wallTime: before, wallAheadMs }: Pick<CoreState, 'wallTime' | 'wallAheadMs'>,
   { now, wallTime }: Clocks,

@@ -1,21 +1,30 @@
-// When a leader tells its peers that more is committed (H30). A lone write is announced immediately, in a heartbeat, so that every node
-// shows it one message later. While callers are busy the next append carries the new commit index for free. Safety never depends on it: a
-// lost announcement is repeated with the next regular heartbeat.
+// Decides when a leader sends a new commit index to its peers (H30). An isolated write is announced immediately in a
+// heartbeat, so that it becomes visible on every node one message later. Under load, the commit index is piggybacked on
+// the next append. Safety never depends on this: the next regular heartbeat repeats a lost announcement.
 import type { Core } from './core.js'
 import { sendHeartbeat } from './heartbeat.js'
 import type { Progress } from './progress.js'
 import type { CoreState } from './state.js'
 
-/** A burst of entries ends when all of them have been committed for this long, ms. A caller that writes in a loop is back sooner. */
+/**
+ * Idle time after the last commit that ends a burst of entries, in ms. A caller that writes in a loop proposes again
+ * sooner than this.
+ */
 const BURST_GAP_MS = 0.5
 
-/** The first entries of a burst are announced immediately: one application request often makes a few writes in a row. */
+/**
+ * Number of entries at the start of a burst whose commit is announced immediately. One application request often makes
+ * a few writes in a row.
+ */
 const FEW_ENTRIES = 4
 
-/** How long the announcement of later entries waits for an append, ms. */
+/** Maximum time that the announcement of later commits waits for an append to piggyback on, in ms. */
 const NEWS_WAIT_MS = 1
 
-/** Called before a node appends entries of its own. The new entries go to every peer, and carry any pending announcement. */
+/**
+ * Updates burst tracking before a node appends its own entries. They go to every peer and carry any pending commit
+ * announcement.
+ */
 export function noteAppend(state: CoreState): void {
   const { lastIndex } = state.log
   if (state.commitIndex === lastIndex && state.now - state.committedAt >= BURST_GAP_MS) state.burstAfter = lastIndex
@@ -23,8 +32,9 @@ export function noteAppend(state: CoreState): void {
 }
 
 /**
- * Leader only: notifies the peers that hold committed entries without knowing it. A peer with a message in flight is notified once it has
- * answered, unless one of its own forwards or reads is waiting for the commit.
+ * Leader only: sends the commit index to peers that store committed entries but don't know it yet. A peer with a
+ * message in flight is notified only after it responds, unless one of its forwarded proposals or reads is waiting for
+ * the commit.
  */
 export function announceCommit(core: Core): void {
   const { state } = core
@@ -38,7 +48,7 @@ export function announceCommit(core: Core): void {
   }
 }
 
-/** Leader only, with each tick: sends announcements that no append carried in time. */
+/** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
 export function announceLateNews(core: Core): void {
   if (core.state.now < core.state.newsDeadline) return
   announceCommit(core)

@@ -1,5 +1,6 @@
-// Log compaction (§7): when the log drops entries that a snapshot covers. The snapshot must be durable, the policy says how many entries
-// stay, and a leader also keeps what a live peer still needs. When to take a snapshot is up to the driver.
+// Log compaction (§7): decides when the log drops entries that a snapshot covers. The snapshot must be durable, the
+// snapshot policy sets how many entries are retained, and a leader also retains entries that a live peer still needs.
+// The driver decides when to take a snapshot.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { SnapshotTakenEvent } from './event.js'
@@ -10,12 +11,12 @@ import { firstBehindTransfer } from './snapshot-transfer.js'
 import type { LogIndex } from './types.js'
 
 /**
- * Maximum number of entries kept for peers beyond what the policy keeps, whatever their size: a peer that answers but never catches up must
- * not fill everyone's disks. The driver limits their bytes.
+ * Maximum number of entries retained for lagging peers beyond what the policy retains, regardless of size. A peer that
+ * responds but never catches up must not fill the other nodes' disks. The driver limits the total bytes.
  */
 export const MAX_ENTRIES_KEPT_FOR_PEERS = 1_048_576
 
-/** A snapshot of this node is durable. One that is older than the newest is ignored (H119). */
+/** Handles `snapshotTaken`: a local snapshot became durable. A snapshot older than the newest is ignored (H119). */
 export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   const { state } = core
   const { lastIncludedIndex, compactableIndex, expendableIndex = 0 } = event
@@ -23,7 +24,7 @@ export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   const durable = Math.min(state.commitIndex, state.persistedIndex)
   assert(lastIncludedIndex <= durable, 'a snapshot of % holds what is committed and durable', lastIncludedIndex)
   if (lastIncludedIndex < state.snapshotIndex) return
-  // Everything in the snapshot was applied, even if the `applied` event is still to come.
+  // Everything in the snapshot has been applied, even if the `applied` event hasn't arrived yet.
   state.lastApplied = Math.max(state.lastApplied, lastIncludedIndex)
   settleFreshness(state)
   state.snapshotIndex = lastIncludedIndex
@@ -32,7 +33,7 @@ export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
   compactLog(core)
 }
 
-/** Drops the entries that may go now. Entries that a peer still needs are tried again with each tick. */
+/** Compacts the log as far as currently allowed. Entries that a peer still needs are checked again on each tick. */
 export function compactLog(core: Core): void {
   const { state, output } = core
   // The whole log is about to be replaced.
@@ -47,8 +48,9 @@ export function compactLog(core: Core): void {
 }
 
 /**
- * The first index that a peer of this leader may still need: the one after what it is known to hold, or after the snapshot that it is being
- * sent (H58). A peer that was not heard from within an election timeout is not waited for, or one dead node would fill everyone's disks.
+ * Returns the lowest index that any peer may still need: the one after its matchIndex, or after the snapshot being sent
+ * to it (H58). Peers not heard from within an election timeout are ignored, or one dead node would fill the other
+ * nodes' disks.
  */
 function firstNeeded({ state, options, rules }: Core): LogIndex {
   let first = Number.POSITIVE_INFINITY

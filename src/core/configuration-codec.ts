@@ -1,12 +1,15 @@
-// The payload of a configuration entry (§6): the one kind of entry that the core must understand, so it has its own self-contained format.
-// Texts are UTF-16 code units, numbers are big-endian, and flags say which optional fields follow.
+// Codec for the payload of a configuration entry (§6). This is the only entry type that the core must parse, so it has
+// its own self-contained format. Strings are UTF-16 code units, numbers are big-endian, and flags mark which optional
+// fields follow.
 import { configurationProblem, MAX_MEMBERS } from './configuration.js'
 import type { Configuration, Member } from './types.js'
 
-/** Byte 0; never change what a number means. `VERSIONED` is followed by the state machine version. */
+/**
+ * Format numbers, stored in byte 0; never change their meaning. `VERSIONED` is followed by the state machine version.
+ */
 const PLAIN = 1
 const VERSIONED = 2
-/** In UTF-16 code units. */
+/** Length of a store id, in UTF-16 code units. */
 const STORE_ID_LENGTH = 32
 /** Larger than any valid configuration, even with both lists full and every optional field set. */
 const MAX_BYTES = 2 * MAX_MEMBERS * 8 * 1024
@@ -15,9 +18,9 @@ const HAS_STORE = 1
 const HAS_ADDED_AT = 2
 const HAS_METADATA = 4
 
-/** The payload of the entry that brings `configuration` into force. */
+/** Encodes a configuration as the payload of a configuration entry. */
 export function encodeConfiguration({ members, votersOutgoing, stateVersion = 1 }: Configuration): Uint8Array {
-  // Earlier releases read the first form only, and can apply version 1 only.
+  // Earlier releases can read only the `PLAIN` format and apply only version 1.
   const bytes: number[] = [stateVersion === 1 ? PLAIN : VERSIONED]
   if (stateVersion !== 1) number32(bytes, stateVersion)
   for (const list of [members, votersOutgoing]) {
@@ -27,14 +30,17 @@ export function encodeConfiguration({ members, votersOutgoing, stateVersion = 1 
   return Uint8Array.from(bytes)
 }
 
-/** The most bytes that `encodeConfiguration` can need for it, once the store of each member is known and with any version. */
+/**
+ * Returns an upper bound for the encoded size of a configuration, allowing for every member's store id and any state
+ * machine version.
+ */
 export function largestConfigurationBytes({ members, votersOutgoing }: Configuration): number {
   const bound = (member: Member): Member => ({ ...member, storeId: ' '.repeat(STORE_ID_LENGTH), addedAt: 0 })
   const [all, outgoing] = [members.map(bound), votersOutgoing.map(bound)]
   return encodeConfiguration({ members: all, votersOutgoing: outgoing, stateVersion: HALF - 1 }).length
 }
 
-/** Reverses `encodeConfiguration`; null for any other bytes, and for more of them than a cluster can need. */
+/** Decodes the output of `encodeConfiguration`. Returns null for malformed or oversized input. */
 export function decodeConfiguration(data: Uint8Array): Configuration | null {
   if (data.length > MAX_BYTES) return null
   const reader = new Reader(data)
@@ -47,7 +53,7 @@ export function decodeConfiguration(data: Uint8Array): Configuration | null {
   return stateVersion === 1 ? { members, votersOutgoing } : { members, votersOutgoing, stateVersion }
 }
 
-/** The configuration that `data` brings into force, or a description of what is wrong with it. */
+/** Decodes and validates a configuration entry's payload. Returns the configuration or a description of the problem. */
 export function readConfiguration(
   data: Uint8Array,
 ): { readonly configuration: Configuration } | { readonly problem: string } {
@@ -97,7 +103,10 @@ function readMember(reader: Reader): Member {
   return { ...member, ...facts, ...store, ...added }
 }
 
-/** Names must ascend, so that equal metadata has equal bytes. Defined, not assigned: a name may be `__proto__` (H103). */
+/**
+ * Reads a member's metadata. Keys must be sorted, so that equal metadata has equal bytes. Uses `defineProperty`,
+ * because a key may be `__proto__` (H103).
+ */
 function readMetadata(reader: Reader): Record<string, string> {
   const metadata: Record<string, string> = {}
   const count = reader.number16()
@@ -125,7 +134,7 @@ function text(bytes: number[], value: string): void {
   for (let at = 0; at < value.length; at++) number16(bytes, value.charCodeAt(at))
 }
 
-/** Reads zeros past the end, and remembers that it did. */
+/** Byte reader that never throws. Reading past the end returns zeros and sets `hasFailed`. */
 class Reader {
   readonly #data: Uint8Array
   #at = 0
@@ -135,7 +144,7 @@ class Reader {
     this.#data = data
   }
 
-  /** Every field was there, and no byte is left. */
+  /** Whether all reads succeeded and consumed the whole input. */
   get isDone(): boolean {
     return !this.hasFailed && this.#at === this.#data.length
   }

@@ -1,22 +1,22 @@
-// Configurations (§6): the bootstrap list as configuration 0, the checks that every configuration passes, and who is in
-// one. How a change alters a configuration is in membership-change.ts.
+// Cluster configurations (§6): builds configuration 0 from the bootstrap list, validates configurations, and looks up
+// members. Applying a change to a configuration is in membership-change.ts.
 import type { Configuration, Member, MemberSpec, NodeId } from './types.js'
 
 /** Maximum number of members in a cluster; a bound on every per-peer map. */
 export const MAX_MEMBERS = 64
 
-/** Longest address of a member, and longest metadata of a member (all names and values together), in UTF-16 code units. */
+/** Maximum length of a member's address, and of its metadata (all keys and values together), in UTF-16 code units. */
 export const MAX_ADDRESS_LENGTH = 255
 export const MAX_METADATA_LENGTH = 1_024
 
 const ID_PATTERN = /^[A-Za-z0-9._-]{1,64}$/
 
-/** Whether `id` may name a node. */
+/** Returns whether `id` is a valid node id. */
 export function isNodeId(id: unknown): id is NodeId {
   return typeof id === 'string' && ID_PATTERN.test(id)
 }
 
-/** The configuration that a bootstrap list represents, members sorted by id. */
+/** Builds the configuration for a bootstrap list, with members sorted by id. */
 export function bootstrapConfiguration(list: readonly MemberSpec[]): Configuration {
   const members = list.map((spec): Member => ({ ...spec, suffrage: spec.suffrage ?? 'voter' }))
   return { members: members.sort((a, b) => (a.id < b.id ? -1 : 1)), votersOutgoing: [] }
@@ -50,13 +50,13 @@ function memberProblem({ id, address, metadata }: Member): string | null {
     : null
 }
 
-/** Every other node that receives the log: members and outgoing voters. */
+/** Returns the ids of all other nodes that receive the log: members and outgoing voters. */
 export function peersOf(configuration: Configuration, self: NodeId): readonly NodeId[] {
   const ids = [...configuration.members, ...configuration.votersOutgoing].map((member) => member.id)
   return [...new Set(ids)].filter((id) => id !== self)
 }
 
-/** The member or outgoing voter with that id; null if there is none. */
+/** Returns the member or outgoing voter with the given id, or null. */
 export function findMember(configuration: Configuration | null, id: NodeId): Member | null {
   if (configuration === null) return null
   const named = (member: Member) => member.id === id

@@ -1,4 +1,4 @@
-// The context passed to every file of the core: the state, the rules, and the Output of the current event.
+// The context passed to every function of the core: the state, the rules, and the Output of the current event.
 import type { Output } from './output.js'
 import { findMember } from './configuration.js'
 import { isVoter, quorumOf } from './quorum.js'
@@ -7,22 +7,23 @@ import type { CoreOptions, CoreState, CoreView } from './state.js'
 import type { Configuration } from './types.js'
 
 export interface Core {
-  /** Replaced as a whole, by `reconfigure` only. */
+  /** Current options. Only `reconfigure` changes them, by replacing the whole object. */
   options: CoreOptions
   readonly rules: Rules
   readonly state: CoreState
   output: Output
 }
 
-/** The configuration in force: the last one in the log, committed or not (§6). */
+/** Returns the current configuration: the latest one in the log, committed or not (§6). */
 export function currentConfiguration(state: CoreView): Configuration | null {
   return state.log.configurations.at(-1)?.configuration ?? null
 }
 
 /**
- * Whether this node may campaign: as a voter of the configuration in force or, while that is uncommitted, of the one before. A voter that
- * the new configuration leaves out may hold the only log that can win, and then nobody else could commit that configuration (H17, H44). No
- * node campaigns while a snapshot replaces its log, nor while a log write takes too long: its own vote would be queued after that write.
+ * Returns whether this node may campaign. It must be a voter in the current configuration or, while that is
+ * uncommitted, in the previous one: a removed voter may have the only log that can win, and then no other node could
+ * commit that configuration (H17, H44). A node never campaigns while it installs a snapshot, or while a log write is
+ * stalled, because its own vote would be queued after that write.
  */
 export function isPromotable(core: Core): boolean {
   const { state, options } = core
@@ -35,9 +36,9 @@ export function isPromotable(core: Core): boolean {
 }
 
 /**
- * Whether the configuration refers to this node, and not an earlier one with the same id. A node that was added again after its disk was
- * wiped receives the whole log, with older configurations in which its id is a voter, or even the only one: that voter had another store
- * (H19).
+ * Returns whether the configuration refers to this node rather than an earlier node with the same id. A node that is
+ * added again after a disk wipe receives the whole log, including old configurations in which its id is a voter, or
+ * even the only one. That voter had a different store id (H19).
  */
 function hasOwnStore({ options, rules }: Core, configuration: Configuration): boolean {
   const [expected, own] = [findMember(configuration, options.id)?.storeId, options.storeId]

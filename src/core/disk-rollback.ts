@@ -1,8 +1,9 @@
-// A disk that was rolled back has forgotten votes and acknowledgements, and its node can't know. Three rules let the others make up for one
-// such disk (H131). With intact disks they change the outcome of no election and no commit:
-// 1. Nobody is elected without what is known to be committed.
-// 2. An acknowledgement that was forgotten no longer counts.
-// 3. A node that knows the leader of a term gives no other vote in it.
+// A node whose disk was rolled back has lost votes and acknowledgements, and can't detect that itself. Three rules let
+// the other nodes compensate for one such disk (H131). With intact disks, they never change the outcome of an election
+// or a commit:
+// 1. No node is elected unless it has all entries known to be committed.
+// 2. An acknowledgement of entries that were lost no longer counts.
+// 3. A node that knows the leader of a term votes for no other node in that term.
 import type { Core } from './core.js'
 import { forgetAnswers } from './forward-origins.js'
 import { lastTerm } from './log-trail.js'
@@ -11,27 +12,36 @@ import { becomeProbe, type LostEntries, needSnapshot, type Progress, type Refusa
 import type { CoreView } from './state.js'
 import type { NodeId, Term } from './types.js'
 
-/** Sessions that follow a loss are numbered from here. No log reaches this index, so no `addedAt` is such a number. */
+/**
+ * First number for replication sessions that start after a peer lost entries. No log reaches this index, so it can't
+ * collide with an `addedAt`.
+ */
 const FIRST_REPAIR_SESSION = 2 ** 52
 
-/** Rule 1: keeps what the leader of this term says is committed, even if this log lacks it. */
+/**
+ * Rule 1: records the commit index and term reported by the current leader, even if the local log lacks those entries.
+ */
 export function noteKnownCommit({ state }: Core, leader: NodeId, message: AppendEntries | Heartbeat): void {
   if (message.leaderCommit > state.knownCommitIndex) {
     state.knownCommitIndex = message.leaderCommit
     state.knownCommitFrom = leader
   }
-  // The index alone would let a log win if it is long enough only because of entries that a deposed leader left in it.
+  // Track the term too. By index alone, a log could win that is long enough only because of a deposed leader's
+  // uncommitted entries.
   state.knownCommitTerm = Math.max(state.knownCommitTerm, committedTerm(message))
 }
 
-/** The latest term in which the message shows an entry to be committed; 0 for none. */
+/** Returns the latest term that the message proves to have a committed entry, or 0. */
 function committedTerm(message: AppendEntries | Heartbeat): Term {
   // A leader echoes clocks only once an entry of its own term is committed.
   if (message.type === 'heartbeat' && message.echoMs >= 0) return message.term
   return message.prevLogIndex <= message.leaderCommit ? message.prevLogTerm : 0
 }
 
-/** Rule 1: whether a log that ends there may hold all that this node knows to be committed. */
+/**
+ * Rule 1: returns whether a log with this last index and term could contain every entry that this node knows to be
+ * committed.
+ */
 export function holdsKnownCommit(
   { state, rules }: { readonly state: CoreView; readonly rules: Core['rules'] },
   log: Pick<RequestVote, 'lastLogIndex' | 'lastLogTerm'>,
@@ -39,28 +49,31 @@ export function holdsKnownCommit(
   return rules.holdsKnownCommit(log, { index: state.knownCommitIndex, term: state.knownCommitTerm })
 }
 
-/** Rule 1, for this node's own log. */
+/** Rule 1: returns whether this node's own log qualifies it to become leader. */
 export function mayLead(core: { readonly state: CoreView; readonly rules: Core['rules'] }): boolean {
   const { log } = core.state
   return holdsKnownCommit(core, { lastLogIndex: log.lastIndex, lastLogTerm: lastTerm(log) })
 }
 
-/** Rule 2: whether the peer says that it lacks the entry that a heartbeat named, which it had acknowledged. */
+/** Rule 2: returns whether a heartbeat response reports that the peer lacks an entry that it had acknowledged. */
 export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: HeartbeatResponse): boolean {
   const progress = state.progress.get(peer)
-  // Earlier releases say so while they install a snapshot.
+  // Earlier releases report a missing entry while they install a snapshot.
   if (progress === undefined || progress.state === 'snapshot') return false
   return rules.isMatchDenied(answer.index, progress.matchIndex) && isSameStore(state, peer, progress)
 }
 
-/** A store other than the one that acknowledged means a lost disk, which is never repaired in place (H19). */
+/**
+ * Returns whether the peer still has the store that acknowledged the entries. A different store means a lost disk,
+ * which is never repaired in place (H19).
+ */
 function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress): boolean {
   return stores.get(peer) === storeId
 }
 
 /**
- * Rule 2: nothing is known to match any more. The session gets a new number, so that a late copy of a forgotten
- * acknowledgement can't count again. Its first question is about the entry that was denied.
+ * Rule 2: resets the peer's matchIndex. Starts a new replication session, so that a delayed duplicate of an old
+ * acknowledgement can't count again. The first probe checks the entry that the peer reported missing.
  */
 export function forgetMatch(core: Core, progress: Progress): void {
   const { state } = core
@@ -74,21 +87,26 @@ export function forgetMatch(core: Core, progress: Progress): void {
   needSnapshot(progress, state.log.baseIndex)
 }
 
-/** Only a refusal of entries proves a loss, and shows its extent. */
+/**
+ * Checks a rejected AppendEntries for lost entries and reports them. Only a rejection proves a loss and shows its
+ * extent.
+ */
 export function noteRefusal(core: Core, peer: NodeId, progress: Progress, { askedIndex, heldIndex }: Refusal): void {
-  // No heartbeat names an entry that is compacted, so a peer that was down for long has had nothing to deny.
+  // Heartbeats never refer to compacted entries, so a peer that was down for a long time has had no chance to report a
+  // missing entry.
   const isLaterThanMatch = progress.state === 'snapshot' && askedIndex > progress.lastIndexAtMatch
   if (isLaterThanMatch && heldIndex < progress.matchIndex && isSameStore(core.state, peer, progress))
     forgetMatch(core, progress)
   if (heldIndex >= progress.deniedIndex) return
   const lastIndex = Math.max(progress.deniedIndex, progress.lostEntries?.lastIndex ?? 0)
   progress.deniedIndex = 0
-  // A machine that was restored with its memory numbers its forwards again, and must not get the answers to earlier ones.
+  // A machine restored from a memory snapshot reuses its forward numbers, and must not get the cached responses to
+  // earlier forwards.
   forgetAnswers(core, peer)
   tell(core, peer, progress, { firstIndex: heldIndex + 1, lastIndex, isRepaired: false })
 }
 
-/** The peer's matchIndex rose, maybe past all that it had denied or lost. */
+/** Called when the peer's matchIndex advances. Reports the repair once the peer has all lost entries again. */
 export function noteMatch(core: Core, peer: NodeId, progress: Progress): void {
   const { matchIndex, lostEntries: lost } = progress
   progress.lastIndexAtMatch = core.state.log.lastIndex
@@ -102,7 +120,10 @@ function tell({ output }: Core, peer: NodeId, progress: Progress, lost: LostEntr
   output.addRepair({ peer, ...lost })
 }
 
-/** Rule 3: the leader takes this node's vote of the term if that is still free. The node may have given it already. */
+/**
+ * Rule 3: records a vote for the current leader if this node has none in this term. It may have voted before its disk
+ * was rolled back.
+ */
 export function voteForLeader({ state, output, rules }: Core, leader: NodeId): void {
   const votedFor = rules.voteOfFollower(state.votedFor, leader)
   if (votedFor === state.votedFor) return

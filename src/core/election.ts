@@ -1,5 +1,6 @@
-// Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their answers. PreVote, CheckQuorum and stickiness are one mechanism and
-// always on: without any of them a node with a bad link can keep deposing leaders forever (H9, H13).
+// Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their responses. PreVote, CheckQuorum and leader
+// stickiness work together and are always on. Without any one of them, a node with a bad link could keep deposing
+// leaders forever (H9, H13).
 import { declines } from './apply-stall.js'
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
@@ -13,7 +14,10 @@ import { isTermDurable, send } from './send.js'
 import { electionDueAt, quorumContactAt, resetElectionTimer } from './timers.js'
 import type { HardState, NodeId } from './types.js'
 
-/** Campaigns when the election timeout is over. A leader steps down when it hasn't heard from a quorum within one. */
+/**
+ * Campaigns when the election timeout expires. A leader steps down if it hasn't heard from a quorum within an election
+ * timeout.
+ */
 export function checkElectionTimers(core: Core): void {
   const { state, options } = core
   if (state.role === 'leader') {
@@ -26,7 +30,10 @@ export function checkElectionTimers(core: Core): void {
   }
 }
 
-/** A learner doesn't campaign, but gives up its leader when a voter would. Its calls then wait for the next one instead of getting lost. */
+/**
+ * Clears a learner's leader on election timeout. A learner doesn't campaign, but this makes its calls wait for the next
+ * leader instead of getting lost.
+ */
 function dropSilentLeader(core: Core): void {
   const { state, options } = core
   if (findMember(currentConfiguration(state), options.id)?.suffrage !== 'learner') return
@@ -35,8 +42,9 @@ function dropSilentLeader(core: Core): void {
 }
 
 /**
- * Asks for pre-votes, or begins the election immediately if this node alone is a quorum. A node that lacks committed entries asks too,
- * which makes it drop its silent leader and reach the others, but it goes no further.
+ * Requests pre-votes, or starts the election immediately if this node alone is a quorum. A node that lacks committed
+ * entries also requests pre-votes, which clears its unresponsive leader and contacts its peers, but it never starts an
+ * election.
  */
 function campaign(core: Core): void {
   const { state, rules } = core
@@ -63,8 +71,9 @@ function requestVotes(core: Core, leadershipTransfer: boolean): void {
 }
 
 /**
- * The leader of this term hands over: this node campaigns at once and without a pre-vote, which nodes that still hear from the leader would
- * refuse (thesis §3.10). Ignored when the message is of an earlier term, and on a node that may not campaign.
+ * Handles a leadership transfer from the current leader. The node campaigns immediately and skips the pre-vote, which
+ * nodes still in contact with the leader would reject (thesis §3.10). Ignored if the term is stale or this node may not
+ * campaign.
  */
 export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow): void {
   const { state } = core
@@ -74,8 +83,8 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
 }
 
 /**
- * A node asks whether it could win an election. Nothing changes on the voter, whatever it answers (H11). A voter whose own vote is still on
- * its way to the disk refuses: the next election would overtake the one that it is about to answer (H125).
+ * Handles a PreVote, which never changes the voter's state (H11). Rejects it while this node's own vote is not yet
+ * durable, because a new election would preempt the one that it is about to respond to (H125).
  */
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
   const { state } = core
@@ -85,7 +94,7 @@ export function handlePreVote(core: Core, from: NodeId, message: PreVote): void 
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
 }
 
-/** A grant counts only for the round that asked for it (H12). */
+/** Counts a granted pre-vote, but only for the round that requested it (H12). */
 export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVoteResponse): void {
   const { state, rules } = core
   const isOfThisRound = message.round === state.preVoteRound && message.term === state.currentTerm + 1
@@ -94,7 +103,10 @@ export function handlePreVoteResponse(core: Core, from: NodeId, message: PreVote
   if (rules.hasWon(state.quorum, state.votes) && isPromotable(core) && mayLead(core)) requestVotes(core, false)
 }
 
-/** Grants one vote a term, to a candidate whose log is up to date. The answer is sent once the vote is durable. */
+/**
+ * Grants at most one vote per term, to a candidate whose log is up to date. The response is sent once the vote is
+ * durable.
+ */
 export function handleRequestVote(core: Core, from: NodeId, message: RequestVote): void {
   const { state, output, rules } = core
   const isOfThisTerm = message.term === state.currentTerm
@@ -114,19 +126,19 @@ export function handleRequestVoteResponse(core: Core, from: NodeId, message: Req
   if (message.voteGranted && message.term === core.state.currentTerm) countVote(core, from)
 }
 
-/** This node's own vote counts when it is durable, like every other vote (H6, H7). */
+/** Counts this node's own vote once it is durable, like any other vote (H6, H7). */
 export function countOwnVote(core: Core, durable: HardState): void {
   const { state, options } = core
   if (durable.currentTerm !== state.currentTerm || durable.votedFor !== options.id) return
-  // The requests are only sent now, however long the disk took, so the others get a whole timeout to answer.
+  // The vote requests are sent only now, after the disk write, so give the peers a full timeout to respond.
   if (state.role === 'candidate') resetElectionTimer(core)
   countVote(core, options.id)
 }
 
 /**
- * The leader's side ended the connection, as happens when its process is killed. This follower asks for pre-votes early; a quorum must
- * still agree. Followers ask one after the other, in id order: all see the connection end at the same moment, and two that ask at once may
- * split the vote, which costs an election timeout. A follower that promised the leader a lease waits until that is over.
+ * Starts an early pre-vote when the leader's side closes the connection, as happens when its process is killed. A
+ * quorum must still agree. Followers are staggered in id order, because they all see the reset at the same time and a
+ * split vote would cost an election timeout. A follower that granted the leader a lease waits until the lease expires.
  */
 export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
   const { state, options } = core
@@ -139,31 +151,35 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
 }
 
 /**
- * Whether to ignore a vote request of a later term, its term included: taking that term would make this node leave its leader. The request
- * is accepted if a leader itself asked for the election (thesis §4.2.3).
+ * Returns whether to ignore a vote request with a higher term, without adopting that term, which would make this node
+ * abandon its leader. A request caused by a leadership transfer is not ignored (thesis §4.2.3).
  */
 export function mustIgnore(core: Core, message: RequestVote): boolean {
   if (message.term <= core.state.currentTerm) return false
   return forbidsVote(core, message) || (isLed(core) && !core.rules.overrulesStickiness(message.leadershipTransfer))
 }
 
-/** Whether the candidate's log contains everything in this log (§5.4.1), and everything that this node knows to be committed. */
+/**
+ * Returns whether the candidate's log is at least as up to date as this one (§5.4.1) and covers all entries known to be
+ * committed.
+ */
 function isEligible(core: Core, candidate: PreVote | RequestVote): boolean {
   return core.rules.isUpToDate(candidate, core.state.log) && holdsKnownCommit(core, candidate)
 }
 
 /**
- * Whether this node is the leader, or heard from its leader within the minimum election timeout. If so, it won't help replace that leader
- * (thesis §4.2.3).
+ * Returns whether this node is the leader or heard from the leader within the minimum election timeout. If so, it won't
+ * help replace that leader (thesis §4.2.3).
  */
 function isLed({ state, options, rules }: Core): boolean {
   return state.role === 'leader' || rules.isSticky(state.now - state.leaderContactAt, options.electionTimeoutMs)
 }
 
 /**
- * Counts a vote for this node in its current term, even if it is asking for pre-votes for the next one by now: where
- * disks are slower than election timeouts no vote ever comes earlier. A term that this node already led is never led
- * again. Nor is a term from before its restart: it may have led that term, and lost entries that others still hold.
+ * Counts a vote for this node in its current term, even if it has already started a pre-vote for the next term. Where
+ * disks are slower than the election timeout, no vote ever arrives earlier. A node never leads the same term twice. Nor
+ * does it lead a term from before its restart, because it may have led that term and lost entries that other nodes
+ * still have.
  */
 function countVote(core: Core, from: NodeId): void {
   const { state, options, rules } = core

@@ -1,52 +1,58 @@
-// Everything that can happen to a core. One event in, one Output out; each carries `now`, a monotonic clock in ms that
-// never goes back, because the core has no clock of its own.
+// The input events of the core. Each event produces one Output. The core has no clock, so every event carries `now`, a
+// monotonic time in ms.
 import type { MembershipChange } from './membership-change.js'
 import type { Message } from './messages.js'
 import type { SnapshotSource } from './state.js'
 import type { HardState, LogIndex, Member, NodeId, ProposedType, SnapshotMeta } from './types.js'
 
-/** Time has passed; sent at the latest at `Output.deadline`. */
+/** A timer tick. The driver must send one no later than `Output.deadline`. */
 export interface TickEvent {
   readonly type: 'tick'
   readonly now: number
 }
 
-/** A message of an authenticated peer arrived. */
+/** A message arrived from an authenticated peer. */
 export interface ReceiveEvent {
   readonly type: 'receive'
   readonly now: number
-  /** Wall clock in ms since 1970, read after `now`: for the timestamps of forwarded commands. */
+  /** Wall clock in ms since 1970, read after `now`. Used to timestamp forwarded commands. */
   readonly wallTime: number
   readonly from: NodeId
   readonly message: Message
-  /** Bytes of entries or commands that the node can still take in; beyond it the core answers busy or overloaded. */
+  /**
+   * Remaining capacity of the node for entries or commands, in bytes. Beyond it, the core responds with `busy` or
+   * `overloaded`.
+   */
   readonly budgetBytes: number
 }
 
-/** Commands from a client of this node. They become consecutive entries of one term, or one forward to the leader. */
+/**
+ * Commands from a local client. A leader appends them as consecutive entries of one term; other nodes forward them in
+ * one request.
+ */
 export interface ProposeEvent {
   readonly type: 'propose'
   readonly now: number
   readonly wallTime: number
-  /** Comes back in `Output.results`. */
+  /** Request id, echoed in `Output.results`. */
   readonly id: number
-  /** What kind of entry each command becomes. */
+  /** Entry type to use for each command. */
   readonly entryType: ProposedType
-  /** At least one. */
+  /** The encoded commands; at least one. */
   readonly commands: readonly Uint8Array[]
 }
 
-/** A write that contained `hardState` and entries up to `index` is durable, and so is every write before it. */
+/** A write with `hardState` and the entries up to `index` is durable, as are all earlier writes. */
 export interface PersistedEvent {
   readonly type: 'persisted'
   readonly now: number
   /** The hard state in the write; null if it had none. */
   readonly hardState: HardState | null
-  /** Last entry of the write; 0 when it held none. */
+  /** Index of the last entry in the write; 0 if it had none. */
   readonly index: LogIndex
-  /** `Output.append.epoch` of that entry: a completion for an overwritten entry is ignored (H26). */
+  /** The `Output.append.epoch` of the last entry, used to ignore completions for overwritten entries (H26). */
   readonly epoch: number
-  /** The longest lease promise that the write held; undefined for none. */
+  /** Longest lease promise in the write, in ms; undefined if it had none. */
   readonly leasePromiseMs?: number | undefined
 }
 
@@ -54,19 +60,22 @@ export interface PersistedEvent {
 export interface StorageStalledEvent {
   readonly type: 'storageStalled'
   readonly now: number
-  /** How long it has taken so far, ms. */
+  /** Duration of the write so far, in ms. */
   readonly tookMs: number
-  /** How long it may take, ms. */
+  /** Stall threshold, in ms. */
   readonly limitMs: number
 }
 
-/** Entries are committed, and for longer than `limitMs` nothing was applied. Sent once; the next `applied` ends the stall. */
+/**
+ * Committed entries are waiting, and none has been applied for longer than `limitMs`. Sent once; the next `applied`
+ * ends the stall.
+ */
 export interface ApplyStalledEvent {
   readonly type: 'applyStalled'
   readonly now: number
-  /** How long it has taken so far, ms. */
+  /** Duration of the stall so far, in ms. */
   readonly tookMs: number
-  /** How long it may take, ms. */
+  /** Stall threshold, in ms. */
   readonly limitMs: number
 }
 
@@ -77,38 +86,42 @@ export interface AppliedEvent {
   readonly index: LogIndex
 }
 
-/** A linearizable read needs a read index (thesis §6.4). The answer comes in `Output.reads` with the same id. */
+/**
+ * Requests a read index for a linearizable read (thesis §6.4). The result appears in `Output.reads` with the same id.
+ */
 export interface ReadEvent {
   readonly type: 'read'
   readonly now: number
   /** Wall clock in ms since 1970, read after `now`. Both clocks together show whether the machine was suspended. */
   readonly wallTime: number
-  /** Never used twice in one boot (H65). */
+  /** Request id, unique within one boot (H65). */
   readonly id: number
-  /** The leader's lease is enough; if it has none, the read takes a ReadIndex round as always. */
+  /**
+   * Whether the leader may serve the read from its lease. Without a lease, the read falls back to a ReadIndex round.
+   */
   readonly byLease: boolean
 }
 
-/** A client of this node asks how many voters hold `index` durably. The answer comes in `Output.replicas`, or not at all. */
+/** A local client asks how many voters have persisted `index`. The result, if any, appears in `Output.replicas`. */
 interface ReplicasEvent {
   readonly type: 'replicas'
   readonly now: number
-  /** Never used twice in one boot. */
+  /** Request id, unique within one boot. */
   readonly id: number
   readonly index: LogIndex
 }
 
-/** A connection came up, was closed by us, or was ended by the other side. */
+/** A peer connection was established (`up`), closed by this node (`closed`), or closed by the peer (`reset`). */
 export interface PeerStatusEvent {
   readonly type: 'peerStatus'
   readonly now: number
   readonly peer: NodeId
   readonly status: 'up' | 'closed' | 'reset'
-  /** The store id that the peer reported; with `up`, if it is known. */
+  /** The store id that the peer reported. Set with `up`, if known. */
   readonly storeId?: string | undefined
 }
 
-/** The driver gave up sending entries from `index` on to `peer`: the core has to send them again. */
+/** The driver dropped the entries from `index` onwards that were queued for `peer`. The core must resend them. */
 export interface OutboundDroppedEvent {
   readonly type: 'outboundDropped'
   readonly now: number
@@ -116,19 +129,19 @@ export interface OutboundDroppedEvent {
   readonly index: LogIndex
 }
 
-/** A snapshot of this node's own state became durable: the log may drop the entries that it covers (§7). */
+/** A local snapshot became durable, so the log may drop the entries that it covers (§7). */
 export interface SnapshotTakenEvent {
   readonly type: 'snapshotTaken'
   readonly now: number
-  /** Applied here; the whole state up to it is in the snapshot. */
+  /** Index of the last applied entry that the snapshot covers. */
   readonly lastIncludedIndex: LogIndex
-  /** Entries up to here need not be kept: `lastIncludedIndex` minus the trailing entries of the policy; 0 for none. */
+  /** Highest index that may be compacted: `lastIncludedIndex` minus the policy's trailing entries; 0 for none. */
   readonly compactableIndex: LogIndex
-  /** Entries up to here are not even kept for a peer that is catching up, because they take too much space. @defaultValue 0 */
+  /** Highest index that is compacted even if a lagging peer needs it, to limit disk usage. @defaultValue 0 */
   readonly expendableIndex?: LogIndex | undefined
 }
 
-/** The driver gave up sending a snapshot: another attempt is due after a pause (H57). */
+/** The driver failed to send a snapshot. The core retries after a backoff (H57). */
 export interface SnapshotUnsentEvent {
   readonly type: 'snapshotUnsent'
   readonly now: number
@@ -136,18 +149,20 @@ export interface SnapshotUnsentEvent {
   readonly transfer: number
 }
 
-/** The driver stored a chunk of a snapshot that the leader sends, or the transfer failed on this side. */
+/** The driver stored a chunk of the leader's snapshot, or the transfer failed locally. */
 export interface SnapshotWrittenEvent {
   readonly type: 'snapshotWritten'
   readonly now: number
   readonly source: SnapshotSource
-  /** `busy`: another snapshot is being put into the store. */
+  /** Result of the write. `busy` means that another snapshot is being written to the store. */
   readonly outcome: 'continue' | 'busy' | 'refused'
-  /** `continue`: bytes held so far; else 0. */
+  /** Bytes stored so far if the outcome is `continue`; otherwise 0. */
   readonly offset: number
 }
 
-/** A snapshot from the leader is here, but nothing of it is visible yet. The answer comes in `Output.snapshotDecision`. */
+/**
+ * A snapshot from the leader was fully received but is not visible yet. The core responds in `Output.snapshotDecision`.
+ */
 export interface SnapshotReceivedEvent {
   readonly type: 'snapshotReceived'
   readonly now: number
@@ -155,43 +170,46 @@ export interface SnapshotReceivedEvent {
   readonly meta: SnapshotMeta
 }
 
-/** Store, log and state machine now hold the snapshot that was being installed, or its content turned out to be damaged. */
+/**
+ * Snapshot installation finished: the store, log and state machine now reflect the snapshot, or its content was
+ * corrupt.
+ */
 export interface SnapshotInstalledEvent {
   readonly type: 'snapshotInstalled'
   readonly now: number
-  /** `failed`: nothing was replaced. */
+  /** Result of the installation. After `failed`, nothing has been replaced. */
   readonly outcome: 'installed' | 'failed'
 }
 
-/** A client of this node wants to transfer leadership. The outcome comes in `Output.transfers` with the same id. */
+/** A local client requests a leadership transfer. The outcome appears in `Output.transfers` with the same id. */
 export interface TransferEvent {
   readonly type: 'transfer'
   readonly now: number
   readonly id: number
-  /** A voter; null for the best one. */
+  /** The target voter, or null to choose the most up-to-date one. */
   readonly to: NodeId | null
 }
 
-/** A client of this node wants to change the membership (§6). The outcome comes in `Output.changes` with the same id. */
+/** A local client requests a membership change (§6). The outcome appears in `Output.changes` with the same id. */
 export interface ChangeMembershipEvent {
   readonly type: 'changeMembership'
   readonly now: number
   readonly wallTime: number
-  /** Rising; never used twice in one boot. */
+  /** Request id, strictly increasing within one boot. */
   readonly id: number
   readonly change: MembershipChange
   /** Make the change even if too few voters would be reachable afterwards. */
   readonly force: boolean
 }
 
-/** The client that asked for this change gave up: the change ends if it still can. */
+/** The client cancelled its membership change. The change is aborted if that is still possible. */
 export interface CancelChangeEvent {
   readonly type: 'cancelChange'
   readonly now: number
   readonly id: number
 }
 
-/** This node, whose store is empty, creates the cluster. No other node ever does. */
+/** Bootstraps the cluster on this node, whose store is empty. Only one node ever receives this event. */
 interface FoundEvent {
   readonly type: 'found'
   readonly now: number
@@ -200,7 +218,7 @@ interface FoundEvent {
   readonly members: readonly Member[]
 }
 
-/** New timings and bounds from here on. All values are included, changed or not. The membership stays as it is. */
+/** Updates the timings and limits. Includes all values, changed or not. Does not affect membership. */
 export interface ReconfigureEvent {
   readonly type: 'reconfigure'
   readonly now: number
@@ -212,7 +230,7 @@ export interface ReconfigureEvent {
   readonly stateVersion?: number | undefined
 }
 
-/** Everything that can happen to a core: its driver hands these to `step`, one at a time. */
+/** Any input event of the core. The driver passes them to `step`, one at a time. */
 export type CoreEvent =
   | TickEvent
   | ReceiveEvent
@@ -236,7 +254,7 @@ export type CoreEvent =
   | FoundEvent
   | ReconfigureEvent
 
-/** The same event without the fields that only the event loop can add: the times and the remaining budget. */
+/** An event without the fields that the event loop fills in: the clock readings and the remaining budget. */
 export type Timeless<Event extends CoreEvent> = Event extends CoreEvent
   ? Omit<Event, 'now' | 'wallTime' | 'budgetBytes'>
   : never

@@ -1,17 +1,26 @@
-// What a leader remembers of the proposals that other nodes forwarded to it, and when it forgets them (H115). It only
-// keeps the record: `forwarding.ts` decides and answers.
+// The leader's deduplication table for proposals forwarded by other nodes, and its eviction rules (H115).
+// `forwarding.ts` uses it to decide how to respond.
 import type { Core } from './core.js'
 import type { ProposeResponse } from './messages.js'
 import type { ForwardOrigin } from './state.js'
 import type { NodeId } from './types.js'
 
-/** Number of requests per origin that a leader remembers, and therefore the maximum that may be unanswered. Part of the protocol. */
+/**
+ * Number of requests per origin that a leader remembers, and therefore the maximum that may be outstanding. Part of the
+ * protocol.
+ */
 export const FORWARD_WINDOW = 4_096
 
-/** Maximum number of origins that a leader remembers in one term; those that have left make room for members. Far more than a cluster has members. */
+/**
+ * Maximum number of origins that a leader tracks in one term, far above the member limit. Removed nodes are evicted to
+ * make space for members.
+ */
 export const MAX_FORWARD_ORIGINS = 4_096
 
-/** Null for an earlier boot of that node, whose answers nobody waits for any more, and when there are too many origins. */
+/**
+ * Returns the origin's record, creating it if needed. Returns null for an earlier boot, whose responses are no longer
+ * awaited, or if the table is full.
+ */
 export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOrigin | null {
   const held = state.forwardOrigins.get(from)
   if (held !== undefined && boot < held.boot) return null
@@ -23,8 +32,9 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
 }
 
 /**
- * Nodes come and go, and a term may last for months. The one that left first is forgotten, and only for a member: so the table stays full,
- * and a late copy from the forgotten one gets no answer as long as it isn't a member.
+ * Evicts the origin that left the cluster first, because membership may change many times in a term that lasts months.
+ * Evicts only to admit a member, so the table stays full and a delayed duplicate from the evicted node is ignored
+ * unless that node is a member again.
  */
 function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
   if (!progress.has(from)) return false
@@ -33,7 +43,7 @@ function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): bo
   return false
 }
 
-/** Keeps an answer for copies of its request, and drops those that have left the window. */
+/** Caches a response for duplicates of its request, and evicts responses that have left the window. */
 export function remember(origin: ForwardOrigin, answer: ProposeResponse): void {
   const highestSeen = Math.max(origin.highestSeen, answer.number)
   for (let number = origin.highestSeen - FORWARD_WINDOW + 1; number <= highestSeen - FORWARD_WINDOW; number++) {
@@ -43,20 +53,23 @@ export function remember(origin: ForwardOrigin, answer: ProposeResponse): void {
   origin.answers.set(answer.number, answer)
 }
 
-/** A new leader begins with an empty memory: what it accepted in an earlier leadership is no longer known. */
+/** Clears the table when this node becomes leader. Forwards accepted in its earlier terms are no longer tracked. */
 export function forgetForwards({ state }: Core): void {
   state.forgottenTerm = Math.max(state.forgottenTerm, state.ledTerm)
   state.ledTerm = state.currentTerm
   state.forwardOrigins.clear()
 }
 
-/** `peer` is no longer a member, or was rolled back: its answers are dropped, and late copies of its requests get none. */
+/**
+ * Drops the cached responses for a peer that was removed or rolled back. Delayed duplicates of its requests are then
+ * ignored.
+ */
 export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
   origin.silentUpTo = origin.highestSeen
   origin.answers.clear()
-  // Keeps them in the order in which they left.
+  // Re-insert, so that the map is ordered by time of departure.
   state.forwardOrigins.delete(peer)
   state.forwardOrigins.set(peer, origin)
 }

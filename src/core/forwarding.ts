@@ -1,6 +1,6 @@
-// Proposals (§8): a leader appends them, any other node forwards them once to the leader. Transports may duplicate and
-// reorder: within its term a leader remembers each origin's requests by number and repeats its answer instead of acting
-// again.
+// Proposals (§8): a leader appends them, and any other node forwards them once to the leader. Transports may duplicate
+// and reorder messages, so within its term a leader tracks each origin's requests by number and replies to a duplicate
+// with the cached response.
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
 import { FORWARD_WINDOW, originOf, remember } from './forward-origins.js'
@@ -11,7 +11,7 @@ import { send } from './send.js'
 import type { CoreState, ForwardOrigin } from './state.js'
 import type { LogIndex, NodeId, ProposedType } from './types.js'
 
-/** Commands of this node's own clients: a leader appends them, any other node forwards them once to the leader. */
+/** Handles commands from local clients. A leader appends them; any other node forwards them once to the leader. */
 export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeEvent, 'type'>): void {
   const { state, options, output, rules } = core
   if (state.role === 'leader' && !rules.takesProposals(isHeldUp(state))) {
@@ -31,11 +31,11 @@ export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeE
   }
 }
 
-/** Another node forwards commands to this one. */
+/** Handles commands forwarded by another node. */
 export function handleProposeRequest(core: Core, from: NodeId, message: ProposeRequest, budgetBytes: number): void {
   const { state } = core
-  // A copy of it may have been accepted before a restart, in an earlier leadership, or in one that an old disk has forgotten (H131):
-  // refusing this one could give a false answer.
+  // A duplicate of this request may have been accepted before a restart, in an earlier term, or in a term that a
+  // rolled-back disk lost (H131). A rejection could be wrong, so don't respond.
   if (message.term <= state.forgottenTerm || message.term !== state.ledTerm) return
   const origin = originOf(core, from, message.boot)
   if (origin === null) return
@@ -44,7 +44,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
     send(core, from, held)
     return
   }
-  // Below the window we no longer know whether it was accepted, so any answer could be false.
+  // Below the window it is unknown whether the request was accepted, so any response could be wrong.
   if (message.number <= Math.max(origin.silentUpTo, origin.highestSeen - FORWARD_WINDOW)) return
   const refusal = state.role === 'leader' ? refusalOf(core, origin, { message, budgetBytes }) : 'notLeader'
   const answer = answerTo(
@@ -56,7 +56,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
   send(core, from, answer)
 }
 
-/** The outcome of a forward. An answer to an earlier boot is ignored. */
+/** Handles the leader's response to a forwarded proposal. Responses addressed to an earlier boot are ignored. */
 export function handleProposeResponse(core: Core, message: ProposeResponse): void {
   const { options, output } = core
   if (message.boot !== options.boot) return
@@ -67,7 +67,10 @@ export function handleProposeResponse(core: Core, message: ProposeResponse): voi
   )
 }
 
-/** Proposals wait during a transfer, and while the founder is alone: one disk gives less durability than the member list promises. */
+/**
+ * Returns whether proposals must wait: during a leadership transfer, and during bootstrap, when one disk is less
+ * durable than the member list implies.
+ */
 function isHeldUp({ transfer, founding }: CoreState): boolean {
   return transfer !== null || founding !== null
 }
@@ -76,7 +79,7 @@ function take(core: Core, from: NodeId, origin: ForwardOrigin, message: ProposeR
   origin.highestAccepted = message.number
   const firstIndex = appendCommands(core, message.entryType, message.commands)
   const progress = core.state.progress.get(from)
-  // The origin answers its client from its own apply, so it wants to know at once that this is committed.
+  // The origin responds to its client only after applying the entry locally, so notify it of the commit immediately.
   if (progress !== undefined) progress.awaitsCommit = core.state.log.lastIndex
   return firstIndex
 }
@@ -87,7 +90,10 @@ function appendCommands(core: Core, type: ProposedType, commands: readonly Uint8
   return first
 }
 
-/** Why a request is refused, or null. A lower number than one already accepted would put earlier commands after later ones. */
+/**
+ * Returns the reason to reject a forwarded proposal, or null. Accepting a lower number than one already accepted would
+ * reorder commands.
+ */
 function refusalOf(
   { state, rules, options }: Core,
   origin: ForwardOrigin,

@@ -1,4 +1,4 @@
-// `helios-raft/core`: the protocol by itself, for model checkers, simulators and drivers of your own.
+// `helios-raft/core`: the pure Raft protocol, for model checkers, simulators and custom drivers.
 export { InvariantViolation } from './assert.js'
 export { bootstrapConfiguration, configurationProblem, findMember, isNodeId, MAX_MEMBERS } from './configuration.js'
 export type {

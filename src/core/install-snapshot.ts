@@ -1,6 +1,6 @@
-// InstallSnapshot RPC (§7, figure 13), both ends. Before any part of a snapshot is visible, the receiver checks its log: entries that it
-// already has are never replaced (H54). No index moves while a snapshot is installed. Its content is committed, so no leader, term or vote
-// that comes in the meantime can make it wrong.
+// Both sides of the InstallSnapshot RPC (§7, figure 13). The receiver checks its log before making a snapshot visible,
+// so entries that it already has are never replaced (H54). No index changes during an installation. A snapshot's
+// content is committed, so a change of leader, term or vote in the meantime can't invalidate it.
 import { followLeader } from './append-entries.js'
 import { assert } from './assert.js'
 import { configurationProblem } from './configuration.js'
@@ -18,7 +18,10 @@ import type { SnapshotSource } from './state.js'
 import { resetElectionTimer } from './timers.js'
 import type { NodeId, SnapshotMeta } from './types.js'
 
-/** InstallSnapshot RPC, receiver implementation (figure 13). Like AppendEntries, each chunk shows that the leader is alive. */
+/**
+ * Handles InstallSnapshot on the receiver (figure 13). Like AppendEntries, each chunk counts as contact with the
+ * leader.
+ */
 export function handleInstallSnapshot(core: Core, from: NodeId, message: InstallSnapshot): void {
   const { state, output } = core
   const { term, addedAt, transfer, meta } = message
@@ -34,14 +37,14 @@ export function handleInstallSnapshot(core: Core, from: NodeId, message: Install
   else output.chunks.push({ from, message })
 }
 
-/** The driver stored a chunk, or gave up the transfer: notifies the leader. */
+/** Responds to the leader after the driver has stored a chunk or aborted the transfer. */
 export function onSnapshotWritten(core: Core, { source, outcome, offset }: SnapshotWrittenEvent): void {
   answer(core, source, { outcome, offset })
 }
 
 /**
- * The whole snapshot has arrived: decides whether to install it. A node that campaigns can't decide: it keeps what it received, and the
- * next leader sends the snapshot again.
+ * Decides whether to install a fully received snapshot. A node that is campaigning defers the decision: it keeps the
+ * received data, and the next leader sends the snapshot again.
  */
 export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceivedEvent): void {
   const { state, output } = core
@@ -57,7 +60,10 @@ export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceive
   }
 }
 
-/** The log now begins after the snapshot. After a failure nothing was replaced, and the leader is asked to start over. */
+/**
+ * Completes an installation, so that the log starts after the snapshot. On failure, nothing is replaced and the leader
+ * is asked to start over.
+ */
 export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEvent): void {
   const { state } = core
   assert(state.installing !== null, 'a snapshot is being installed')
@@ -73,7 +79,10 @@ export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEv
   answer(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
 }
 
-/** The answer to a chunk. `installed` counts like an acknowledgement of entries, whichever transfer it belongs to. */
+/**
+ * Handles the response to a snapshot chunk. `installed` counts as an acknowledgement of entries, whichever transfer it
+ * belongs to.
+ */
 export function handleInstallSnapshotResponse(core: Core, from: NodeId, message: InstallSnapshotResponse): void {
   const { state, output } = core
   const { outcome, transfer, offset, index } = message
@@ -81,8 +90,8 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
   if (progress === null || index > state.log.lastIndex) return
   progress.contactAt = state.now
   if (outcome === 'installed') {
-    // The transfer is over even if the log was compacted further since: then a newer snapshot is sent, not this one
-    // again.
+    // End the transfer even if the log has been compacted further in the meantime. The peer then gets a newer snapshot
+    // instead of this one again.
     if (transfer === progress.transfer) {
       progress.transfer = 0
       forgetFailures(progress)
@@ -95,8 +104,9 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
 }
 
 /**
- * Whether this log already contains everything that the snapshot covers. A reset would then drop later entries that were acknowledged and
- * counted. But the snapshot proves that its entries are committed, so commitIndex may rise.
+ * Returns whether the log already contains everything that the snapshot covers. Installing it would then drop later
+ * entries that were acknowledged and counted. The snapshot still proves that its entries are committed, so commitIndex
+ * may advance.
  */
 function isHeld(core: Core, meta: SnapshotMeta): boolean {
   const { state, rules } = core
@@ -108,8 +118,9 @@ function isHeld(core: Core, meta: SnapshotMeta): boolean {
 }
 
 /**
- * A cluster that has lost more disks than it can tolerate may contradict what is committed here. Treating its snapshot as already held
- * would leave this node serving reads from a history that differs from its leader's.
+ * Asserts that the snapshot agrees with the locally committed log. It may not if the cluster lost more disks than it
+ * can tolerate. Skipping the snapshot would then leave this node serving reads from a history that differs from the
+ * leader's.
  */
 function checkAgainstCommitted({ state }: Core, { lastIncludedIndex: index, lastIncludedTerm }: SnapshotMeta): void {
   const term = index <= state.commitIndex ? termAt(state.log, index) : null
@@ -139,7 +150,9 @@ function install(core: Core, meta: SnapshotMeta): void {
   output.endsBatch = true
 }
 
-/** Answers the leader of this term. A leader of an earlier term only gets refusals, for the chunks that it still sends. */
+/**
+ * Responds to the current leader. A leader of an earlier term only gets rejections for the chunks that it still sends.
+ */
 function answer(
   core: Core,
   { from, term, addedAt, transfer }: SnapshotSource,

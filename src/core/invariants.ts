@@ -1,5 +1,6 @@
-// What must hold between any two events (figure 3 and the comments on CoreState), as code. `checkState` is constant time and runs in
-// production; `checkStep` compares before and after and is run by tests and the simulator.
+// Invariants that must hold between events (figure 3 and the comments on CoreState). `checkState` takes constant time
+// and runs in production. `checkStep` compares the states before and after an event, and runs in tests and the
+// simulator.
 import { assert } from './assert.js'
 import { lastTerm, termAt } from './log-trail.js'
 import type { Progress } from './progress.js'
@@ -7,7 +8,7 @@ import type { CoreState, CoreView } from './state.js'
 import type { LogIndex, NodeId, Term } from './types.js'
 
 /**
- * Checks what must hold in every state of a core, in constant time. Nodes do so in production, too.
+ * Checks the invariants of a single core state in constant time. Nodes also run this check in production.
  * @throws InvariantViolation naming the first rule that is broken
  */
 export function checkState(state: CoreView): void {
@@ -46,11 +47,14 @@ export interface StateSummary {
   readonly lastIndex: LogIndex
   readonly baseIndex: LogIndex
   readonly commitTerm: Term | null
-  /** For each replication session. */
+  /** Replication session and matchIndex of each peer. */
   readonly matches: ReadonlyMap<NodeId, Pick<Progress, 'addedAt' | 'session' | 'matchIndex'>>
 }
 
-/** Captures the parts of a state that `checkStep` needs later. Take it before the core handles an event, which changes the state in place. */
+/**
+ * Captures the parts of a state that `checkStep` needs. Call it before the core handles an event, which mutates the
+ * state in place.
+ */
 export function summarize(state: CoreView): StateSummary {
   const { currentTerm, votedFor, commitIndex, lastApplied, role, log } = state
   const matches = new Map(
@@ -61,7 +65,7 @@ export function summarize(state: CoreView): StateSummary {
   return { currentTerm, votedFor, commitIndex, lastApplied, role, lastIndex, baseIndex, commitTerm, matches }
 }
 
-/** Compares the state with the one before the event, to check what no event may change. @throws InvariantViolation */
+/** Checks the invariants that relate the states before and after an event. @throws InvariantViolation */
 export function checkStep(before: StateSummary, state: CoreView): void {
   assert(state.currentTerm >= before.currentTerm, 'currentTerm never falls')
   const sameTerm = state.currentTerm === before.currentTerm

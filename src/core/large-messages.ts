@@ -1,6 +1,7 @@
-// Handles a network that delivers small packets but drops large ones, as with a wrong MTU (H132). Heartbeats would keep a leader in power even
-// though its entries never arrive, so it hands over on its own, with TimeoutNow (thesis §3.10). Time alone proves nothing: a slow link or disk
-// looks the same, and under another leader it would have to start over. So a peer counts only once entries were really lost on their way to it.
+// Handles a network that delivers small packets but drops large ones, as with a wrong MTU (H132). Heartbeats would keep
+// a leader in power although its entries never arrive, so it transfers leadership automatically with TimeoutNow (thesis
+// §3.10). A delay alone proves nothing: a slow link or disk looks the same, and a new leader would have to start over.
+// A peer therefore counts as cut off only once entries sent to it were actually lost.
 import type { Core } from './core.js'
 import type { ProposeRequest, ProposeResponse, UnansweredForward } from './messages.js'
 import { heardAt, type Progress } from './progress.js'
@@ -12,22 +13,30 @@ import { noteArrival } from './stuck-peer.js'
 import { beginTransfer, bestOf } from './transfer.js'
 import type { NodeId } from './types.js'
 
-/** A loss counts when the peer has acknowledged nothing for that many election timeouts. */
+/** Number of election timeouts without an acknowledgement after which a lost message counts against a peer. */
 const STUCK_TIMEOUTS = 2
 
-/** If all links lose large messages, no leader is better. So each hand-over multiplies a node's patience by this factor. */
+/**
+ * Backoff factor applied after each leadership transfer. If all links drop large messages, no other leader would do
+ * better.
+ */
 const PATIENCE_GROWTH = 4
 
-/** Patience is reset after this long without a hand-over, ms. */
+/** Time without a leadership transfer after which the backoff is reset, in ms. */
 const FORGET_AFTER_MS = 10 * MAX_STALL_PATIENCE_MS
 
-/** A smaller forward fits into one packet on any network. */
+/**
+ * Minimum size of a forwarded proposal that is watched for loss. Anything smaller fits into one packet on any network.
+ */
 const LARGE_FORWARD_BYTES = 256
 
-/** A test is larger than any packet, jumbo frames included, and doesn't hold up a slow link for long. */
+/**
+ * Maximum size of a test entry: larger than any packet, jumbo frames included, but small enough not to block a slow
+ * link for long.
+ */
 const MAX_TEST_BYTES = 16 * 1024
 
-/** Minimum time between two tests, ms. */
+/** Minimum time between two test entries, in ms. */
 const TEST_EVERY_MS = 5_000
 
 type PeerView = Pick<Progress, 'contactAt' | 'stuckSince' | 'lostAt'>
@@ -38,7 +47,9 @@ interface Context {
   readonly rules: Pick<Core['rules'], 'hasWon'>
 }
 
-/** Leader only, with each heartbeat round: records which peers are stuck, and hands over if too many are stuck to commit. */
+/**
+ * Leader only, every heartbeat round: records which peers are stuck, and transfers leadership if they prevent commits.
+ */
 export function checkLargeMessages(core: Core): void {
   const { state, options, rules } = core
   for (const progress of state.progress.values()) {
@@ -58,19 +69,22 @@ export function checkLargeMessages(core: Core): void {
   beginTransfer(core, 0, to, 'escape')
 }
 
-/** The peers that answer this leader's heartbeats while its entries get lost on their way to them. */
+/** Returns the peers that respond to this leader's heartbeats but don't receive its entries. */
 export function peersWithoutEntries(state: CoreView, electionTimeoutMs: number): readonly NodeId[] {
   return peersWhere(state, (progress) => lostAfterMs(state, progress) >= STUCK_TIMEOUTS * electionTimeoutMs)
 }
 
-/** Whether this leader and the other peers that it hears are a quorum. */
+/** Returns whether this leader and its responsive peers, excluding `peers`, form a quorum. */
 export function commitsWithout(context: Context, peers: readonly NodeId[]): boolean {
   const { state, options, rules } = context
   const reached = peersWhere(state, (progress) => isHeard(context, progress)).filter((id) => !peers.includes(id))
   return rules.hasWon(state.quorum, new Set([options.id, ...reached]))
 }
 
-/** A forward is being sent. If it is lost, the leader has nothing to replicate and can't notice. So one large forward at a time is watched. */
+/**
+ * Watches one large forwarded proposal at a time for loss. The leader can't detect that loss itself, because it has
+ * nothing to replicate.
+ */
 export function watchForward({ state }: Core, { term, number, commands }: ProposeRequest): void {
   if (state.watchedForward?.term === term) return
   let sizeBytes = 0
@@ -78,12 +92,14 @@ export function watchForward({ state }: Core, { term, number, commands }: Propos
   if (sizeBytes >= LARGE_FORWARD_BYTES) state.watchedForward = { term, number, sizeBytes, sentAt: state.now }
 }
 
-/** A forward of this boot was answered. */
+/** Stops watching a forwarded proposal once its response arrives. */
 export function noteForwardAnswered({ state }: Core, { number }: ProposeResponse): void {
   if (state.watchedForward?.number === number) state.watchedForward = null
 }
 
-/** A heartbeat of the leader has arrived. Notifies the leader if the watched forward has been unanswered for an election timeout. */
+/**
+ * Called on each heartbeat. Notifies the leader if the watched proposal has had no response for an election timeout.
+ */
 export function reportUnansweredForward(core: Core, leader: NodeId): void {
   const { state, options, rules } = core
   const watched = state.watchedForward
@@ -94,14 +110,15 @@ export function reportUnansweredForward(core: Core, leader: NodeId): void {
 }
 
 /**
- * The fault may be the follower's, this leader's, or none. The leader finds out with a no-op of that size: it is committed if large messages
- * reach a majority, and stuck like any large entry if they don't.
+ * Handles a follower's report of a lost forward. The fault may lie with the follower, the leader, or neither. The
+ * leader finds out by appending a no-op of the same size, which commits if large messages reach a majority, and
+ * otherwise gets stuck like any large entry.
  */
 export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBytes }: UnansweredForward): void {
   const { state, options } = core
   const progress = state.progress.get(from)
   if (progress === undefined || term !== state.currentTerm || state.transfer !== null || state.founding !== null) return
-  // If nobody could take over, a test would only hold up the small entries that still pass.
+  // If no other node could take over, a test entry would only block the small entries that still get through.
   if (progress.lostAt !== null || state.now - state.testedAt < TEST_EVERY_MS || successorOf(core) === null) return
   state.testedAt = state.now
   const { entryBytes = MAX_TEST_BYTES } = options
@@ -110,8 +127,8 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
 }
 
 /**
- * The voter that could lead instead; null for none. It lacks the entries that are stuck, so this node won't vote for it: the others must be a
- * quorum by themselves, and only one with the longest log among them can win.
+ * Returns a voter that could take over, or null. It lacks the stuck entries, so this node won't vote for it. The other
+ * voters must therefore form a quorum on their own, and only one with the longest log among them can win.
  */
 function successorOf(context: Context): NodeId | null {
   const { state, rules } = context
@@ -121,12 +138,15 @@ function successorOf(context: Context): NodeId | null {
   const matchOf = (id: NodeId): number => state.progress.get(id)?.matchIndex ?? 0
   const longest = Math.max(...voters.map(matchOf))
   const equals = voters.filter((id) => matchOf(id) === longest)
-  // The last successor may have the same fault.
+  // Avoid the previous successor, which may have the same fault.
   const others = equals.filter((id) => id !== state.escape?.to)
   return bestOf(context, others.length > 0 ? others : equals)
 }
 
-/** How long the peer had been stuck at the latest loss, ms. 0 until it is heard from again: a connection also ends when its process does. */
+/**
+ * Returns how long the peer had been stuck at the latest loss, in ms. Returns 0 until the peer is heard from again,
+ * because a crash also closes its connection.
+ */
 function lostAfterMs(state: CoreView, { stuckSince, lostAt, contactAt }: PeerView): number {
   if (stuckSince === null || lostAt === null || (contactAt ?? 0) < lostAt) return 0
   return lostAt - Math.max(stuckSince, state.quorumCheckSince)

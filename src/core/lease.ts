@@ -1,27 +1,28 @@
-// Leases (thesis §6.4.1): a promise of each voter, not an opinion of the leader. A voter that promised elects nobody else until its promise
-// is over, and a leader with the promises of a quorum answers reads without a round. This file implements both sides: the voter's promise,
-// which outlives its restart, and the leader's lease, which counts from when it *sent* the heartbeat that was answered.
+// Leader leases (thesis §6.4.1). A lease rests on an explicit promise from each voter not to elect another node until
+// the promise expires. A leader with promises from a quorum serves reads without a ReadIndex round. This file
+// implements both sides: the voter's promise, which survives a restart, and the leader's lease, which starts when the
+// acknowledged heartbeat was *sent*.
 import type { Core } from './core.js'
 import type { Heartbeat, RequestVote } from './messages.js'
 import type { Progress } from './progress.js'
 import { quorumValue } from './quorum.js'
 import type { CoreView } from './state.js'
 
-/** After a read by lease a leader keeps asking for promises for this long, ms. */
+/** How long a leader keeps requesting lease promises after a lease read, in ms. */
 const LEASE_DEMAND_MS = 10_000
 
-/** Longest promise that a voter makes, ms. After its leader has died a cluster may be without one for that long. */
+/** Maximum lease promise of a voter, in ms. After a leader crash, the cluster may be leaderless for this long. */
 const MAX_LEASE_MS = 60_000
 
-/** The promise that a heartbeat asks for, ms; 0 for none. */
+/** Returns the lease duration that a heartbeat should request, in ms; 0 for none. */
 export function leaseAsked({ state, options }: Core): number {
   const isWanted = state.now < state.leaseWantedUntil && !state.hasEndedLease
   return isWanted ? Math.min(options.electionTimeoutMs, MAX_LEASE_MS) : 0
 }
 
 /**
- * The leader of this term asks for a promise. Returns its length, ms from now; 0 for none. The longest one is stored
- * before it is made, because it binds this node after a restart too (H69).
+ * Handles the current leader's request for a lease promise. Returns the promised duration in ms from now, or 0 for
+ * none. The longest duration is persisted before it is promised, because the promise must survive a restart (H69).
  */
 export function promiseTo({ state, rules, output }: Core, { leaseMs }: Heartbeat): number {
   if (leaseMs <= 0 || leaseMs > MAX_LEASE_MS) return 0
@@ -34,23 +35,23 @@ export function promiseTo({ state, rules, output }: Core, { leaseMs }: Heartbeat
   return leaseMs
 }
 
-/** Whether a promise to its leader binds this voter: then it votes for nobody, not even for itself. */
+/** Returns whether this voter is bound by a lease promise. If so, it votes for no node, including itself. */
 export function isBound({ state, rules }: Core): boolean {
   return rules.isPromiseKept(state.now, state.promisedUntil)
 }
 
 /**
- * Whether a promise forbids this vote. It doesn't if a leader asked for the election itself (H20): that leader has given up
- * its lease, and was elected when those of all leaders before it were over. So it doesn't matter who holds the promise, which
- * no voter knows after a restart.
+ * Returns whether a lease promise forbids this vote. A leadership transfer is exempt (H20): the transferring leader has
+ * given up its lease, and all earlier leases had ended when it was elected. It therefore doesn't matter which leader
+ * holds the promise, which a voter doesn't know after a restart.
  */
 export function forbidsVote(core: Core, { leadershipTransfer }: Pick<RequestVote, 'leadershipTransfer'>): boolean {
   return isBound(core) && !leadershipTransfer
 }
 
 /**
- * Leader only: a peer answered the heartbeat sent at `sentMs`, by this leader's clock. The peer's clock may run faster,
- * so its promise is taken to end earlier.
+ * Leader only: records a peer's promise in response to the heartbeat sent at `sentMs` (leader's clock). The peer's
+ * clock may run faster, so the promise is shortened by the maximum drift.
  */
 export function notePromise(
   { state, options, rules }: Core,
@@ -64,28 +65,34 @@ export function notePromise(
 }
 
 /**
- * When this node's lease ends, ms of the events' clock; -Infinity where it has none, Infinity for the only voter. Like every majority it is
- * one of the configuration in force, committed or not: a promise binds its voter whatever the configuration, and the majorities of two
- * consecutive configurations overlap.
+ * Returns when this node's lease expires, in ms of the event clock: -Infinity without a lease, Infinity for a sole
+ * voter. Like every quorum, it uses the current configuration, committed or not. That is safe because a promise binds
+ * its voter in any configuration, and the majorities of consecutive configurations overlap.
  */
 export function leaseEnd(state: CoreView): number {
-  // Until an entry of its own term is committed, a leader doesn't know how much is (H63).
+  // A leader doesn't know the commit index until an entry of its own term is committed (H63).
   const knowsCommit = state.role === 'leader' && state.commitIndex >= state.termFirstIndex
   if (!knowsCommit || state.hasEndedLease) return Number.NEGATIVE_INFINITY
   return quorumValue(state.quorum, (id) => {
-    // A leader votes for nobody else: it would have to step down first.
+    // A leader can't vote for another node without stepping down first.
     if (id === state.leaderId) return Number.POSITIVE_INFINITY
     return state.progress.get(id)?.promisedUntil ?? Number.NEGATIVE_INFINITY
   })
 }
 
-/** Leader only: whether a read needs no round now. After this its heartbeats ask for promises for `LEASE_DEMAND_MS`. */
+/**
+ * Leader only: returns whether a read can be served from the lease. Also makes heartbeats request promises for the next
+ * `LEASE_DEMAND_MS`.
+ */
 export function hasLease({ state }: Core): boolean {
   state.leaseWantedUntil = state.now + LEASE_DEMAND_MS
   return state.now < leaseEnd(state)
 }
 
-/** A TimeoutNow is being sent: others may be elected from now on, so this leader has no lease for the rest of its term (H117). */
+/**
+ * Gives up the lease for the rest of the term. Called when TimeoutNow is sent, because another node may be elected from
+ * then on (H117).
+ */
 export function endLease({ state }: Core): void {
   state.hasEndedLease = true
 }

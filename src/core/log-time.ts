@@ -1,31 +1,37 @@
-// Log time: what the timestamps of entries say, and the only clock of a state machine. Only the leader advances it. It advances from the
-// newest timestamp with the leader's monotonic clock, and is slewed towards the leader's wall clock, so that it never goes back, stops, or
-// follows a wall clock that jumps and jumps back (H127).
+// Log time: the clock formed by entry timestamps, and the only clock that a state machine may read. Only the leader
+// advances it, from the newest timestamp and by its monotonic clock, slewing towards its wall clock. Log time therefore
+// never goes back, never stops, and doesn't follow a temporary jump of the wall clock (H127).
 import type { Core } from './core.js'
 import type { CoreState } from './state.js'
 import type { LogEntry, Term } from './types.js'
 
-/** The maximum rate difference between log time and the monotonic clock, as a ratio, while log time is slewed towards the wall clock. */
+/**
+ * Maximum slew rate: the ratio by which log time may run faster or slower than the monotonic clock to approach the wall
+ * clock.
+ */
 const MAX_DRAW_RATIO = 0.1
 
-/** If the wall clock is further ahead, slewing would take too long: log time jumps to it, ms. */
+/**
+ * Step threshold, in ms. If the wall clock is further ahead than this, slewing would take too long and log time jumps
+ * to it.
+ */
 const MAX_DRAWN_MS = 10_000
 
-/** A log that was idle for longer than this before this start is worth a warning, ms. */
+/** Idle time of the log before startup above which a warning is logged, in ms. */
 const LONG_PAUSE_MS = 3_600_000
 
 /**
- * A wall clock that gains or loses more than this against the monotonic one between two events has jumped, ms. A smaller difference just
- * means a busy machine.
+ * Threshold for a wall clock jump, in ms gained or lost against the monotonic clock between two events. Smaller
+ * differences are normal on a busy machine.
  */
 const JUMP_MS = 1_000
 
-/** Healthy clocks drift apart by less than this in the time between two events, as a ratio. */
+/** Maximum drift ratio between a healthy wall clock and the monotonic clock. */
 const DRIFT_RATIO = 0.001
 
 /**
- * Entries came from the leader, the last of them with this timestamp. If that leader made it and doesn't know it committed yet, it is a
- * moment old, and shows what log time is now. Other entries only give a lower bound for log time.
+ * Updates log time from the last entry received from the leader. If that leader created the entry and hasn't committed
+ * it yet, the entry is recent and gives the current log time. Any other entry gives only a lower bound.
  */
 export function noteLogTime(state: CoreState, last: LogEntry, leader: { term: Term; leaderCommit: number }): void {
   raiseLogTime(state, last.timestamp)
@@ -34,14 +40,17 @@ export function noteLogTime(state: CoreState, last: LogEntry, leader: { term: Te
   state.isLogTimeKnown = true
 }
 
-/** The log, or a snapshot in place of it, holds this timestamp: log time is that or later. */
+/** Raises log time to at least `timestamp`, which comes from a log entry or a snapshot. */
 export function raiseLogTime(state: CoreState, timestamp: number): void {
   state.logTime = Math.max(state.logTime, timestamp)
   state.logAheadMs = Math.max(state.logAheadMs, state.logTime - state.now)
   state.logTimeAt = state.now
 }
 
-/** Leader only, or the founder of a cluster: advances log time to the present, and returns it. Without a wall clock it doesn't advance. */
+/**
+ * Leader or bootstrap node only: advances log time to the present and returns it. Log time doesn't advance without a
+ * wall clock reading.
+ */
 export function passLogTime(core: Core): number {
   const { state, rules } = core
   if (state.wallTime === 0) return state.logTime
@@ -52,21 +61,24 @@ export function passLogTime(core: Core): number {
   return state.logTime
 }
 
-/** Records both clocks of an event, before the state does. A wall clock's trial period begins with its first reading, and again after a jump. */
+/**
+ * Restarts the wall clock's trial period on its first reading and after a jump. Call it before storing the event's
+ * clocks in the state.
+ */
 export function noticeWallClock(state: CoreState, { now, wallTime }: { now: number; wallTime: number }): void {
   const mostMs = JUMP_MS + DRIFT_RATIO * (now - (state.wallTime - state.wallAheadMs))
   const hasJumped = Math.abs(wallTime - now - state.wallAheadMs) > mostMs
   if (state.wallTime === 0 || hasJumped) restartWallClockTrial(state)
 }
 
-/** Each new leader restarts the trial period of its wall clock. */
+/** Restarts the trial period, during which log time doesn't follow the wall clock. Every new leader does so. */
 export function restartWallClockTrial(state: CoreState): void {
   state.wallSteadySince = state.now
 }
 
 /**
- * No new entry has arrived since this node started, so only the wall clock shows how old the log is. It is used immediately, so that
- * anything that expired in the meantime ends before anything new begins.
+ * Initializes log time from the wall clock, the only source when no new entry has arrived since startup. Skips the
+ * trial period, so that anything that expired during the downtime expires before new commands are applied.
  */
 function beginWithWallClock({ state, output }: Core): void {
   const behindMs = state.wallAheadMs - state.logAheadMs
@@ -81,7 +93,7 @@ function followWallClock({ state, output }: Core): void {
   if (behindMs > MAX_DRAWN_MS) {
     state.logAheadMs = state.wallAheadMs
     output.logTimeJumpMs = Math.round(behindMs)
-    // A runaway clock is not followed at its own pace.
+    // Start a new trial period, so that log time doesn't keep pace with a runaway clock.
     restartWallClockTrial(state)
     return
   }

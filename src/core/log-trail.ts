@@ -1,6 +1,5 @@
-// What the core knows of the log without holding a payload: where it begins, where each term begins, where it ends, and
-// which configurations are in it. That is enough for the log matching of §5.3. Its size grows with terms, not with
-// entries.
+// The core's view of the log, without payloads: its bounds, the first index of each term, and its configurations. That
+// is enough for log matching (§5.3). Its size grows with the number of terms, not entries.
 import { assert } from './assert.js'
 import type { Configuration, LogEntry, LogIndex, Term } from './types.js'
 import type { DeepReadonly } from './view.js'
@@ -11,28 +10,30 @@ export interface TermRun {
   readonly term: Term
 }
 
-/** What a core knows of its log: where it begins and ends, where terms begin, and its configurations. It never holds a payload. */
+/**
+ * The core's summary of its log: the bounds, the first index of each term, and the configurations. Holds no payloads.
+ */
 export interface LogTrail {
-  /** Position before the first entry: index 0 and term 0, or the last one that was compacted. */
+  /** Index before the first entry: the last compacted one, or 0 (with term 0). */
   baseIndex: LogIndex
   baseTerm: Term
   lastIndex: LogIndex
   readonly runs: TermRun[]
-  /** Rising by index; the last one is in force. Empty where none is known. */
+  /** Known configurations in ascending index order; the last one is current. Empty if none is known. */
   readonly configurations: { readonly index: LogIndex; readonly configuration: Configuration }[]
 }
 
 /** A read-only view of the log. */
 export type LogView = DeepReadonly<LogTrail>
 
-/** Where each term begins in a log with these entries, in the form that a core needs at startup. */
+/** Returns the first index of each term in `entries`, in the form that a core needs at startup. */
 export function termRunsOf(entries: Iterable<Pick<LogEntry, 'index' | 'term'>>): TermRun[] {
   const runs: TermRun[] = []
   for (const { index, term } of entries) if (runs.at(-1)?.term !== term) runs.push({ first: index, term })
   return runs
 }
 
-/** Term of the entry at `index`, of the base too; null when the log does not hold it. */
+/** Returns the term at `index`, which may be `baseIndex`, or null if it is outside the log. */
 export function termAt(log: LogView, index: LogIndex): Term | null {
   if (index === log.baseIndex) return log.baseTerm
   if (index < log.baseIndex || index > log.lastIndex) return null
@@ -41,25 +42,25 @@ export function termAt(log: LogView, index: LogIndex): Term | null {
   return run.term
 }
 
-/** Term of the last entry, or of the base where there is none. */
+/** Returns the term of the last entry, or `baseTerm` if the log is empty. */
 export function lastTerm(log: LogView): Term {
   return log.runs.at(-1)?.term ?? log.baseTerm
 }
 
-/** Whether the entry at `index` has `term`: then all before it are the same too (log matching property). */
+/** Returns whether the entry at `index` has `term`. If so, all earlier entries match too (Log Matching Property). */
 export function hasEntry(log: LogView, index: LogIndex, term: Term): boolean {
   return termAt(log, index) === term
 }
 
 /**
- * Whether this log and that of the leader that sent (`index`, `term`) are the same up to there. What was compacted is
- * committed, so every later leader holds it (leader completeness): below the base there is nothing left to compare.
+ * Returns whether this log matches the leader's log up to (`index`, `term`). An index below `baseIndex` always matches,
+ * because compacted entries are committed and every later leader has them (Leader Completeness).
  */
 export function matchesLeader(log: LogView, index: LogIndex, term: Term): boolean {
   return index < log.baseIndex || hasEntry(log, index, term)
 }
 
-/** Adds entries `first..last` of one term at the end. */
+/** Appends entries `first..last` of one term. */
 export function appendRun(log: LogTrail, run: { first: LogIndex; last: LogIndex; term: Term }): void {
   assert(
     run.first === log.lastIndex + 1 && run.last >= run.first,
@@ -81,7 +82,7 @@ export function truncateFrom(log: LogTrail, index: LogIndex): void {
   log.lastIndex = index - 1
 }
 
-/** Forgets entries up to `index`, whose term stays known (§7). */
+/** Compacts entries up to and including `index`, and keeps its term as `baseTerm` (§7). */
 export function compactUpTo(log: LogTrail, index: LogIndex): void {
   const term = termAt(log, index)
   assert(term !== null && index > log.baseIndex, 'entry % is in the log %..%', index, log.baseIndex + 1, log.lastIndex)
@@ -90,18 +91,18 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
   const [first] = log.runs
   if (index === log.lastIndex) log.runs.length = 0
   else if (first !== undefined) {
-    // The run that holds `index` ends there, or continues after it.
+    // The run that contains `index` either ends there or continues after it.
     if (log.runs[1]?.first === index + 1) log.runs.shift()
     else log.runs[0] = { first: index + 1, term: first.term }
   }
-  // A truncation may go back to the last configuration at or below the base (H43).
+  // Keep the last configuration at or below the base, because a truncation may revert to it (H43).
   const inForce = log.configurations.findLastIndex((configuration) => configuration.index <= index)
   if (inForce > 0) log.configurations.splice(0, inForce)
   log.baseIndex = index
   log.baseTerm = term
 }
 
-/** Drops all entries: the log is empty and continues after the position of a snapshot (§7). */
+/** Drops all entries and restarts the log after a snapshot's position (§7). */
 export function resetTo(log: LogTrail, { index, term }: { readonly index: LogIndex; readonly term: Term }): void {
   assert(index > log.baseIndex, 'the base of the log only rises: % is not after %', index, log.baseIndex)
   log.runs.length = 0
@@ -112,8 +113,8 @@ export function resetTo(log: LogTrail, { index, term }: { readonly index: LogInd
 }
 
 /**
- * The largest index at or below `index` whose term is at most `term`; the base when there is none. Both sides of a
- * mismatch use it to skip a whole term at a time. `index` is not below the base.
+ * Returns the largest index at or below `index` whose term is at most `term`, or `baseIndex` if there is none. After a
+ * mismatch, leader and follower both use it to skip a whole term at a time. `index` must not be below `baseIndex`.
  */
 export function lastIndexOfTermAtMost(log: LogView, index: LogIndex, term: Term): LogIndex {
   assert(index >= log.baseIndex, 'nothing is known about %, which is below the base %', index, log.baseIndex)
@@ -126,7 +127,7 @@ export function lastIndexOfTermAtMost(log: LogView, index: LogIndex, term: Term)
   return log.baseIndex
 }
 
-/** Whether the log holds an entry of another term at the index of one of `entries`. */
+/** Returns whether any of `entries` conflicts with the log: same index, different term. */
 export function hasConflict(log: LogView, entries: readonly LogEntry[]): boolean {
   if ((entries[0]?.index ?? 0) > log.lastIndex) return false
   const conflicts = ({ index, term }: LogEntry) => {
@@ -136,7 +137,7 @@ export function hasConflict(log: LogView, entries: readonly LogEntry[]): boolean
   return entries.some(conflicts)
 }
 
-/** Position in `runs` of the run that holds `index`; -1 for an index at or below the base. */
+/** Returns the position in `runs` of the run that contains `index`, or -1 for an index at or below the base. */
 function runHolding(log: LogView, index: LogIndex): number {
   let low = 0
   let high = log.runs.length - 1

@@ -1,5 +1,5 @@
-// The configuration in force (§6): on every node the newest one in its log, from the moment that it is appended. The quorum changes with
-// it, and so do a leader's peers.
+// Tracks the current configuration (§6). Every node uses the latest one in its log as soon as it is appended. The
+// quorum and a leader's set of peers change with it.
 import { assert } from './assert.js'
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.js'
 import { findMember, peersOf } from './configuration.js'
@@ -18,7 +18,7 @@ import type { Configuration, LogEntry, LogIndex, NodeId } from './types.js'
 /** Maximum number of peers whose store ids are remembered. More than a cluster has members. */
 const MAX_STORES = 1_024
 
-/** The log was appended to, truncated or replaced: the newest configuration in it is in force from now on (H43). */
+/** Adopts the latest configuration in the log after an append, truncation or reset (H43). */
 export function adoptConfiguration(core: Core): void {
   const { state, output } = core
   const held = state.log.configurations.at(-1)
@@ -32,12 +32,14 @@ export function adoptConfiguration(core: Core): void {
 }
 
 /**
- * A peer connected and reported its store id. It needn't be a member yet: it may become one on the same connection. The id is kept when a
- * connection ends, because the end of an old connection may be seen after the beginning of the next.
+ * Records the store id of a peer that connected. The peer need not be a member yet, because it may become one on the
+ * same connection. The id is kept after a disconnect, because the close of an old connection may be seen after a new
+ * one opens.
  */
 export function noteStore({ state }: Core, peer: NodeId, storeId: string): void {
   const { stores } = state
-  // A member without a store id could lose its disk, and vote again, without being noticed (H19): the newest always counts.
+  // Always record the latest id, even if the map is full. A member without a store id could lose its disk and vote
+  // again unnoticed (H19).
   if (!stores.has(peer) && stores.size >= MAX_STORES) forgetStranger(state)
   stores.set(peer, storeId)
 }
@@ -48,8 +50,9 @@ function forgetStranger(state: Core['state']): void {
 }
 
 /**
- * `current` with the store ids that its members had when they first acknowledged something in their session. The store that is connected
- * now may be a different one: one that was lost, or the one that took its place. Returns `current` itself if nothing is new.
+ * Returns `current` with each member bound to the store id that it had at the first acknowledgement of its replication
+ * session. That may differ from the store connected now, which could be a lost store or its replacement. Returns
+ * `current` itself if nothing changes.
  */
 export function boundToStores({ state }: Core, current: Configuration): Configuration {
   // This runs after each event of a leader, and usually there is nothing to do.
@@ -65,14 +68,14 @@ function hasAllStores({ members }: Configuration): boolean {
   return true
 }
 
-/** A configuration entry was appended to `log`. */
+/** Records a configuration entry that was appended to `log`. */
 export function noteConfiguration(log: LogTrail, { index, data }: LogEntry): void {
   const configuration = decodeConfiguration(data)
   assert(configuration !== null, 'entry % is a configuration', index)
   log.configurations.push({ index, configuration })
 }
 
-/** Leader or founder only: appends a configuration to its own log; it is in force at once. Returns its index. */
+/** Leader or bootstrap node only: appends a configuration, which takes effect immediately. Returns its index. */
 export function bringIntoForce(core: Core, next: Configuration): LogIndex {
   const configuration = withStateVersion(next, currentConfiguration(core.state))
   const index = appendNext(core, 'configuration', [encodeConfiguration(configuration)])
@@ -82,8 +85,8 @@ export function bringIntoForce(core: Core, next: Configuration): LogIndex {
 }
 
 /**
- * Leader only: appends the next configuration, which is in force at once, with the store ids of its members as far as
- * they are known. Nodes that it leaves out still receive the log until it is committed.
+ * Leader only: appends the next configuration, with all known store ids of its members. It takes effect immediately,
+ * but removed nodes keep receiving the log until it is committed.
  */
 export function appendConfiguration(core: Core, next: Configuration): void {
   const { state } = core
@@ -91,21 +94,21 @@ export function appendConfiguration(core: Core, next: Configuration): void {
   const configuration = boundToStores(core, next)
   const before = state.log.lastIndex
   bringIntoForce(core, configuration)
-  // New voters have a whole election timeout to be heard from.
+  // Give new voters a full election timeout to respond before the quorum check.
   state.quorumCheckSince = state.now
   for (const id of peersOf(configuration, core.options.id)) {
     const addedAt = findMember(configuration, id)?.addedAt ?? 0
     if (state.progress.get(id)?.addedAt !== addedAt) state.progress.set(id, newProgress(before, addedAt))
   }
   broadcastAppends(core)
-  // A ReadIndex round may have waited only for voters that are gone now. If no other voter is left, no answer would
-  // ever end it.
+  // A ReadIndex round may have been waiting only for voters that were just removed. If no other voter is left, no
+  // response would ever complete it.
   finishConfirmedReads(core)
 }
 
 /**
- * Leader only, once the configuration in force is committed: nodes that it leaves out are notified once they have it. The leader waits for
- * that no longer than an election timeout (H45).
+ * Leader only, once the current configuration is committed: sends each removed node a final heartbeat after it has that
+ * configuration, and stops replicating to it. Waits at most an election timeout (H45).
  */
 export function forgetDeparted(core: Core): void {
   const { state, options } = core

@@ -1,12 +1,12 @@
-// Reports the outcome of a membership change to the requester: a client of this node, or another node that forwarded the request. The last
-// answer to each node is kept for copies of its request.
+// Reports the outcome of a membership change to the requester: a local client, or the node that forwarded the request.
+// The last response to each node is cached for duplicate requests.
 import type { Core } from './core.js'
 import type { MembershipRequest, MembershipResponse } from './messages.js'
 import type { ChangeOutcome } from './output.js'
 import { send } from './send.js'
 import type { Change } from './state.js'
 
-/** Answers the client of this node, or the node that forwarded the change. */
+/** Responds to the local client, or to the node that forwarded the change. */
 export function answerChange(core: Core, to: Pick<Change, 'id' | 'origin' | 'boot'>, outcome: ChangeOutcome): void {
   const { id, origin, boot } = to
   const { state, output } = core
@@ -25,7 +25,7 @@ type Fields = Omit<MembershipResponse, 'type' | 'term' | 'boot' | 'number'>
 
 const NOTHING: Fields = { outcome: 'done', problem: '', member: '', index: 0, lastIndex: 0, configuration: null }
 
-/** An answer to another node's request, with the outcome not yet filled in. */
+/** Builds a response to another node's request, with the outcome still to be filled in. */
 export function answerTo(
   { state }: Core,
   { boot, number }: Pick<MembershipRequest, 'boot' | 'number'>,

@@ -1,6 +1,6 @@
-// Membership change requests, and how their answers get back. The client may be on the leader or on another node, which forwards the
-// request and repeats it until it is answered. The leader remembers the last request of each node, so that a duplicate never takes effect
-// twice: a late duplicate of a `remove` would take out a node that was added again since.
+// Routes membership change requests and their responses. A client may be on the leader, or on another node, which
+// forwards the request and retries until it gets a response. The leader deduplicates by each node's last request.
+// Otherwise a delayed duplicate of a `remove` could remove a node that has since been added again.
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
 import type { ChangeMembershipEvent } from './event.js'
@@ -15,12 +15,12 @@ import type { NodeId } from './types.js'
 const MAX_CHANGE_ORIGINS = 256
 
 /**
- * The numbers up to this one belong to the requests by which a node joins. A leader remembers the last number of each node, so the requests
- * that it makes as a member use higher numbers.
+ * Highest request number reserved for join requests. A leader tracks each node's last number, so the requests that a
+ * node makes as a member use higher numbers.
  */
 export const LAST_JOIN_NUMBER: number = 2 ** 32
 
-/** A client of this node asks for a change: a leader begins it, any other node forwards it to the leader. */
+/** Handles a membership change from a local client. A leader starts it; any other node forwards it to the leader. */
 export function onChangeMembership(core: Core, { id, change: asked, force }: ChangeMembershipEvent): void {
   const { state, output } = core
   if (state.role === 'leader') {
@@ -35,7 +35,7 @@ export function onChangeMembership(core: Core, { id, change: asked, force }: Cha
   }
 }
 
-/** The client of this node that asked for the change gave up. */
+/** Cancels a membership change that a local client requested. */
 export function onCancelChange(core: Core, id: number): void {
   const { state, options } = core
   cancelChange(core, id, null)
@@ -47,8 +47,8 @@ export function onCancelChange(core: Core, id: number): void {
 }
 
 /**
- * Repeats a forwarded request once per election timeout, with the same number, because it or its answer may be lost. This continues while
- * progress is reported: it shows the leader that somebody is still waiting.
+ * Resends a forwarded request with the same number once per election timeout, because the request or its response may
+ * be lost. Continues even while progress is reported, to show the leader that the client is still waiting.
  */
 export function repeatForwardedChange(core: Core): void {
   const { state, options } = core
@@ -59,14 +59,20 @@ export function repeatForwardedChange(core: Core): void {
   askLeader(core, leaderId)
 }
 
-/** The leader or this node's role has changed. The old leader may never answer, so the client has to ask the next one. */
+/**
+ * Asks the client to retry its forwarded change after a change of leader or role, because the old leader may never
+ * respond.
+ */
 export function restartForwardedChange({ state, output }: Core): void {
   if (state.forwardedChange === null) return
   output.changes.push({ type: 'retry', id: state.forwardedChange.id })
   state.forwardedChange = null
 }
 
-/** Another node asks for a change. A number that was answered gets the same answer again, and an earlier number gets none. */
+/**
+ * Handles a membership change forwarded by another node. A duplicate gets the cached response, and an older request
+ * number is ignored.
+ */
 export function handleMembershipRequest(core: Core, from: NodeId, message: MembershipRequest): void {
   const { state } = core
   const { boot, number, change: asked, force } = message
@@ -85,7 +91,7 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   }
   supersedeChange(core, from)
   if (asked === null) {
-    // This cancellation has overtaken its request, which must not act when it arrives.
+    // The cancellation overtook its request, which must have no effect when it arrives.
     state.changeOrigins.set(from, { boot, number, answer: { ...answerTo(core, message), outcome: 'cancelled' } })
     return
   }
@@ -94,8 +100,9 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
 }
 
 /**
- * Nodes come and go, and a term may last for months. Forgetting a former member that has had its answer is safe, except that a duplicate of
- * its request, older than those of hundreds of other nodes, would count as new. Returns whether there was one.
+ * Evicts one former member whose request has completed, and returns whether there was one. Needed because membership
+ * may change many times in a term that lasts months. The only risk is that a duplicate of its request, delayed beyond
+ * those of hundreds of other nodes, would count as new.
  */
 function forgetFormerOrigin({ state }: Core): boolean {
   const configuration = currentConfiguration(state)
@@ -104,14 +111,20 @@ function forgetFormerOrigin({ state }: Core): boolean {
   return false
 }
 
-/** A node that wants to join knows only this node. A member finds the leader by itself. */
+/**
+ * Returns a leader hint for a non-member, because a joining node knows only this node. Members find the leader on their
+ * own.
+ */
 function wayToLeader({ state }: Core, from: NodeId): Pick<MembershipResponse, 'member' | 'configuration'> {
   const configuration = currentConfiguration(state)
   if (findMember(configuration, from) !== null) return { member: '', configuration: null }
   return { member: state.leaderId ?? '', configuration }
 }
 
-/** The leader's answer. It is ignored if it is for an earlier boot, or for a request that nobody waits for any more. */
+/**
+ * Handles the leader's response to a forwarded change. Ignored if it is for an earlier boot or a request that is no
+ * longer pending.
+ */
 export function handleMembershipResponse(core: Core, message: MembershipResponse): void {
   const { state, options, output } = core
   const { forwardedChange } = state

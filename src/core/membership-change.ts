@@ -1,23 +1,24 @@
-// How a membership change alters a configuration (§6, thesis §4.3), as pure functions: which members are wanted, and how many voters
-// differ, which decides whether joint consensus is needed. When to take a step is decided elsewhere.
+// Pure functions that apply a membership change to a configuration (§6, thesis §4.3). They compute the target members
+// and the number of voters that differ, which decides whether joint consensus is needed. `membership.ts` decides when
+// to take each step.
 import { configurationProblem } from './configuration.js'
 import type { Configuration, LogIndex, Member, NodeId } from './types.js'
 
 /**
- * The change that a client wants. `add`: these members as well, with their suffrage. `update`: a new address, unless empty, and new
- * metadata, unless undefined. `promote`, `demote`, `remove`: only the ids count. `set`: these members and nobody else. Requesting the
- * current state changes nothing.
+ * A requested membership change. `add`: adds these members with their suffrage. `update`: sets the address, unless
+ * empty, and the metadata, unless undefined. `promote`, `demote`, `remove`: use only the ids. `set`: replaces the whole
+ * member list. Requesting the current state is a no-op.
  */
 export interface MembershipChange {
   readonly type: 'add' | 'update' | 'promote' | 'demote' | 'remove' | 'set'
-  /** At least one. */
+  /** The affected members; at least one. */
   readonly members: readonly Member[]
 }
 
-/** The members that a change asks for, or a description of why it is impossible. */
+/** The target members of a change, or a description of why the change is invalid. */
 type Wanted = { readonly members: readonly Member[] } | { readonly problem: string }
 
-/** The members of `current`, which is not joint, after `change`. */
+/** Returns the members that result from applying `change` to `current`, which must not be joint. */
 export function wantedMembers(current: Configuration, { type, members: asked }: MembershipChange): Wanted {
   if (type === 'set') return checked(asked.map((member) => merged(find(current.members, member.id), member)))
   let members = current.members
@@ -41,7 +42,10 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
   return checked(members)
 }
 
-/** One member after the change: null if it is removed, a string if something is wrong, undefined if there is no such member. */
+/**
+ * Applies a change to one member. Returns null if it is removed, a string if the change is invalid, and undefined if
+ * there is no such member.
+ */
 function applied(
   type: MembershipChange['type'],
   held: Member | null,
@@ -62,7 +66,10 @@ function added(held: Member, asked: Member): Member | string {
   return merged(held, asked)
 }
 
-/** Keeps the fields that the library has set, and the old metadata if none is given. */
+/**
+ * Merges a requested member into the existing one. Keeps the library-managed fields, and the old metadata if none is
+ * given.
+ */
 function merged(held: Member | null, asked: Member): Member {
   const { storeId: _storeId, addedAt: _addedAt, metadata, ...own } = asked
   const facts = metadata === undefined ? held?.metadata : withOwnNames(metadata, held?.metadata)
@@ -74,7 +81,10 @@ function merged(held: Member | null, asked: Member): Member {
   }
 }
 
-/** Names that begin with `helios.` belong to the library, and a program that replaces its metadata knows nothing about them. '' removes one. */
+/**
+ * Replaces metadata but keeps the `helios.` keys, which belong to the library and are unknown to the application. An
+ * empty value removes such a key.
+ */
 function withOwnNames(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
   const all = { ...held, ...given }
   for (const [name, text] of Object.entries(all)) {
@@ -89,7 +99,7 @@ function checked(unsorted: readonly Member[]): Wanted {
   return problem === null ? { members } : { problem }
 }
 
-/** Whether both lists describe the same members identically. Fields that the library sets are not compared. */
+/** Returns whether both lists describe the same members, ignoring library-managed fields. */
 export function isSameMembers(one: readonly Member[], other: readonly Member[]): boolean {
   return one.length === other.length && one.every((member) => isSame(member, find(other, member.id)))
 }
@@ -104,18 +114,21 @@ function idsOf(members: readonly Member[]): string {
   return members.map(({ id }) => id).join(', ')
 }
 
-/** The ids of the voters among `members`. */
+/** Returns the ids of the voters among `members`. */
 export function votersOf(members: readonly Member[]): readonly NodeId[] {
   return members.filter(({ suffrage }) => suffrage === 'voter').map(({ id }) => id)
 }
 
-/** The voters of `to` that are not voters in `from`. */
+/** Returns the ids of the voters in `to` that are not voters in `from`. */
 export function joiningVoters(from: readonly Member[], to: readonly Member[]): readonly NodeId[] {
   const before = new Set(votersOf(from))
   return votersOf(to).filter((id) => !before.has(id))
 }
 
-/** `current` with all future voters that aren't members yet, added as learners (thesis §4.2.1); null if there are none. */
+/**
+ * Returns `current` with every future voter that is not yet a member added as a learner (thesis §4.2.1), or null if
+ * there are none.
+ */
 export function withNewLearners(
   current: Configuration,
   wanted: readonly Member[],
@@ -128,22 +141,27 @@ export function withNewLearners(
   return { members, votersOutgoing: [] }
 }
 
-/** The next configuration on the way from `current` to `wanted`: the final one, or a joint one with the voters of both. */
+/**
+ * Returns the next configuration from `current` towards `wanted`: the final one, or a joint one with the voters of
+ * both.
+ */
 export function nextConfiguration(
   current: Configuration,
   { wanted, index, isJoint }: { wanted: readonly Member[]; index: LogIndex; isJoint: boolean },
 ): Configuration {
   const members = wanted.map((member): Member => {
     const held = find(current.members, member.id)
-    // A new member's replication session begins with this entry. A member without `addedAt` has been there from 0 on.
+    // A new member's replication session starts at this entry. A missing `addedAt` means index 0.
     if (held === null) return { ...member, addedAt: index }
-    // Its metadata is already merged. Merging it again would bring back a name that the change removes.
+    // The metadata is already merged. Merging it again would restore a key that the change removes.
     return merged({ ...held, metadata: member.metadata ?? held.metadata }, member)
   })
   return { members, votersOutgoing: isJoint ? current.members.filter(({ suffrage }) => suffrage === 'voter') : [] }
 }
 
-/** `current` with the store ids that `storeOf` knows of members that had none; `current` itself if there are no such members. */
+/**
+ * Returns `current` with missing store ids filled in from `storeOf`, or `current` itself if there are none to fill in.
+ */
 export function withStores(current: Configuration, storeOf: (member: Member) => string | undefined): Configuration {
   const isNew = (member: Member): boolean => member.storeId === undefined && storeOf(member) !== undefined
   if (!current.members.some(isNew)) return current
@@ -151,7 +169,10 @@ export function withStores(current: Configuration, storeOf: (member: Member) => 
   return { ...current, members }
 }
 
-/** How many voters differ: majorities of configurations that differ by one voter always overlap (thesis §4.1). */
+/**
+ * Returns the number of voters that differ. Majorities of configurations that differ by one voter always overlap
+ * (thesis §4.1).
+ */
 export function votersThatDiffer(one: readonly Member[], other: readonly Member[]): number {
   return joiningVoters(one, other).length + joiningVoters(other, one).length
 }

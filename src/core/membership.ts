@@ -1,6 +1,7 @@
-// The leader's side of membership changes (§6, thesis §4): new voters come in as learners, catch up, and then vote by joint consensus or,
-// if only one voter differs, in one step. One change at a time; each configuration is committed before the next is appended. Whichever node
-// leads when a joint configuration is committed moves on to the final one automatically.
+// The leader's side of membership changes (§6, thesis §4). New voters join as learners, catch up, and are then promoted
+// by joint consensus, or in one step if only one voter differs. Changes run one at a time, and each configuration is
+// committed before the next is appended. Once a joint configuration is committed, the current leader moves to the final
+// one automatically.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
@@ -23,26 +24,32 @@ import { nextStateVersion } from './state-version.js'
 import { hasHandedOver } from './transfer.js'
 import type { Configuration, Member, NodeId } from './types.js'
 
-/** Maximum number of rounds for a learner to catch up; the log grows during each of them (thesis §4.2.1). */
+/** Maximum number of catch-up rounds for a learner. The log keeps growing during each round (thesis §4.2.1). */
 export const CATCH_UP_ROUNDS = 10
 
-/** A change gives up on a learner that has been silent for that many election timeouts. */
+/** Number of election timeouts without a response from a learner after which the change fails. */
 export const SILENT_TIMEOUTS = 10
 
-/** A change is dropped when the node that asked for it has been silent for that many election timeouts. */
+/** Number of election timeouts without contact from the requesting node after which the change is dropped. */
 export const FORSAKEN_TIMEOUTS = 5
 
-/** Id of the change that a founder makes by itself. No event has this id, and no call waits for the answer. */
+/**
+ * Id of the change that the bootstrap node starts on its own. No event uses this id, and no caller waits for the
+ * result.
+ */
 const FOUNDING_CHANGE = 0
 
-/** Leader only: begins a change, or says why not. It is checked when the configuration in force is committed. */
+/**
+ * Leader only: starts a change or responds with a rejection. The change is validated once the current configuration is
+ * committed.
+ */
 export function beginChange(
   core: Core,
   { id, origin, boot, asked, force }: Pick<Change, 'id' | 'origin' | 'boot' | 'asked' | 'force'>,
 ): void {
   const { state } = core
   const to = { id, origin, boot }
-  // A founder's own change comes first. Clients don't know about it, so they are asked to retry.
+  // The bootstrap change takes precedence. Clients don't know about it, so they are asked to retry.
   if (state.founding !== null || state.change?.id === FOUNDING_CHANGE)
     return answerChange(core, to, { type: 'retry', id })
   if (state.transfer !== null)
@@ -53,31 +60,40 @@ export function beginChange(
   state.change = { ...to, asked, force, askedAt: state.now, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
-/** The learner that `change` waits for and `asked` removes. It may never catch up, and the operator knows that. */
+/**
+ * Returns a learner that `change` is waiting for and `asked` removes, if any. This lets an operator remove a learner
+ * that may never catch up.
+ */
 function calledOffBy(change: Change | null, asked: Change['asked']): NodeId | undefined {
   if (change === null || change.phase !== 'catchingUp' || asked.type !== 'remove') return undefined
   return change.catchUps.find(({ id }) => asked.members.some((member) => member.id === id))?.id
 }
 
-/** `origin` repeated its request for that change: somebody still waits for it. */
+/** Records that `origin` resent its request, which shows that a client is still waiting for the change. */
 export function repeatChange({ state }: Core, id: number, origin: NodeId): void {
   if (state.change?.id === id && state.change.origin === origin) state.change = { ...state.change, askedAt: state.now }
 }
 
-/** `origin` waits for one change at a time: a new request cancels its earlier one, also if that is from an earlier boot. */
+/**
+ * Cancels the pending change of `origin`, even from an earlier boot, because a node has only one request outstanding at
+ * a time.
+ */
 export function supersedeChange(core: Core, origin: NodeId): void {
   const { change } = core.state
   if (change?.origin === origin) cancelChange(core, change.id, origin)
 }
 
-/** Nobody waits for that change any more. Once the new voters' configuration is appended it can't be undone. */
+/**
+ * Cancels a change that its client no longer waits for. A no-op once the configuration with the new voters has been
+ * appended.
+ */
 export function cancelChange(core: Core, id: number, origin: NodeId | null): void {
   const { change } = core.state
   if (change === null || change.id !== id || change.origin !== origin || change.phase === 'voting') return
   endChange(core, 'cancelled')
 }
 
-/** Ends the change that is in progress, if there is one. Its learners stay learners. */
+/** Ends the change in progress, if any. Learners that it added remain learners. */
 export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = ''): void {
   const { change } = core.state
   if (change === null) return
@@ -86,8 +102,8 @@ export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = 
 }
 
 /**
- * Runs after each event of a leader: continues any step that was waiting for a commit, a learner or a timeout. Returns whether this leader,
- * which is left out of the configuration, has nothing left to do and must step down.
+ * Runs after each event on a leader and continues any step that was waiting for a commit, a learner or a timeout.
+ * Returns true if this leader is no longer a voter, has nothing left to do, and must step down.
  */
 export function continueMembership(core: Core): boolean {
   const { state, options, rules } = core
@@ -99,16 +115,15 @@ export function continueMembership(core: Core): boolean {
   const isCommitted = rules.isConfigurationCommitted(index, state.commitIndex)
   if (!isCommitted || !rules.mayChangeMembers(state.commitIndex, state.termFirstIndex)) return false
   const isLeaving = rules.mustDepart(isVoter(state.quorum, options.id))
-  // The node that was told to campaign has this whole log. If the log grew now, that node could not win.
+  // The target of the leadership transfer has the whole log. If the log grew now, the target could not win.
   if (!isLeaving && state.transfer !== null && state.transfer.toldAt !== null) return false
   if (configuration.votersOutgoing.length > 0) {
     appendConfiguration(core, { members: configuration.members, votersOutgoing: [] })
     return false
   }
   forgetDeparted(core)
-  // Nobody asks for this step: it binds each member to the store that acknowledged something, before the member counts
-  // for more. A leader that is left out lets the next leader do it, because the node that it tells to campaign must
-  // have its whole log.
+  // Automatic step: bind each member to the store that acknowledged entries, before any further change relies on that
+  // member. A departing leader leaves this to its successor, because the transfer target must have its whole log.
   if (!isLeaving && boundToStores(core, configuration) !== configuration) appendConfiguration(core, configuration)
   else if (state.change !== null) continueChange(core, state.change, configuration)
   else if (!isLeaving && state.departingSince === null) raiseStateVersion(core, configuration)
@@ -117,8 +132,9 @@ export function continueMembership(core: Core): boolean {
 }
 
 /**
- * Leader only: all members switch to the newest rules that they all support, once this is committed. Not while a node that was left out
- * still gets the log: it may know only the earlier rules, and would not learn that it is out.
+ * Leader only: appends a configuration with the newest state machine version that all members support. Not called while
+ * a removed node still receives the log, because that node may support only the older version and would never learn of
+ * its removal.
  */
 function raiseStateVersion(core: Core, current: Configuration): void {
   const stateVersion = nextStateVersion(core, current)
@@ -126,13 +142,15 @@ function raiseStateVersion(core: Core, current: Configuration): void {
 }
 
 /**
- * Drops a change whose node has fallen silent: that node may be stopped, or the message that it gave up is lost. The change would block
- * every other one for as long as a learner doesn't catch up. If the node is still there it is asked to retry, as after a change of leader.
+ * Drops a change whose requesting node is unresponsive: the node may have stopped, or its cancellation was lost.
+ * Otherwise the change would block all others for as long as a learner lags. If the node is still running, it is asked
+ * to retry, as after a leader change.
  */
 function forsakeChange(core: Core): void {
   const { state, options } = core
   const { change } = state
-  // Changes that this node's own clients asked for end by their deadlines. After this node has stalled, a peer's silence proves nothing.
+  // Changes from local clients have their own deadlines. Time during which this node was stalled doesn't count as peer
+  // silence.
   if (change === null || change.origin === null || change.phase === 'voting') return
   const silentMs = state.now - Math.max(change.askedAt, state.quorumCheckSince)
   if (silentMs < FORSAKEN_TIMEOUTS * options.electionTimeoutMs) return
@@ -146,7 +164,7 @@ function changeTo(members: readonly Member[]): Change {
   return { ...nobody, asked, force: false, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
-/** Runs when a leader's heartbeat goes out: reports the learners' progress to the node that requested the change. */
+/** Reports the learners' progress to the node that requested the change. Runs with each scheduled heartbeat. */
 export function reportCatchUp(core: Core): void {
   const { change, progress, log } = core.state
   if (change === null) return
@@ -156,7 +174,7 @@ export function reportCatchUp(core: Core): void {
   }
 }
 
-/** The configuration in force, `current`, is committed and simple. */
+/** Runs the next phase of a change. `current` is committed and not joint. */
 function continueChange(core: Core, change: Change, current: Configuration): void {
   switch (change.phase) {
     case 'waiting':
@@ -186,7 +204,10 @@ function startChange(core: Core, change: Change, current: Configuration): void {
   appendConfiguration(core, withLearners)
 }
 
-/** Why a configuration on the way to `wanted` might not fit in a message; null if all fit, or none is larger than the current one. */
+/**
+ * Returns an error text if a configuration on the way to `wanted` might not fit in a message. Returns null if all fit,
+ * or none is larger than the current one.
+ */
 function sizeProblem(core: Core, current: Configuration, wanted: readonly Member[]): string | null {
   const { entryBytes = Number.POSITIVE_INFINITY } = core.options
   const steps = [withNewLearners(current, wanted, core.state.log.lastIndex + 1), stepTo(core, current, wanted)]
@@ -201,7 +222,7 @@ function refuseChange(core: Core, change: Change, problem: string): void {
   answerChange(core, change, { type: 'refused', id: change.id, reason: 'invalid', problem })
 }
 
-/** Begins the first round of every future voter (thesis §4.2.1). */
+/** Starts the first catch-up round for every future voter (thesis §4.2.1). */
 function startCatchUp(core: Core, change: Change, current: Configuration): void {
   const { state } = core
   const joining = joiningVoters(current.members, change.wanted)
@@ -238,7 +259,7 @@ function appendWanted(core: Core, change: Change, current: Configuration): void 
   appendConfiguration(core, stepTo(core, current, change.wanted))
 }
 
-/** The configuration that makes the voters of `wanted` vote, if it is appended next. */
+/** Returns the configuration to append next so that the voters of `wanted` take effect. */
 function stepTo({ state, rules }: Core, current: Configuration, wanted: readonly Member[]): Configuration {
   const isJoint = rules.needsJointConsensus(votersThatDiffer(current.members, wanted))
   return nextConfiguration(current, { wanted, index: state.log.lastIndex + 1, isJoint })
@@ -252,7 +273,10 @@ function finishChange(core: Core, change: Change): void {
   answerChange(core, change, { type: 'done', id: change.id, ...held })
 }
 
-/** Whether a majority of the future voters was heard from within an election timeout. Those that are only joining count as reachable. */
+/**
+ * Returns whether a majority of the future voters responded within an election timeout. Newly added voters count as
+ * reachable.
+ */
 function hasReachableQuorum(core: Core, { wanted, force }: Change, current: Configuration): boolean {
   if (force) return true
   const { state, options } = core

@@ -1,10 +1,14 @@
-// Every message between two nodes, as plain data (figure 2's RPCs and what thesis §6.4 and §9.6 add). A request and
-// its answer are two one-way messages: the transport may lose, delay, duplicate and reorder each of them.
+// All messages between nodes, as plain data: the RPCs of figure 2 and the additions of thesis §6.4 and §9.6. A request
+// and its response are separate one-way messages, and the transport may lose, delay, duplicate and reorder each of
+// them.
 import type { ChannelBatch, ChannelReceipt } from './channel-messages.js'
 import type { MembershipChange } from './membership-change.js'
 import type { Configuration, LogEntry, LogIndex, NodeId, ProposedType, SnapshotMeta, Term } from './types.js'
 
-/** Would you vote for me in `term`? Changes nothing on the voter (thesis §9.6). `term` is the one *asked about*. */
+/**
+ * Asks whether the receiver would vote for the sender in `term`, the *proposed* term. Never changes the voter's state
+ * (thesis §9.6).
+ */
 export interface PreVote {
   readonly type: 'preVote'
   readonly term: Term
@@ -14,7 +18,7 @@ export interface PreVote {
   readonly lastLogTerm: Term
 }
 
-/** A grant repeats the term asked about; a refusal carries the voter's own current term. */
+/** Response to a PreVote. A grant echoes the proposed term; a rejection carries the voter's current term. */
 export interface PreVoteResponse {
   readonly type: 'preVoteResponse'
   readonly term: Term
@@ -28,30 +32,37 @@ export interface RequestVote {
   readonly term: Term
   readonly lastLogIndex: LogIndex
   readonly lastLogTerm: Term
-  /** The leader asked for this election by TimeoutNow: a voter that still hears from that leader answers anyway (thesis §4.2.3). */
+  /**
+   * Whether a TimeoutNow triggered this election. If so, voters respond even while in contact with the leader (thesis
+   * §4.2.3).
+   */
   readonly leadershipTransfer: boolean
 }
 
-/** Whether the voter elects the candidate in `term`. A refusal may carry a later term, which ends the candidacy. */
+/** Response to a RequestVote. A rejection may carry a higher term, which ends the candidacy. */
 export interface RequestVoteResponse {
   readonly type: 'requestVoteResponse'
   readonly term: Term
   readonly voteGranted: boolean
 }
 
-/** The leader of `term` asks the receiver, which has caught up, to campaign at once (thesis §3.10). It has no answer. */
+/**
+ * Request from the leader of `term` that an up-to-date follower campaign immediately (thesis §3.10). It has no
+ * response.
+ */
 export interface TimeoutNow {
   readonly type: 'timeoutNow'
   readonly term: Term
 }
 
-/** AppendEntries RPC with its entries (§5.3). May be empty: then it only asks whether `prevLogIndex` is there. */
+/** AppendEntries RPC (§5.3). Without entries, it only checks whether the logs match at `prevLogIndex`. */
 export interface AppendEntries {
   readonly type: 'appendEntries'
   readonly term: Term
   /**
-   * Together with `term`, identifies the replication session; the receiver only echoes it. The index of the entry that added the receiver,
-   * or a number above every index once the receiver has denied what it acknowledged.
+   * Identifies the replication session, together with `term`; the receiver only echoes it. It is the index of the entry
+   * that added the receiver, or a number above every index once the receiver has reported an acknowledged entry as
+   * missing.
    */
   readonly addedAt: LogIndex
   readonly prevLogIndex: LogIndex
@@ -61,16 +72,22 @@ export interface AppendEntries {
 }
 
 /**
- * How far the log of a follower agrees with that of the leader, after an AppendEntries. The leader uses it to advance `matchIndex` or to
- * backtrack.
+ * Response to an AppendEntries, reporting how far the follower's log matches the leader's. The leader uses it to
+ * advance `matchIndex` or to backtrack.
  */
 export interface AppendEntriesResponse {
   readonly type: 'appendEntriesResponse'
   readonly term: Term
   readonly addedAt: LogIndex
-  /** `busy`: the receiver took nothing and says nothing about its log, because it is over its limits or installs a snapshot. */
+  /**
+   * `busy` means that the receiver is over its limits or installing a snapshot. It appended nothing and reports nothing
+   * about its log.
+   */
   readonly outcome: 'success' | 'mismatch' | 'busy'
-  /** `success`: the last index verified in that message, durable. `mismatch`, `busy`: the `prevLogIndex` asked. */
+  /**
+   * For `success`: the last index that the request verified, now durable. For `mismatch` and `busy`: the request's
+   * `prevLogIndex`.
+   */
   readonly index: LogIndex
   /** `mismatch`: the largest index of the receiver, at or below `prevLogIndex`, whose term is at most `prevLogTerm`. */
   readonly hintIndex: LogIndex
@@ -79,8 +96,9 @@ export interface AppendEntriesResponse {
 }
 
 /**
- * AppendEntries without entries, as heartbeat and ReadIndex round (§5.2, thesis §6.4). `prevLogIndex` is the receiver's
- * matchIndex, never nextIndex - 1: it may overtake entries and must not look like a conflict (H129).
+ * AppendEntries without entries, used as heartbeat and ReadIndex round (§5.2, thesis §6.4). `prevLogIndex` is the
+ * receiver's matchIndex, never nextIndex - 1, because a heartbeat may overtake entries and must not look like a
+ * conflict (H129).
  */
 export interface Heartbeat {
   readonly type: 'heartbeat'
@@ -89,49 +107,65 @@ export interface Heartbeat {
   readonly prevLogIndex: LogIndex
   readonly prevLogTerm: Term
   readonly leaderCommit: LogIndex
-  /** ReadIndex round that an answer confirms. */
+  /** ReadIndex round that the response confirms. */
   readonly round: number
-  /** The leader's own monotonic clock at sending, ms, finite, not negative, may have fractions; comes back in `echoMs`. */
+  /**
+   * Send time by the leader's monotonic clock, in ms (finite, non-negative, possibly fractional). Echoed in the
+   * response's `echoMs`.
+   */
   readonly sentMs: number
-  /** The newest `sentMs` that the leader got from this follower, by the follower's own clock; -1 for none. */
+  /** Latest `sentMs` that the leader received from this follower, by the follower's clock; -1 for none. */
   readonly echoMs: number
-  /** `boot` of the answer that `echoMs` came with; 0 for none. A restarted clock starts over. */
+  /**
+   * The `boot` of the response that supplied `echoMs`; 0 for none. Needed because a monotonic clock resets on restart.
+   */
   readonly echoBoot: number
-  /** How long ago a quorum was last known to follow the leader, ms, finite, not negative, may have fractions. */
+  /** Time since a quorum last confirmed the leader, in ms (finite, non-negative, possibly fractional). */
   readonly quorumAgeMs: number
-  /** The leader asks for a promise to elect nobody else for that long, ms, may have fractions; 0 for none. */
+  /**
+   * Requested lease: how long the follower should promise not to elect another node, in ms (possibly fractional); 0 for
+   * none.
+   */
   readonly leaseMs: number
 }
 
-/** A follower still hears the leader of `term`: this confirms reads, and keeps a lease alive. It acknowledges no entries. */
+/**
+ * Response to a Heartbeat. Confirms reads and renews the lease of the leader of `term`, but acknowledges no entries.
+ */
 export interface HeartbeatResponse {
   readonly type: 'heartbeatResponse'
   readonly term: Term
   readonly addedAt: LogIndex
   readonly round: number
-  /** min(prev verified, persisted); -1 when `prevLogIndex` was not found; 0 when it was not looked for. Raises no index. */
+  /**
+   * The lower of `prevLogIndex` and the persisted index; -1 if `prevLogIndex` was not found; 0 if it was not checked.
+   * Never advances matchIndex.
+   */
   readonly index: LogIndex
-  /** The follower's own monotonic clock at sending, ms, finite, not negative, may have fractions. */
+  /** Send time by the follower's monotonic clock, in ms (finite, non-negative, possibly fractional). */
   readonly sentMs: number
-  /** Boot number of the follower; comes back in `echoBoot`. */
+  /** Boot number of the follower, echoed in later heartbeats as `echoBoot`. */
   readonly boot: number
-  /** `sentMs` of the heartbeat that this answers, by the leader's clock. */
+  /** The `sentMs` of the acknowledged heartbeat, by the leader's clock. */
   readonly echoMs: number
-  /** The promise, ms from when the heartbeat came; 0 for none. */
+  /** Duration of the lease promise, in ms from the heartbeat's arrival; 0 for none. */
   readonly leaseMs: number
 }
 
 /**
- * InstallSnapshot RPC (figure 13): a chunk of a snapshot, in place of entries that the leader's log no longer holds. An
- * empty chunk asks how much is there. The last chunk ends at `sizeBytes`.
+ * InstallSnapshot RPC (figure 13): one chunk of a snapshot, sent instead of entries that the leader has compacted. An
+ * empty chunk asks how many bytes the receiver already has. The last chunk ends at `sizeBytes`.
  */
 export interface InstallSnapshot {
   readonly type: 'installSnapshot'
   readonly term: Term
   readonly addedAt: LogIndex
-  /** Rises with each transfer of the leader; with `term`, which has one leader, it identifies the transfer (H56). */
+  /**
+   * Number that increases with each snapshot transfer by the leader. Together with `term`, it identifies the transfer
+   * (H56).
+   */
   readonly transfer: number
-  /** The meta of the snapshot that the chunk was read from. */
+  /** Metadata of the snapshot that the chunk belongs to. */
   readonly meta: SnapshotMeta
   /** SHA-256 of the whole content. */
   readonly digest: Uint8Array
@@ -144,8 +178,9 @@ export interface InstallSnapshot {
 }
 
 /**
- * `continue`: send from `offset` on. `installed`: everything up to `index` is here, durably, by the snapshot or by the
- * log. `busy`: another snapshot is being installed. `refused`: this transfer has failed; a new one may begin.
+ * Response to an InstallSnapshot. `continue`: send from `offset` onwards. `installed`: everything up to `index` is
+ * durable on the receiver, in a snapshot or in its log. `busy`: another snapshot is being installed. `refused`: this
+ * transfer failed, and a new one may start.
  */
 export interface InstallSnapshotResponse {
   readonly type: 'installSnapshotResponse'
@@ -153,32 +188,36 @@ export interface InstallSnapshotResponse {
   readonly addedAt: LogIndex
   readonly transfer: number
   readonly outcome: 'continue' | 'installed' | 'busy' | 'refused'
-  /** `continue`: bytes that the receiver has; else 0. */
+  /** Bytes received so far if the outcome is `continue`; otherwise 0. */
   readonly offset: number
-  /** `installed`: lastIncludedIndex; else 0. */
+  /** The snapshot's lastIncludedIndex if the outcome is `installed`; otherwise 0. */
   readonly index: LogIndex
 }
 
 /** Commands that a node forwards to the leader of `term`. */
 export interface ProposeRequest {
   readonly type: 'proposeRequest'
-  /** The term of the leader that it is meant for; a node that doesn't remember leading that term doesn't answer. */
+  /** Term of the intended leader. A node with no record of leading that term doesn't respond. */
   readonly term: Term
-  /** Boot number of the origin: answers to an earlier boot are ignored. */
+  /** Boot number of the origin, used to ignore responses addressed to an earlier boot. */
   readonly boot: number
-  /** Rises by one with each request of this boot. */
+  /** Sequence number, incremented for each request within one boot. */
   readonly number: number
-  /** What kind of entry each command becomes. */
+  /** Entry type to use for each command. */
   readonly entryType: ProposedType
   readonly commands: readonly Uint8Array[]
 }
 
-/** `transferring`: the leader is handing over, see TimeoutNow. `tooLarge`: it is too large for a message to some member. */
+/**
+ * Reason for rejecting a forwarded proposal. `transferring`: a leadership transfer is in progress, see TimeoutNow.
+ * `tooLarge`: a command exceeds some member's message size limit.
+ */
 export type ProposeRefusal = 'notLeader' | 'overloaded' | 'reordered' | 'transferring' | 'tooLarge'
 
 /**
- * Precedes a ProposeRequest whose client is being traced, so that what the leader does for it joins that trace. The node handles it, not
- * its core. Nodes that don't know this message get none; one that is lost costs the leader's part of the trace.
+ * Sent before a ProposeRequest from a traced client, so that the leader's spans join the client's trace. Handled by the
+ * node, not the core, and not sent to nodes that don't support it. If it is lost, only the leader's part of the trace
+ * is missing.
  */
 export interface TraceContext {
   readonly type: 'traceContext'
@@ -186,13 +225,16 @@ export interface TraceContext {
   readonly boot: number
   /** The number of the ProposeRequest. */
   readonly number: number
-  /** Which of its commands is the first of the client's, from 0. */
+  /** Zero-based position of the client's first command within the ProposeRequest. */
   readonly position: number
   /** The parent of the leader's spans, as a W3C `traceparent`. */
   readonly parent: string
 }
 
-/** Where the commands were appended, which promises nothing, or why they never will be. */
+/**
+ * Response to a ProposeRequest: the log position of the commands, which doesn't guarantee a commit, or the reason for
+ * rejecting them.
+ */
 export interface ProposeResponse {
   readonly type: 'proposeResponse'
   readonly term: Term
@@ -205,27 +247,32 @@ export interface ProposeResponse {
   readonly entryTerm: Term
 }
 
-/** A read on a follower asks the leader of `term` for a read index (thesis §6.4). */
+/** A follower's request for a read index from the leader of `term` (thesis §6.4). */
 export interface ReadIndexRequest {
   readonly type: 'readIndexRequest'
   readonly term: Term
   readonly boot: number
   readonly number: number
-  /** The leader's lease is enough; if it has none, the read takes a round as always. */
+  /**
+   * Whether the leader may serve the read from its lease. Without a lease, the read falls back to a ReadIndex round.
+   */
   readonly byLease: boolean
 }
 
-/** How far the asking node must have applied the log before it may answer the read. */
+/** Response to a ReadIndexRequest, with the index that the requester must apply before serving the read. */
 export interface ReadIndexResponse {
   readonly type: 'readIndexResponse'
   readonly term: Term
   readonly boot: number
   readonly number: number
-  /** -1: this node doesn't lead that term, or too many reads wait; ask again. */
+  /**
+   * The read index, or -1 if the requester should retry: the responder doesn't lead that term, or too many reads are
+   * pending.
+   */
   readonly readIndex: LogIndex
 }
 
-/** A node asks the leader of `term` how many voters hold `index` durably. */
+/** Asks the leader of `term` how many voters have persisted `index`. */
 export interface ReplicasRequest {
   readonly type: 'replicasRequest'
   readonly term: Term
@@ -234,7 +281,7 @@ export interface ReplicasRequest {
   readonly index: LogIndex
 }
 
-/** How many voters hold the entry durably, the leader included. */
+/** Response to a ReplicasRequest, with the number of voters that have persisted the entry, including the leader. */
 export interface ReplicasResponse {
   readonly type: 'replicasResponse'
   readonly term: Term
@@ -243,25 +290,29 @@ export interface ReplicasResponse {
   readonly count: number
 }
 
-/** The leader asks a member which version of the state machine its program can apply. Nodes that don't know this message get none. */
+/**
+ * The leader's request for the state machine version that a member supports. Not sent to nodes that don't support this
+ * message.
+ */
 export interface StateVersionRequest {
   readonly type: 'stateVersionRequest'
   readonly term: Term
   readonly addedAt: LogIndex
 }
 
-/** The newest version of the state machine that the program of a member can apply. */
+/** Response to a StateVersionRequest. */
 export interface StateVersionResponse {
   readonly type: 'stateVersionResponse'
   readonly term: Term
   readonly addedAt: LogIndex
   readonly boot: number
-  /** The newest one. */
+  /** Newest state machine version that the member can apply. */
   readonly version: number
 }
 
 /**
- * The leader asks for a digest of the state at `index`. The node answers, not its core. Nodes that don't know this message get none.
+ * The leader's request for a digest of the state at `index`. Handled by the node, not the core, and not sent to nodes
+ * that don't support it.
  */
 export interface DigestRequest {
   readonly type: 'digestRequest'
@@ -279,14 +330,14 @@ export interface DigestResponse {
   readonly digest: string
 }
 
-/** A node forwards a membership change to the leader of `term`, repeatedly until it is answered. */
+/** A membership change forwarded to the leader of `term`. Resent until a response arrives. */
 export interface MembershipRequest {
   readonly type: 'membershipRequest'
   readonly term: Term
   readonly boot: number
-  /** Rises with each change that this boot asks for; a repeated request keeps its number. */
+  /** Sequence number, which increases with each change within one boot. A resent request keeps its number. */
   readonly number: number
-  /** Null to cancel that number. */
+  /** The requested change, or null to cancel the request with this number. */
   readonly change: MembershipChange | null
   readonly force: boolean
 }
@@ -295,44 +346,54 @@ export interface MembershipRequest {
 export type ChangeRefusal = 'notLeader' | 'pending' | 'transferring' | 'invalid'
 
 /**
- * Why a change ended before it was made. `unreachable`: a learner was silent for too long. `tooSlow`: a learner did not
- * catch up. Both stay learners. `noQuorum`: too few voters would be reachable. `cancelled`: the client gave up, or
- * `member`, a learner that the change waited for, is to be removed. `steppedDown`: the next leader may finish it.
+ * Why a membership change was aborted. `unreachable`: a learner didn't respond for too long. `tooSlow`: a learner did
+ * not catch up. In both cases it remains a learner. `noQuorum`: too few voters would be reachable. `cancelled`: the
+ * client cancelled, or `member`, a learner that the change was waiting for, is being removed. `steppedDown`: the leader
+ * stepped down, and the next one may complete the change.
  */
 export type ChangeEndReason = 'unreachable' | 'tooSlow' | 'noQuorum' | 'cancelled' | 'steppedDown'
 
-/** The outcome of a change that was forwarded to the leader. There may be many with `progress` before the last one. */
+/** Response to a MembershipRequest. Any number of `progress` responses may precede the final one. */
 export interface MembershipResponse {
   readonly type: 'membershipResponse'
   readonly term: Term
   readonly boot: number
   readonly number: number
-  /** `progress`: how far `member` has caught up. `done`: the change is made, see `configuration`. The others say why it isn't. */
+  /**
+   * `progress`: reports how far `member` has caught up. `done`: the change is committed, see `configuration`. Other
+   * values give the reason for failure.
+   */
   readonly outcome: 'progress' | 'done' | ChangeRefusal | ChangeEndReason
   /** `invalid`: a description of the problem; otherwise empty. */
   readonly problem: string
   /**
-   * `progress`: the learner that it is about. After an end because of a learner: that learner. `notLeader`, to a node that isn't a member:
-   * the leader, if it is known and this release reports it. Else empty.
+   * For `progress`, or a failure caused by a learner: that learner's id. For `notLeader` to a non-member: the leader's
+   * id, if the sender knows it and its release reports it. Otherwise empty.
    */
   readonly member: NodeId
   /** The index of the configuration, or how far `member` has caught up. */
   readonly index: LogIndex
   /** `progress`: the last index of the leader's log. */
   readonly lastIndex: LogIndex
-  /** `done`: what was committed. `notLeader`, to a node that isn't a member: where the members are. Else null. */
+  /**
+   * For `done`: the committed configuration. For `notLeader` to a non-member: the current one, with the members'
+   * addresses. Otherwise null.
+   */
   readonly configuration: Configuration | null
 }
 
-/** A follower hears its leader, but has no answer to a large forward. Since version 4 of the protocol. */
+/**
+ * A follower's report that it receives heartbeats but got no response to a large forwarded proposal. Since protocol
+ * version 4.
+ */
 export interface UnansweredForward {
   readonly type: 'unansweredForward'
   readonly term: Term
-  /** Size of the commands in that forward. */
+  /** Total size of the forwarded commands, in bytes. */
   readonly sizeBytes: number
 }
 
-/** What travels between nodes. */
+/** Any message between nodes. */
 export type Message =
   | PreVote
   | PreVoteResponse
@@ -363,8 +424,9 @@ export type Message =
   | ChannelReceipt
 
 /**
- * An AppendEntries whose entries the core does not hold: the driver fills `first..last` from its cache or the store,
- * and may cut it into several, each valid by itself. `last` is `first - 1` when it only asks about `prevLogIndex`.
+ * An AppendEntries without payloads, which the core doesn't store. The driver loads `first..last` from its cache or the
+ * store, and may split the range into several self-contained messages. `last` is `first - 1` for an empty probe of
+ * `prevLogIndex`.
  */
 export interface AppendRange {
   readonly type: 'appendRange'
@@ -377,10 +439,13 @@ export interface AppendRange {
   readonly leaderCommit: LogIndex
 }
 
-/** What the core puts into an Output: a message, or a range for the driver to fill. Snapshots are asked for by `SendSnapshot`. */
+/**
+ * An outgoing item in an Output: a message, or a range for the driver to fill. Snapshots are requested with
+ * `SendSnapshot` instead.
+ */
 export type OutboundMessage = Exclude<Message, AppendEntries | InstallSnapshot> | AppendRange
 
-/** A message and the node that it is for. */
+/** An outgoing message and its recipient. */
 export interface Envelope {
   readonly to: string
   readonly message: OutboundMessage
