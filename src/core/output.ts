@@ -1,6 +1,6 @@
-// What one event, or a batch of them, asks the driver to do. Durability is a field name: messages in `messagesAfterPersist` are sent only
-// when this Output's `append` and `hardState` *and every write handed out before* are durable (H111). This file has the merge rule for each
-// field; no other code merges Outputs.
+// The work that one event, or a batch of events, asks the driver to do. Messages in `messagesAfterPersist` may be sent
+// only once this Output's `append` and `hardState` *and all earlier writes* are durable (H111). This file defines the
+// merge rule for each field; no other code merges Outputs.
 import { assert } from './assert.js'
 import type {
   AppendRange,
@@ -14,41 +14,53 @@ import type {
 import type { LostEntries } from './progress.js'
 import type { Configuration, HardState, LogEntry, LogIndex, NodeId, Role, SnapshotMeta, Term } from './types.js'
 
-/** Entries to write: contiguous; the stored suffix from the first one on is dropped in the same write. */
+/** Contiguous entries to persist. The same write first truncates the stored log from the first entry's index. */
 export interface Append {
   readonly entries: readonly LogEntry[]
-  /** Rises with each truncation; goes back in PersistedEvent. */
+  /** Counter incremented on each truncation. Echoed in PersistedEvent. */
   readonly epoch: number
 }
 
-/** The outcome of a propose event, or of a forward of this node (by its `number`). */
+/** The outcome of a propose event, or of a proposal that this node forwarded (identified by `number`). */
 export type ProposeResult =
   | { readonly type: 'appended'; readonly id: number; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly type: 'forwarded'; readonly id: number; readonly number: number; readonly term: Term }
   | { readonly type: 'noLeader'; readonly id: number }
-  /** Not accepted while leadership is being handed over, or the cluster is being created: propose again when that has ended. */
+  /** Rejected during a leadership transfer or bootstrap. Propose again once that has finished. */
   | { readonly type: 'transferring'; readonly id: number }
   | { readonly type: 'accepted'; readonly number: number; readonly firstIndex: LogIndex; readonly term: Term }
   | { readonly type: 'refused'; readonly number: number; readonly refusal: ProposeRefusal }
 
-/** `ready`: linearizable once `readIndex` is applied here. `retry`: ask again with a new id, when a leader is known. */
+/**
+ * The outcome of a read event. `ready`: the read is linearizable once `readIndex` is applied locally. `retry`: retry
+ * with a new id once a leader is known.
+ */
 export type ReadOutcome =
   | {
       readonly type: 'ready'
       readonly id: number
       readonly readIndex: LogIndex
-      /** Answered by this node's own lease, which may be over when the query has run: check again. @defaultValue false */
+      /**
+       * Whether the read relies on this node's own lease, which must be checked again after the query has run.
+       * @defaultValue false
+       */
       readonly isByOwnLease?: boolean | undefined
     }
   | { readonly type: 'retry'; readonly id: number }
 
-/** Why a transfer was not begun. */
+/** Why a leadership transfer was rejected. */
 export type TransferRefusal = 'notLeader' | 'transferring' | 'self' | 'notVoter' | 'onlyVoter' | 'nobodyHeard'
 
-/** `steppedDown`: this node no longer leads, as was wanted if the target does. With any other reason, it remains the leader. */
+/**
+ * Why a leadership transfer ended. `steppedDown`: this node is no longer the leader, which is a success if the target
+ * won. With any other reason, it remains the leader.
+ */
 export type TransferEndReason = 'steppedDown' | 'timeout' | 'unreachable' | 'notVoter'
 
-/** The outcome of a transfer event. `ended` follows `begun`, once; `wasTold`: a TimeoutNow was sent, so the target may still win. */
+/**
+ * The outcome of a transfer event. Each `begun` is followed by exactly one `ended`. `wasTold` means that a TimeoutNow
+ * was sent, so the target may still win.
+ */
 export type TransferOutcome =
   | { readonly type: 'refused'; readonly id: number; readonly reason: TransferRefusal }
   | { readonly type: 'begun'; readonly id: number; readonly to: NodeId }
@@ -60,7 +72,10 @@ export type TransferOutcome =
       readonly wasTold: boolean
     }
 
-/** Asks the driver to send the newest snapshot of this node to `to`, as long as that peer's progress names this transfer. */
+/**
+ * Asks the driver to send this node's latest snapshot to `to`, for as long as the peer's `Progress.transfer` equals
+ * `transfer`.
+ */
 export interface SendSnapshot {
   readonly to: NodeId
   readonly term: Term
@@ -68,24 +83,25 @@ export interface SendSnapshot {
   readonly transfer: number
 }
 
-/** A peer's answer about a transfer that is in progress. */
+/** A peer's response within a snapshot transfer in progress. */
 export interface SnapshotAnswer extends Pick<InstallSnapshotResponse, 'transfer' | 'outcome' | 'offset'> {
   readonly from: NodeId
 }
 
-/** A chunk that the leader of this term sent, of a snapshot that this node needs. */
+/** A chunk, sent by the current leader, of a snapshot that this node needs. */
 export interface ReceivedChunk {
   readonly from: NodeId
   readonly message: InstallSnapshot
 }
 
 /**
- * `install`: commit the snapshot to the store, reset the log to it, restore the state machine, then send `snapshotInstalled`. `discard`:
- * the log already contains everything that it covers. `keep`: nothing can be decided now; the leader sends it again.
+ * What to do with a received snapshot. `install`: commit it to the store, reset the log to it, restore the state
+ * machine, then send `snapshotInstalled`. `discard`: the log already contains everything that it covers. `keep`: the
+ * decision is deferred, and the leader will send the snapshot again.
  */
 export type SnapshotDecision = 'install' | 'discard' | 'keep'
 
-/** The outcome of a changeMembership event of this node, wherever its leader is. */
+/** The outcome of a local changeMembership event, whether it was handled locally or forwarded to the leader. */
 export type ChangeOutcome =
   | { readonly type: 'refused'; readonly id: number; readonly reason: ChangeRefusal; readonly problem: string }
   | {
@@ -95,44 +111,44 @@ export type ChangeOutcome =
       readonly matchIndex: LogIndex
       readonly lastIndex: LogIndex
     }
-  /** Committed. `index` is that of the configuration. */
+  /** The change is committed. `index` is the index of the configuration entry. */
   | { readonly type: 'done'; readonly id: number; readonly index: LogIndex; readonly configuration: Configuration }
   | { readonly type: 'ended'; readonly id: number; readonly reason: ChangeEndReason; readonly member: NodeId }
-  /** No leader is known, or the one that was asked no longer leads: ask again when one is known. */
+  /** No leader is known, or the node that got the request is no longer the leader. Retry once a leader is known. */
   | { readonly type: 'retry'; readonly id: number }
 
-/** How many voters hold the entry that a replicas event asked about, as far as the leader knew at that moment. */
+/** The result of a replicas event: the number of voters that the leader knew to have the entry. */
 export interface ReplicaCount {
   readonly id: number
   readonly count: number
 }
 
-/** A peer of this leader was found to have lost entries, or has all of them again. */
+/** Reports that a peer of this leader has lost entries, or has received all of them again. */
 export interface Repair extends LostEntries {
   readonly peer: NodeId
 }
 
-/** This node began to follow, to campaign or to lead. */
+/** A change of this node's role. */
 export interface RoleChange {
   readonly role: Role
   readonly previous: Role
   readonly term: Term
-  /** A description, for logs. */
+  /** Human-readable cause, for logs. */
   readonly reason: string
 }
 
 export class Output {
   append: Append | undefined
   hardState: HardState | undefined
-  /** The longest lease promise of this node, ms, to be stored with its identity; comes back in PersistedEvent. */
+  /** This node's longest lease promise, in ms, to persist with its identity. Echoed in PersistedEvent. */
   leasePromiseMs: number | undefined
-  /** May be sent immediately, in this order. */
+  /** Messages that may be sent immediately, in this order. */
   readonly messages: Envelope[] = []
-  /** Sent in this order, when everything handed out so far is durable. */
+  /** Messages to send, in this order, once all writes requested so far are durable. */
   readonly messagesAfterPersist: Envelope[] = []
-  /** Entries up to here are committed; applying them waits for their own durability. */
+  /** The new commit index. A committed entry is applied only once it is also durable locally. */
   commitIndex: LogIndex | undefined
-  /** The store may drop entries up to here; the core already has. */
+  /** Index up to which the store may compact the log. The core has already done so. */
   compactTo: LogIndex | undefined
   readonly reads: ReadOutcome[] = []
   readonly results: ProposeResult[] = []
@@ -140,45 +156,56 @@ export class Output {
   readonly transfers: TransferOutcome[] = []
   /** Snapshots to send. */
   readonly sendSnapshots: SendSnapshot[] = []
-  /** For the senders of snapshots. */
+  /** Peer responses for the driver's snapshot senders. */
   readonly snapshotAnswers: SnapshotAnswer[] = []
-  /** For the receiver of snapshots. */
+  /** Incoming chunks for the driver's snapshot receiver. */
   readonly chunks: ReceivedChunk[] = []
-  /** About the snapshot that was received. */
+  /** What to do with the snapshot that was just received. */
   snapshotDecision: SnapshotDecision | undefined
-  /** The log now begins after this snapshot, which a leader sent, and everything in it is committed and applied. */
+  /**
+   * The leader's snapshot that was just installed. The log now starts after it, and its content is committed and
+   * applied.
+   */
   installed: SnapshotMeta | undefined
   readonly changes: ChangeOutcome[] = []
   readonly replicas: ReplicaCount[] = []
-  /** Undefined for none, as nearly always. */
+  /** Reports of lost or repaired entries on peers. Undefined if there are none, which is the usual case. */
   repairs: Repair[] | undefined
-  /** The configuration that came into force, with the index of its entry; a truncation brings an earlier one back. */
+  /** The configuration that took effect, with the index of its entry. A truncation may revert to an earlier one. */
   configuration: { readonly index: LogIndex; readonly configuration: Configuration } | undefined
-  /** The cluster that this node created now has its initial members: bootstrap is over, and proposals are accepted. */
+  /**
+   * Whether the bootstrap by this node has just completed: all initial members are added, and proposals are accepted.
+   */
   isFounded: boolean = false
-  /** The leader as this node now knows it; undefined when that did not change. */
+  /** The currently known leader; undefined if unchanged. */
   leader: { readonly id: NodeId | null; readonly term: Term } | undefined
-  /** By how much log time jumped to catch up with the wall clock of this leader, ms. */
+  /** How far log time jumped to catch up with this leader's wall clock, in ms. */
   logTimeJumpMs: number | undefined
-  /** A tick is due by this time at the latest, ms of the event's clock. */
+  /** Latest time for the next tick, in ms of the event clock. */
   deadline: number = Number.POSITIVE_INFINITY
   /**
-   * Set by an event that changed term or role or truncated. Nothing merges across it: `step` gave that event an Output of
-   * its own, and the driver hands it out before the next event.
+   * Set by an event that changed the term or role, or truncated the log. Such an event is never merged with others:
+   * `step` gives it its own Output, which the driver must process before the next event.
    */
   endsBatch: boolean = false
   /** The positions in `messages` of each peer's last range and heartbeat. */
   #lastRanges: Map<NodeId, number> | undefined
   #heartbeats: Map<NodeId, number> | undefined
 
-  /** A later hard state of the same batch replaces the earlier one; terms never fall and a vote is never taken back. */
+  /**
+   * Replaces any earlier hard state in the batch. That is safe, because terms never decrease and votes are never
+   * revoked.
+   */
   setHardState(hardState: HardState): void {
     const earlier = this.hardState
     assert(earlier === undefined || hardState.currentTerm >= earlier.currentTerm, 'currentTerm never falls')
     this.hardState = hardState
   }
 
-  /** Appends merge when contiguous and of one epoch; a truncation ends the batch, so nothing else can occur. */
+  /**
+   * Adds entries to the batch's append. They are always contiguous and of one epoch, because a truncation ends the
+   * batch.
+   */
   addEntries(entries: readonly LogEntry[], epoch: number): void {
     assert(entries.length > 0, 'an append has entries')
     if (this.append === undefined) {
@@ -191,7 +218,7 @@ export class Output {
     for (const entry of entries) held.push(entry)
   }
 
-  /** Later messages follow earlier ones of their slot; a later heartbeat to the same peer replaces an earlier one. */
+  /** Queues a message in `slot`. A heartbeat replaces any earlier heartbeat to the same peer. */
   push(slot: 'messages' | 'messagesAfterPersist', envelope: Envelope): void {
     if (envelope.message.type === 'heartbeat' && slot === 'messages') {
       this.#heartbeats ??= new Map()
@@ -207,8 +234,8 @@ export class Output {
   }
 
   /**
-   * A range that continues the last one for that peer becomes part of it, up to `maxEntries`, so that a batch of
-   * proposals is one message per peer. Returns whether it did.
+   * Queues a range. If it continues the peer's last range, the two are merged, up to `maxEntries`, so that a batch of
+   * proposals is one message per peer. Returns whether it was merged.
    */
   pushRange(to: NodeId, range: AppendRange, maxEntries: number): boolean {
     this.#lastRanges ??= new Map()
@@ -226,36 +253,36 @@ export class Output {
     return false
   }
 
-  /** Later ones follow earlier ones. */
+  /** Appends a repair report to the batch. */
   addRepair(repair: Repair): void {
     this.repairs ??= []
     this.repairs.push(repair)
   }
 
-  /** The highest commit index wins. */
+  /** Sets the commit index, which must not decrease within a batch. */
   setCommitIndex(index: LogIndex): void {
     assert(this.commitIndex === undefined || index >= this.commitIndex, 'commitIndex never falls')
     this.commitIndex = index
   }
 
-  /** The longest one wins. */
+  /** Sets the lease promise to persist, keeping the longest in the batch. */
   setLeasePromise(leaseMs: number): void {
     this.leasePromiseMs = Math.max(this.leasePromiseMs ?? 0, leaseMs)
   }
 
-  /** The highest one wins: a log never gets back what it forgot. */
+  /** Sets the compaction index, which must increase, because compacted entries are never restored. */
   setCompactTo(index: LogIndex): void {
     assert(this.compactTo === undefined || index > this.compactTo, 'the base of the log only rises')
     this.compactTo = index
   }
 
-  /** One snapshot is received at a time, and asked about once. */
+  /** Sets the snapshot decision. There is at most one per batch, because snapshots are received one at a time. */
   setSnapshotDecision(decision: SnapshotDecision): void {
     assert(this.snapshotDecision === undefined, 'one snapshot is decided about at a time')
     this.snapshotDecision = decision
   }
 
-  /** True when there is nothing for the driver to do but set its timer. */
+  /** Whether the driver has nothing to do except set its timer. */
   get isEmpty(): boolean {
     return (
       this.append === undefined &&

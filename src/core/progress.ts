@@ -1,85 +1,102 @@
-// What a leader knows of one peer (figure 2, "volatile state on leaders") and how much it may send it. `probe`: one
-// append at a time, until one fits. `replicate`: a window of ranges, sent before the earlier ones are answered.
-// `snapshot`: the log no longer holds what the peer needs next (§7), so it is sent a snapshot, and no entries before
-// that has arrived.
+// The leader's replication state and flow control for one peer (figure 2, "volatile state on leaders"). In `probe`, the
+// leader sends one append at a time until one matches. In `replicate`, it pipelines a window of ranges. In `snapshot`,
+// the entries that the peer needs have been compacted (§7), so the leader sends a snapshot, and no entries until that
+// has arrived.
 import { assert } from './assert.js'
 import type { LogIndex } from './types.js'
 
-/** Entries that a peer had acknowledged and then lacked: its disk was rolled back. Never changed, only replaced. */
+/** Entries that a peer acknowledged and later lost because its disk was rolled back. Immutable. */
 export interface LostEntries {
-  /** The loss begins here, or earlier if the old log ends with entries that were replaced since. */
+  /**
+   * First lost index. The loss may start earlier if the peer's old log ends with entries that have since been replaced.
+   */
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
-  /** The peer has acknowledged all of them again. */
+  /** Whether the peer has acknowledged all lost entries again. */
   readonly isRepaired: boolean
 }
 
-/** Asked about `askedIndex`, a peer said that its log matches the leader's up to `heldIndex` at most. */
+/**
+ * A rejected append: the peer was probed at `askedIndex`, and its log matches the leader's up to `heldIndex` at most.
+ */
 export interface Refusal {
   readonly askedIndex: LogIndex
   readonly heldIndex: LogIndex
 }
 
-/** What a leader knows of the log of one peer, and what it has sent without an answer so far. */
+/** The leader's view of one peer's log, and of the unacknowledged messages sent to it. */
 export interface Progress {
   state: 'probe' | 'replicate' | 'snapshot'
   nextIndex: LogIndex
-  /** Only rises within a replication session (H24). */
+  /** Highest index known to be replicated on the peer. Never decreases within a replication session (H24). */
   matchIndex: LogIndex
   /** Index of the entry that added the peer. */
   readonly addedAt: LogIndex
-  /** Identifies the replication session together with the term. It is `addedAt` until the peer denies what it acknowledged. */
+  /**
+   * Identifies the replication session, together with the term. Equals `addedAt` until the peer reports an acknowledged
+   * entry as missing.
+   */
   session: number
-  /** Where the leader's log ended when matchIndex last rose: any question about a later index was asked after that. */
+  /** The leader's last index when matchIndex last advanced. Any probe of a higher index was sent after that. */
   lastIndexAtMatch: LogIndex
-  /** The matchIndex that the peer denied, until it turns out whether entries are lost; else 0. */
+  /** The former matchIndex that the peer reported as missing, until the loss is confirmed or ruled out; otherwise 0. */
   deniedIndex: LogIndex
-  /** The latest loss that this leader has seen; null for none. */
+  /** The peer's latest loss of entries that this leader has seen; null for none. */
   lostEntries: LostEntries | null
-  /** Last index of each range in flight, rising. */
+  /** Last index of each range in flight, in ascending order. */
   readonly inflight: LogIndex[]
-  /** When the peer last answered `busy`, ms: the window is one range after that, and doubles with each heartbeat interval. */
+  /**
+   * Time of the peer's last `busy` response, in ms. The window then restarts at one range and doubles every heartbeat
+   * interval.
+   */
   busyAt: number
-  /** `snapshot`: number of the transfer in progress; 0 for none. */
+  /** Number of the snapshot transfer in progress; 0 for none. */
   transfer: number
-  /** For a transfer in progress: its snapshot ends here or later, so the peer will need the entries after it. */
+  /** Lower bound for the last index of the snapshot being sent. The peer will need the entries after it. */
   transferIndex: LogIndex
-  /** `snapshot`: no transfer begins before this time, ms (H57). */
+  /** Earliest time for the next snapshot transfer, in ms (H57). */
   transferAt: number
-  /** The pause that the last failed transfer in a row caused, ms; 0 if none failed. */
+  /** Current backoff after consecutive failed snapshot transfers, in ms; 0 if none failed. */
   transferPauseMs: number
-  /** `probe`: an append was sent and not answered yet. */
+  /** In the `probe` state, whether an append is awaiting a response. */
   probeSent: boolean
-  /** When the wait for an acknowledgement began, ms: after a heartbeat interval something may be lost. */
+  /**
+   * Start of the wait for an acknowledgement, in ms. After a heartbeat interval, the leader suspects a lost message.
+   */
   waitingSince: number
-  /** Since when it has answered heartbeats and acknowledged none of the entries that it lacks, ms; else null. */
+  /**
+   * Time since which the peer has responded to heartbeats without acknowledging any missing entries, in ms; otherwise
+   * null.
+   */
   stuckSince: number | null
-  /** When entries were last found to be lost on their way to it since then, ms; null if none were. */
+  /**
+   * Latest time since `stuckSince` at which entries sent to the peer were found to be lost, in ms; null if none were.
+   */
   lostAt: number | null
   /** When the peer was last heard from in this term, ms; null if never. */
   contactAt: number | null
-  /** Newest time at which we sent something that the peer answered in this term. */
+  /** Send time of the latest heartbeat that the peer acknowledged in this term. */
   confirmedAt: number
-  /** The peer promised to elect nobody else until then, by this leader's clock. */
+  /** Expiry of the peer's lease promise, by this leader's clock. */
   promisedUntil: number
-  /** Newest ReadIndex round that the peer answered. */
+  /** Latest ReadIndex round that the peer confirmed. */
   confirmedRound: number
-  /** Newest `sentMs` that came from the peer, and from which of its boots; -1 and 0 for none. */
+  /** Latest `sentMs` received from the peer, and the boot number that it came with; -1 and 0 for none. */
   peerSentMs: number
   peerBoot: number
-  /** The store id that the peer had when it first acknowledged something; undefined before that, and if it reported none. */
+  /** The peer's store id at its first acknowledgement. Undefined before that, or if it reported none. */
   storeId: string | undefined
-  /** The peer waits to learn that this index is committed: a forward or a read of its own depends on it. */
+  /** Index whose commit the peer is waiting for, because one of its forwarded proposals or reads depends on it. */
   awaitsCommit: LogIndex
-  /** The highest commit index that was sent to the peer and that it can use. */
+  /** Highest commit index sent to the peer, capped at the entries that it can commit. */
   toldCommit: LogIndex
-  /** The newest version of the state machine that the peer can apply; 0 while it has not said so. */
+  /** Newest state machine version that the peer can apply; 0 until it has reported one. */
   stateVersion: number
 }
 
 /**
- * When the leader last heard from the peer, ms; `quorumCheckSince` if that is later: the time at which it became leader or recovered from a
- * stall.
+ * Returns when the leader last heard from the peer, in ms, but no earlier than `quorumCheckSince` (when it became
+ * leader or recovered from a stall).
  */
 export function heardAt(
   state: { readonly quorumCheckSince: number },
@@ -88,7 +105,7 @@ export function heardAt(
   return Math.max(state.quorumCheckSince, progress?.contactAt ?? Number.NEGATIVE_INFINITY)
 }
 
-/** A peer of a new leader: nextIndex is just after the leader's last entry (figure 2). */
+/** Creates the initial progress of a peer, with nextIndex just after the leader's last entry (figure 2). */
 export function newProgress(lastIndex: LogIndex, addedAt: LogIndex): Progress {
   return {
     state: 'probe',
@@ -122,7 +139,7 @@ export function newProgress(lastIndex: LogIndex, addedAt: LogIndex): Progress {
   }
 }
 
-/** Starts over from `nextIndex`, but not below what is known to match. */
+/** Switches to the `probe` state at `nextIndex`, but never at or below matchIndex. */
 export function becomeProbe(progress: Progress, nextIndex: LogIndex): void {
   progress.state = 'probe'
   progress.nextIndex = Math.max(nextIndex, progress.matchIndex + 1)
@@ -130,7 +147,10 @@ export function becomeProbe(progress: Progress, nextIndex: LogIndex): void {
   progress.inflight.length = 0
 }
 
-/** The peer needs a snapshot if its next entry was compacted. `nextIndex` then stays at or below `baseIndex`. */
+/**
+ * Switches to the `snapshot` state if the peer's next entry has been compacted. `nextIndex` then stays at or below
+ * `baseIndex`.
+ */
 export function needSnapshot(progress: Progress, baseIndex: LogIndex): void {
   if (progress.nextIndex > baseIndex) return
   progress.state = 'snapshot'
@@ -139,8 +159,8 @@ export function needSnapshot(progress: Progress, baseIndex: LogIndex): void {
 }
 
 /**
- * What is in flight may be lost: starts over from what is known to match. A probe is repeated where it was: from
- * matchIndex, which may still be 0, the whole log would travel once more.
+ * Restarts probing because messages in flight may be lost. From `replicate`, it restarts after matchIndex. A probe
+ * keeps its position, because matchIndex may still be 0 and the whole log would be sent again.
  */
 export function restartProbe(progress: Progress): void {
   becomeProbe(progress, progress.state === 'replicate' ? progress.matchIndex + 1 : progress.nextIndex)
@@ -152,7 +172,10 @@ interface WindowOptions {
   readonly heartbeatIntervalMs: number
 }
 
-/** Whether another range may be sent at `now`. After `busy` the window is small at first: a full one would be refused again. */
+/**
+ * Returns whether the window allows another range at `now`. After `busy`, the window starts small, because a full one
+ * would be rejected again.
+ */
 export function maySend(progress: Progress, now: number, options: WindowOptions): boolean {
   if (progress.state === 'snapshot') return false
   if (progress.state === 'probe') return !progress.probeSent
@@ -160,7 +183,7 @@ export function maySend(progress: Progress, now: number, options: WindowOptions)
   return progress.inflight.length < Math.min(2 ** intervals, options.inflightMessages)
 }
 
-/** A range up to `last` was sent; `joined` when it became part of the range before. */
+/** Records that a range up to `last` was sent. `joined` means that it was merged into the previous range. */
 export function sentRange(progress: Progress, last: LogIndex, joined: boolean): void {
   assert(last >= progress.nextIndex, 'range up to % begins at %', last, progress.nextIndex)
   if (progress.state === 'probe') {
@@ -173,9 +196,9 @@ export function sentRange(progress: Progress, last: LogIndex, joined: boolean): 
 }
 
 /**
- * The peer holds everything up to `index`, durably. Returns whether that is new information. In `probe` an answer that reaches matchIndex
- * proves that the logs match there; an older one proves nothing about what is in flight. In `snapshot` the caller checks whether the log
- * still holds what comes next.
+ * Records that the peer has persisted everything up to `index`, and returns whether matchIndex advanced. In `probe`, a
+ * response at or above matchIndex proves that the logs match there, while an older one proves nothing about messages in
+ * flight. In `snapshot`, the caller must check whether the log still has the next entry.
  */
 export function acknowledge(progress: Progress, index: LogIndex): boolean {
   if (index < progress.matchIndex) return false

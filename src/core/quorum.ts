@@ -1,43 +1,44 @@
-// Majorities, simple and joint (§5.2, §6). Every decision that needs one, votes, pre-votes, commit, ReadIndex and
-// CheckQuorum, asks the same Quorum, so that none of them can forget the second half (H41).
+// Simple and joint majorities (§5.2, §6). Votes, pre-votes, commits, ReadIndex and CheckQuorum all use the same Quorum,
+// so that none of them can overlook the outgoing half of a joint configuration (H41).
 import { assert } from './assert.js'
 import type { Configuration, NodeId } from './types.js'
 
-/** The voters whose majority decides. During a membership change the majorities of both lists must agree. */
+/** The voters that form majorities. In joint consensus, a decision needs a majority of both lists. */
 export interface Quorum {
   readonly incoming: readonly NodeId[]
-  /** Not empty while the cluster is in joint consensus: both majorities must agree. */
+  /** Voters of the old configuration during joint consensus; otherwise empty. */
   readonly outgoing: readonly NodeId[]
 }
 
 const NOBODY: Quorum = { incoming: [], outgoing: [] }
 
-/** The quorum of a configuration; one without voters if no configuration is known. */
+/** Returns the quorum of a configuration, or an empty quorum if no configuration is known. */
 export function quorumOf(configuration: Configuration | null): Quorum {
   if (configuration === null) return NOBODY
   const incoming = configuration.members.filter((member) => member.suffrage === 'voter').map((member) => member.id)
   return { incoming, outgoing: configuration.votersOutgoing.map((member) => member.id) }
 }
 
-/** Whether the votes of `id` count. */
+/** Returns whether `id` is an incoming or outgoing voter. */
 export function isVoter(quorum: Quorum, id: NodeId): boolean {
   return quorum.incoming.includes(id) || quorum.outgoing.includes(id)
 }
 
-/** Whether `id` alone is a quorum, and so waits for nobody but its own disk. */
+/** Returns whether `id` alone is a quorum, so that it waits only for its own disk. */
 export function isSoleVoter(quorum: Quorum, id: NodeId): boolean {
   const { incoming, outgoing } = quorum
   return incoming.length === 1 && incoming[0] === id && outgoing.every((voter) => voter === id)
 }
 
-/** Whether the voters in `supporters` are a quorum. Other nodes in the set are ignored (H4). */
+/** Returns whether the voters in `supporters` form a quorum. Other nodes in the set are ignored (H4). */
 export function hasQuorum(quorum: Quorum, supporters: ReadonlySet<NodeId>): boolean {
   return quorumValue(quorum, (id) => (supporters.has(id) ? 1 : 0)) === 1
 }
 
 /**
- * The largest value that a quorum has reached: with matchIndex as `valueOf` the committed index, with contact times the
- * newest moment since which a quorum was heard, with rounds the newest confirmed round. -Infinity where nobody votes.
+ * Returns the largest value that a quorum has reached, or -Infinity if there are no voters. With matchIndex as
+ * `valueOf`, this is the highest replicated index; with contact times, the time of the last quorum contact; with
+ * rounds, the latest confirmed round.
  */
 export function quorumValue(quorum: Quorum, valueOf: (id: NodeId) => number): number {
   if (quorum.incoming.length === 0) return Number.NEGATIVE_INFINITY
@@ -46,8 +47,8 @@ export function quorumValue(quorum: Quorum, valueOf: (id: NodeId) => number): nu
 }
 
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {
-  // In descending order, by insertion: a sort costs more than the rest of most steps, and each step of a leader does
-  // this.
+  // Insertion sort in descending order. This runs on every leader step, and `Array.sort` would cost more than the rest
+  // of most steps.
   const values: number[] = []
   for (const voter of voters) {
     const value = valueOf(voter)

@@ -1,5 +1,5 @@
-// Linearizable reads without a log entry (§8, thesis §6.4), and how fresh a local one is. A read is answered with an
-// index at which a quorum still followed this leader *after* the read arrived.
+// Linearizable reads without a log entry (§8, thesis §6.4), and the staleness of local reads. A read index is returned
+// only once a quorum has confirmed the leader *after* the read arrived.
 import type { Core } from './core.js'
 import { broadcastDueHeartbeat, broadcastHeartbeat } from './heartbeat.js'
 import type { ReadEvent } from './event.js'
@@ -11,10 +11,13 @@ import type { CoreState, CoreView, PendingRead } from './state.js'
 import { quorumConfirmedAt } from './timers.js'
 import type { LogIndex, NodeId } from './types.js'
 
-/** Maximum number of pending reads; any others are asked to retry. */
+/** Maximum number of pending reads. Further reads are asked to retry. */
 export const MAX_PENDING_READS = 16_384
 
-/** A read of this node: on the leader it waits for a round, unless it has a lease; on a follower the leader is asked. */
+/**
+ * Handles a local read. A leader serves it from its lease or waits for a ReadIndex round; a follower forwards it to the
+ * leader.
+ */
 export function onRead(core: Core, { id, byLease }: Pick<ReadEvent, 'id' | 'byLease'>): void {
   const { state, options, output } = core
   const waiting = state.reads.length + state.forwardedReads.size
@@ -37,7 +40,7 @@ export function onRead(core: Core, { id, byLease }: Pick<ReadEvent, 'id' | 'byLe
   }
 }
 
-/** Another node asks for a read index. */
+/** Handles another node's request for a read index. */
 export function handleReadIndexRequest(core: Core, from: NodeId, message: ReadIndexRequest): void {
   const { state } = core
   const { boot, number } = message
@@ -54,7 +57,10 @@ export function handleReadIndexRequest(core: Core, from: NodeId, message: ReadIn
   startRound(core)
 }
 
-/** The leader's answer. It is ignored if it is for an earlier boot, or for a read that was started again since (H65, H66). */
+/**
+ * Handles the leader's response to a forwarded read. Ignored if it is for an earlier boot, or the read has since been
+ * restarted (H65, H66).
+ */
 export function handleReadIndexResponse(core: Core, message: ReadIndexResponse): void {
   const { state, options, output } = core
   if (message.boot !== options.boot || !state.forwardedReads.delete(message.number)) return
@@ -63,26 +69,30 @@ export function handleReadIndexResponse(core: Core, message: ReadIndexResponse):
 }
 
 /**
- * Leader only: gives the waiting reads a round, unless one is in progress: then they wait for its end or the next heartbeat. A read never
- * joins a round that was already sent, which would be stale on asymmetric links (H121).
+ * Leader only: starts a ReadIndex round for the waiting reads. If a round is in progress, they wait for it to end or
+ * for the next heartbeat. A read never joins a round that was already sent, because it could be stale on asymmetric
+ * links (H121).
  */
 export function startRound(core: Core): void {
   const { state, options } = core
   if (state.reads.length === 0 || state.reads[0]?.round !== null) return
-  // Until an entry of its own term is committed, a leader doesn't know how much is (H63).
+  // A leader doesn't know the commit index until an entry of its own term is committed (H63).
   if (state.commitIndex < state.termFirstIndex) return
   numberWaitingReads(state)
   if (isSoleVoter(state.quorum, options.id)) finishConfirmedReads(core)
   else broadcastHeartbeat(core)
 }
 
-/** Leader only, when a heartbeat is due: it opens a round for the reads that wait, because an earlier one may be lost. */
+/**
+ * Leader only: sends the scheduled heartbeat. It starts a new round for the waiting reads, because the previous round
+ * may be lost.
+ */
 export function heartbeatRound(core: Core): void {
   if (core.state.commitIndex >= core.state.termFirstIndex) numberWaitingReads(core.state)
   broadcastDueHeartbeat(core)
 }
 
-/** Leader only: answers every read whose round a quorum has confirmed, and opens the next round. */
+/** Leader only: completes every read whose round a quorum has confirmed, and starts the next round. */
 export function finishConfirmedReads(core: Core): void {
   const { state, options } = core
   if (state.reads.length === 0) return
@@ -95,7 +105,10 @@ export function finishConfirmedReads(core: Core): void {
   startRound(core)
 }
 
-/** A change of term or role: every read starts again with a new index; a follower asks again for its own. */
+/**
+ * Asks all local reads to retry after a change of term or role. Reads from followers are dropped, and the followers
+ * retry them.
+ */
 export function restartReads(core: Core): void {
   const { state, output } = core
   for (const read of state.reads) if (read.origin === null) output.reads.push({ type: 'retry', id: read.id })
@@ -104,7 +117,10 @@ export function restartReads(core: Core): void {
   state.forwardedReads.clear()
 }
 
-/** The request or its answer may be lost: after an election timeout the read is asked again with a new id. */
+/**
+ * Asks forwarded reads to retry with a new id after an election timeout, because the request or its response may be
+ * lost.
+ */
 export function expireForwardedReads(core: Core): void {
   const { state, options, output } = core
   for (const [id, sentAt] of state.forwardedReads) {
@@ -115,8 +131,8 @@ export function expireForwardedReads(core: Core): void {
 }
 
 /**
- * A heartbeat proved that the leader had committed no more than `commitIndex` at `at`, by this node's own clock. When
- * it arrived proves nothing: a process that was paused reads old heartbeats.
+ * Records that the leader had committed no more than `commitIndex` at time `at`, by this node's clock. The heartbeat's
+ * arrival time proves nothing, because a paused process reads old heartbeats when it resumes.
  */
 export function observeFreshness(state: CoreState, at: number, commitIndex: LogIndex): void {
   if (state.lastApplied >= commitIndex) state.freshAt = Math.max(state.freshAt, at)
@@ -124,31 +140,37 @@ export function observeFreshness(state: CoreState, at: number, commitIndex: LogI
 }
 
 /**
- * This leader steps down, and what it has committed is as fresh as its last confirmed contact with a quorum: until then nobody else can
- * have committed anything. Called while it still knows its peers.
+ * Preserves freshness when a leader steps down. Its committed state is as fresh as its last quorum confirmation,
+ * because no other node can have committed anything before then. Call it before `progress` is cleared.
  */
 export function keepLeaderFreshness(core: Core): void {
   const { state } = core
   const confirmedAt = quorumConfirmedAt(core)
   if (confirmedAt === Number.NEGATIVE_INFINITY || state.commitIndex < state.termFirstIndex) return
-  // What it waited for as a follower is older.
+  // Any pending observation from this node's time as a follower is older.
   state.freshPending = null
   observeFreshness(state, confirmedAt, state.commitIndex)
 }
 
-/** Age in ms of what this node has applied: it held all that was committed that long ago. Infinity when unknown. */
+/**
+ * Returns the staleness of the applied state, in ms: it includes everything that was committed that long ago. Infinity
+ * if unknown.
+ */
 export function freshness(state: CoreView, now: number): number {
   return state.role === 'leader' ? leaderFreshness(state, now) : now - state.freshAt
 }
 
-/** More was applied, maybe all that the leader had committed. */
+/** Advances `freshAt` once the pending commit index has been applied. */
 export function settleFreshness(state: CoreState): void {
   if (state.freshPending === null || state.lastApplied < state.freshPending.commitIndex) return
   state.freshAt = Math.max(state.freshAt, state.freshPending.at)
   state.freshPending = null
 }
 
-/** A leader knows what was committed when a quorum last confirmed it, once an entry of its own term is committed. */
+/**
+ * Returns a leader's staleness: the time since a quorum last confirmed it. Infinity until it has committed an entry of
+ * its own term and applied all committed entries.
+ */
 function leaderFreshness(state: CoreView, now: number): number {
   if (state.lastApplied < state.commitIndex || state.commitIndex < state.termFirstIndex) return Number.POSITIVE_INFINITY
   return (

@@ -1,11 +1,11 @@
-// New timings and bounds for a running core; the membership stays as it is. Timers restart, so that nobody is judged by the new timings for
-// a silence that the old ones allowed.
+// Applies new timings and limits to a running core, without affecting membership. Timers restart, so that a silence
+// that the old timings allowed isn't measured against the new ones.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { ReconfigureEvent } from './event.js'
 import { resetElectionTimer } from './timers.js'
 
-/** From here on the core has these options. */
+/** Replaces the core's timings and limits with those in the event. */
 export function onReconfigure(core: Core, event: ReconfigureEvent): void {
   const { electionTimeoutMs, heartbeatIntervalMs, appendEntries, inflightMessages, entryBytes, stateVersion } = event
   assert(electionTimeoutMs > 0 && heartbeatIntervalMs > 0, 'timings are above 0')
@@ -26,13 +26,14 @@ export function onReconfigure(core: Core, event: ReconfigureEvent): void {
 }
 
 /**
- * With a shorter timeout a follower would campaign, and a leader step down, for a silence that was normal when it
- * began. With a longer one the old deadline would come before the leader's next heartbeat.
+ * Restarts the timers after a change of timings. Otherwise a shorter timeout could make a follower campaign, or a
+ * leader step down, over a silence that was normal when it began. With a longer timeout, the old deadline would expire
+ * before the leader's next heartbeat.
  */
 function restartTimers(core: Core): void {
   const { state, options } = core
   resetElectionTimer(core)
   state.quorumCheckSince = state.now
-  // The others may already expect heartbeats at the new interval. An early one does no harm.
+  // Peers may already expect heartbeats at the new interval, and an early heartbeat is harmless.
   state.heartbeatDeadline = Math.min(state.heartbeatDeadline, state.now + options.heartbeatIntervalMs)
 }

@@ -1,11 +1,14 @@
-// How many voters hold an entry durably, as far as the leader knows. The question changes nothing and nobody keeps it, so it may be lost
-// and asked again freely.
+// Counts the voters that the leader knows to have persisted an entry. The request is stateless and has no side effects,
+// so it can safely be lost and retried.
 import type { Core } from './core.js'
 import type { ReplicasRequest, ReplicasResponse } from './messages.js'
 import { send } from './send.js'
 import type { LogIndex, NodeId } from './types.js'
 
-/** A client of this node asks: a leader answers, any other node asks the leader. If none is known there is no answer. */
+/**
+ * Handles a local request for a replica count. A leader responds, and any other node forwards it. Dropped if no leader
+ * is known.
+ */
 export function onReplicas(core: Core, id: number, index: LogIndex): void {
   const { state, options, output } = core
   if (state.role === 'leader') output.replicas.push({ id, count: replicasOf(core, index) })
@@ -15,7 +18,9 @@ export function onReplicas(core: Core, id: number, index: LogIndex): void {
   }
 }
 
-/** Another node asks. A node that doesn't lead that term says nothing: the question comes again. */
+/**
+ * Handles another node's request for a replica count. Ignored unless this node leads that term; the requester retries.
+ */
 export function handleReplicasRequest(core: Core, from: NodeId, message: ReplicasRequest): void {
   const { state } = core
   if (state.role !== 'leader' || message.term !== state.currentTerm) return
@@ -24,12 +29,12 @@ export function handleReplicasRequest(core: Core, from: NodeId, message: Replica
   send(core, from, { type: 'replicasResponse', term: state.currentTerm, boot, number, count })
 }
 
-/** The leader's answer. One to an earlier boot is ignored. */
+/** Handles the leader's response with a replica count. Ignored if it is addressed to an earlier boot. */
 export function handleReplicasResponse({ options, output }: Core, { boot, number, count }: ReplicasResponse): void {
   if (boot === options.boot) output.replicas.push({ id: number, count })
 }
 
-/** Counts voters of the newest configuration, the leader too if it is one of them. */
+/** Counts the voters of the latest configuration that have persisted `index`, including the leader if it is a voter. */
 function replicasOf({ state, options }: Core, index: LogIndex): number {
   const holds = (id: NodeId): boolean => {
     const match = id === options.id ? state.persistedIndex : (state.progress.get(id)?.matchIndex ?? 0)

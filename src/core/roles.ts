@@ -1,5 +1,5 @@
-// The changes of role (figure 4), and nothing that happens within one. A change of role or term ends the batch, starts
-// the waiting reads again, and is the only thing that touches currentTerm and votedFor together.
+// Role transitions (figure 4). A change of role or term ends the batch and restarts pending reads. Only this file
+// changes currentTerm and votedFor together.
 import { assert } from './assert.js'
 import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
@@ -15,7 +15,10 @@ import { resetElectionTimer } from './timers.js'
 import { endTransfer } from './transfer.js'
 import type { NodeId, Role, Term } from './types.js'
 
-/** A higher term was seen, a leader of this term was heard from, or the quorum was lost. The vote survives within a term (H2). */
+/**
+ * Becomes a follower after seeing a higher term or the current leader, or after losing the quorum. The vote is kept if
+ * the term is unchanged (H2).
+ */
 export function becomeFollower(core: Core, term: Term, reason: string): void {
   const { state } = core
   assert(term >= state.currentTerm, 'term % is not before %', term, state.currentTerm)
@@ -25,7 +28,7 @@ export function becomeFollower(core: Core, term: Term, reason: string): void {
   if (wasLeader) resetElectionTimer(core)
 }
 
-/** Asks for pre-votes in the next round; term and vote stay as they are (thesis §9.6, H11). */
+/** Becomes a pre-candidate in a new pre-vote round. The term and vote are unchanged (thesis §9.6, H11). */
 export function becomePreCandidate(core: Core): void {
   const { state, options } = core
   assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
@@ -36,8 +39,8 @@ export function becomePreCandidate(core: Core): void {
 }
 
 /**
- * Begins an election: a new term and a vote for itself, which counts when it is durable (H6). Either a quorum would vote
- * for this node, or its leader told it to try (`isToldTo`, thesis §3.10).
+ * Starts an election: increments the term and votes for itself, which counts once it is durable (H6). Requires a won
+ * pre-vote or a TimeoutNow from the leader (`isToldTo`, thesis §3.10).
  */
 export function becomeCandidate(core: Core, isToldTo: boolean): void {
   const { state, options, rules } = core
@@ -49,7 +52,10 @@ export function becomeCandidate(core: Core, isToldTo: boolean): void {
   resetElectionTimer(core)
 }
 
-/** Won the election: progress of each peer starts over, and a no-op opens the term so that it can commit (§5.4.2, §8). */
+/**
+ * Becomes the leader: resets each peer's progress and appends a no-op, so that it can commit in its own term (§5.4.2,
+ * §8).
+ */
 export function becomeLeader(core: Core): void {
   const { state, options, rules } = core
   assert(
@@ -76,7 +82,7 @@ export function becomeLeader(core: Core): void {
   broadcastAppends(core)
 }
 
-/** Notes the leader that this node follows, and notifies the driver when it changes. */
+/** Records the current leader, and notifies the driver if it changed. */
 export function setLeader(core: Core, leaderId: NodeId | null): void {
   const { state, output } = core
   if (state.leaderId === leaderId) return

@@ -1,101 +1,131 @@
-// The decisions of figure 2, one function each, in one table: this is the file to check against the paper. They are pure. A harness
-// replaces one of them to prove that it would notice; nothing else ever does.
+// The decision rules of figure 2 as a table of pure functions. Read this file to check the implementation against the
+// paper. Only test harnesses replace a rule, to prove that they detect the resulting bug.
 import { hasEntry, lastTerm, type LogTrail, termAt } from './log-trail.js'
 import { hasQuorum, type Quorum, quorumValue } from './quorum.js'
 import type { LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from './types.js'
 
-/** Longest time that a leader waits for a slow write before it hands over again, ms; `storageStallMs` if that is longer. */
+/** Maximum backoff between leadership transfers caused by slow writes, in ms; `storageStallMs` if that is longer. */
 export const MAX_STALL_PATIENCE_MS = 60_000
 
-/** How long a wall clock has to go without a jump under one leader before log time follows it, ms. */
+/** How long a leader's wall clock must run without a jump before log time follows it, in ms. */
 const WALL_CLOCK_TRIAL_MS = 300_000
 
 export interface Rules {
-  /** §5.4.1: a candidate's log is up to date when its last term is larger, or equal and its log at least as long. */
+  /**
+   * §5.4.1: a candidate's log is up to date if its last term is higher, or if the terms are equal and its log is at
+   * least as long.
+   */
   isUpToDate(candidate: { lastLogIndex: LogIndex; lastLogTerm: Term }, log: LogTrail): boolean
-  /** A candidate's log reaches the index and the term that the voter knows to be committed, or it lacks entries (H131). */
+  /** Returns whether a candidate's log reaches the index and term that the voter knows to be committed (H131). */
   holdsKnownCommit(
     candidate: { lastLogIndex: LogIndex; lastLogTerm: Term },
     known: { index: LogIndex; term: Term },
   ): boolean
-  /** Whom a node has voted for once it follows the leader of the term: an old disk may have forgotten its vote (H131). */
+  /**
+   * Returns the vote to record when following the current leader. A rolled-back disk may have lost the node's vote
+   * (H131).
+   */
   voteOfFollower(votedFor: NodeId | null, leader: NodeId): NodeId | null
-  /** Whether the answer to a heartbeat takes back what the peer had acknowledged (H131). */
+  /** Returns whether a heartbeat response reports an acknowledged entry as missing (H131). */
   isMatchDenied(answeredIndex: LogIndex, matchIndex: LogIndex): boolean
-  /** §5.2: one vote a term, first come first served; a repeated request of the same candidate is granted again (H5). */
+  /**
+   * §5.2: one vote per term, first come first served. A repeated request from the same candidate is granted again (H5).
+   */
   hasVoteFor(votedFor: NodeId | null, candidate: NodeId): boolean
   /** §5.2: an election is won with the votes of a majority; other nodes are ignored (H4, H31). */
   hasWon(quorum: Quorum, votes: ReadonlySet<NodeId>): boolean
-  /** §5.3: where the entries first differ from the log or go beyond it, as a position in `entries`; -1 if they don't. */
+  /** §5.3: returns the position in `entries` of the first one that conflicts with the log or extends it, or -1. */
   firstNewEntry(entries: readonly LogEntry[], log: LogTrail): number
-  /** §5.3: a follower commits no further than what this message verified (H23). */
+  /** §5.3: a follower commits no further than the last entry that this message verified (H23). */
   followerCommit(leaderCommit: LogIndex, lastVerified: LogIndex): LogIndex
-  /** §5.3: the largest index that a majority holds, by the matchIndex of each (H31, H32). */
+  /** §5.3: returns the highest index stored on a majority, based on each voter's matchIndex (H31, H32). */
   replicatedIndex(quorum: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex
   /** §5.4.2: replicas are counted only for entries of the leader's own term (figure 8, H21). */
   countsForCommit(entryTerm: Term, currentTerm: Term): boolean
-  /** §5.3: what a follower acknowledges: the last entry of the message, never the last one that it holds (H25). */
+  /** §5.3: a follower acknowledges the last entry of the message, never the last entry of its own log (H25). */
   acknowledgedIndex(prevLogIndex: LogIndex, entries: readonly LogEntry[]): LogIndex
   /** Thesis §4.2.3: a node that heard from its leader within the minimum election timeout won't help replace it. */
   isSticky(sinceLeaderContactMs: number, electionTimeoutMs: number): boolean
-  /** Thesis §4.2.3: whether a voter answers in spite of that: only when its leader asked for the election itself. */
+  /**
+   * Thesis §4.2.3: returns whether a vote request overrides leader stickiness, which only a leadership transfer does.
+   */
   overrulesStickiness(leadershipTransfer: boolean): boolean
-  /** Thesis §3.10: the target of a transfer campaigns when it has all that the leader has, or it could not win. */
+  /** Thesis §3.10: the target of a transfer campaigns only once it has the leader's whole log, or it could not win. */
   isCaughtUp(matchIndex: LogIndex, lastIndex: LogIndex): boolean
   /**
-   * Thesis §3.10: a leader that hands over takes no proposals, or the target would never catch up. A founder takes none
-   * before the other first members are in.
+   * Thesis §3.10: a leader accepts no proposals during a leadership transfer, or the target would never catch up. The
+   * bootstrap node accepts none until the other initial members have been added.
    */
   takesProposals(isHeldUp: boolean): boolean
-  /** Thesis §3.10: a transfer that takes longer than an election timeout is given up. */
+  /** Thesis §3.10: a leadership transfer is aborted after an election timeout. */
   isTransferOver(sinceStartMs: number, electionTimeoutMs: number): boolean
-  /** A leader whose disk hangs hands over to a voter that durably holds more than itself, so its disk must be faster. */
+  /**
+   * A leader with a stalled disk transfers leadership only to a voter that has persisted more entries, which proves
+   * that its disk is faster.
+   */
   isAheadOfStall(matchIndex: LogIndex, persistedIndex: LogIndex): boolean
   /**
-   * How long it waits before it hands over again, ms. This must grow, or hand-overs never end where every disk is slow
-   * (H125).
+   * Returns the backoff before the next leadership transfer caused by a stall, in ms. It must grow, or transfers never
+   * stop when every disk is slow (H125).
    */
   nextStallPatience(patienceMs: number): number
-  /** Whether a leader asks others to take over, because it applied nothing for that long. */
+  /** Returns whether a leader's state machine has been stalled long enough to offer leadership to other voters. */
   isStuck(stuckMs: number, patienceMs: number): boolean
-  /** Whether a leader gives up on reaching a peer with entries, of which some were lost after it had been stuck that long (H132). */
+  /**
+   * Returns whether a leader considers a peer cut off from entries, given how long the peer had been stuck when some
+   * were lost (H132).
+   */
   isCutOffFromEntries(lostAfterMs: number, patienceMs: number): boolean
-  /** Whether a follower tells its leader of a large forward that has had no answer for that long (H132). */
+  /**
+   * Returns whether a large forwarded proposal has waited long enough for the follower to report it to the leader
+   * (H132).
+   */
   isForwardOverdue(waitedMs: number, electionTimeoutMs: number): boolean
   /** §6, raft-dev 2015: no configuration is appended before an entry of the leader's own term is committed (H39). */
   mayChangeMembers(commitIndex: LogIndex, termFirstIndex: LogIndex): boolean
-  /** §6: the next configuration waits until the one in force is committed (H40, H42). */
+  /** §6: the next configuration waits until the current one is committed (H40, H42). */
   isConfigurationCommitted(configurationIndex: LogIndex, commitIndex: LogIndex): boolean
   /** §6, thesis §4.1: majorities of two configurations are guaranteed to overlap only if at most one voter differs. */
   needsJointConsensus(votersThatDiffer: number): boolean
-  /** Thesis §4.2.1: a learner may vote when its last round of catching up took less than an election timeout (H46). */
+  /** Thesis §4.2.1: a learner may be promoted if its last catch-up round took less than an election timeout (H46). */
   isFastEnough(roundMs: number, electionTimeoutMs: number): boolean
   /** §7: a snapshot is not installed if the log already contains everything that it covers, or the entries after it would be lost (H54). */
   holdsSnapshot(snapshot: SnapshotMeta, log: LogTrail, commitIndex: LogIndex): boolean
-  /** §6: a leader whose committed configuration leaves it out of the voters steps down. */
+  /** §6: a leader steps down once a configuration in which it is not a voter is committed. */
   mustDepart(isVoter: boolean): boolean
-  /** A configuration that names the node with another store means the node before its disk was lost (H19). */
+  /** A member with this node's id but a different store id refers to this node before it lost its disk (H19). */
   isOwnStore(expected: string, own: string): boolean
-  /** Thesis §6.4.1: a voter that promised a leader a lease won't help replace it before the promise is over (H117). */
+  /** Thesis §6.4.1: a voter that promised a leader a lease won't help replace it until the promise expires (H117). */
   isPromiseKept(now: number, promisedUntil: number): boolean
-  /** A promise is made only when the store already holds one as long: otherwise a restart would forget it (H69). */
+  /**
+   * A lease is promised only once a duration at least as long is durable. Otherwise a restart would lose the promise
+   * (H69).
+   */
   isPromiseDurable(leaseMs: number, durableMs: number): boolean
-  /** Thesis §6.4.1: a lease counts from when the leader sent what was answered, never from when the answer came (H68). */
+  /** Thesis §6.4.1: a lease starts when the leader sent the heartbeat, never when the response arrived (H68). */
   leaseBegins(sentMs: number, receivedMs: number): number
-  /** Whether this gain of the wall clock over the monotonic clock means that the machine was suspended, or its clock set (H117). */
+  /**
+   * Returns whether this gain of the wall clock over the monotonic clock indicates a suspended machine or a clock
+   * adjustment (H117).
+   */
   isClockJump(gainedMs: number): boolean
-  /** Whether a wall clock that has gone without a jump for so long is worth following: one that jumped may come back (H127). */
+  /**
+   * Returns whether the wall clock has been steady long enough for log time to follow it. A clock that jumped may jump
+   * back (H127).
+   */
   isWallClockTried(steadyMs: number): boolean
   /**
-   * The newest version of the state machine that all members can apply, according to their answers; 0 while unknown. A quorum is not
-   * enough: the others would have to stop.
+   * Returns the newest state machine version that all members report they can apply; 0 while unknown. A quorum is not
+   * enough, because the other members would have to stop.
    */
   commonStateVersion(versions: readonly number[]): number
-  /** §7: a leader keeps what a peer that it heard from within an election timeout still needs. */
+  /** §7: a leader retains the entries that a peer needs if it heard from that peer within an election timeout. */
   isWaitedFor(sinceContactMs: number, electionTimeoutMs: number): boolean
 }
 
-/** The rules of Raft that every node follows. Give a core different rules only to prove that a test notices a broken rule. */
+/**
+ * The Raft rules that every node follows. Give a core different rules only to prove that a test detects a broken rule.
+ */
 export const RULES: Rules = Object.freeze({
   isUpToDate(candidate: { lastLogIndex: LogIndex; lastLogTerm: Term }, log: LogTrail): boolean {
     const term = lastTerm(log)
@@ -151,7 +181,7 @@ export const RULES: Rules = Object.freeze({
   isPromiseKept: (now: number, promisedUntil: number) => now < promisedUntil,
   isPromiseDurable: (leaseMs: number, durableMs: number) => leaseMs <= durableMs,
   leaseBegins: (sentMs: number) => sentMs,
-  // Two readings of the clocks, one after the other, may differ by that much on a busy machine. It is far below any
+  // On a busy machine, back-to-back readings of the two clocks may differ by up to 10 ms. That is far shorter than any
   // lease.
   isClockJump: (gainedMs: number) => gainedMs > 10,
   isWallClockTried: (steadyMs: number) => steadyMs >= WALL_CLOCK_TRIAL_MS,

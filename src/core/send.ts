@@ -1,5 +1,5 @@
-// The one place that decides when a message may be sent. Vote requests, grants and acknowledgements wait until everything that was handed
-// out is durable. A message that promises nothing may be sent immediately, but none before the (currentTerm, votedFor) of its term is
+// Decides when a message may be sent. Vote requests, vote responses and acknowledgements wait until all pending writes
+// are durable. Other messages may be sent immediately, but never before the (currentTerm, votedFor) of their term is
 // durable (H1, H26, H111).
 import { assert } from './assert.js'
 import type { Core } from './core.js'
@@ -7,30 +7,39 @@ import type { AppendRange, OutboundMessage } from './messages.js'
 import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
-/** Puts a message into the slot that its promise requires. */
+/** Queues a message, either for immediate sending or until pending writes are durable. */
 export function send(core: Core, to: NodeId, message: OutboundMessage): void {
   const slot = maySpeak(core.state) && !isPromise(message) ? 'messages' : 'messagesAfterPersist'
   core.output.push(slot, { to, message })
 }
 
-/** Leader only: a range is sent before its entries are durable here (thesis §10.2.1). Returns whether it joined the one before. */
+/**
+ * Leader only: queues a range without waiting for its entries to be durable locally (thesis §10.2.1). Returns whether
+ * it was merged into the previous range.
+ */
 export function sendRange(core: Core, to: NodeId, range: AppendRange): boolean {
   assert(isTermDurable(core.state), 'term % is durable before it is led', range.term)
   return core.output.pushRange(to, range, core.options.appendEntries)
 }
 
-/** Whether a crash now would keep (currentTerm, votedFor). */
+/** Returns whether (currentTerm, votedFor) is durable. */
 export function isTermDurable({ currentTerm, votedFor, persistedHardState }: CoreState): boolean {
   return persistedHardState.currentTerm === currentTerm && persistedHardState.votedFor === votedFor
 }
 
-/** A vote for the known leader holds nothing back: it decides no election, and a slow disk must not look like a dead follower. */
+/**
+ * Returns whether the hard state is durable enough to send messages. An unpersisted vote for the known leader doesn't
+ * delay them: it decides no election, and a slow disk must not look like a dead follower.
+ */
 function maySpeak(state: CoreState): boolean {
   if (isTermDurable(state)) return true
   return state.persistedHardState.currentTerm === state.currentTerm && state.votedFor === state.leaderId
 }
 
-/** A candidate that claims an unpersisted log, crashes and comes back with a shorter log could win on an old grant: requests wait too. */
+/**
+ * Returns whether a message must wait for pending writes. Vote requests do too, or a candidate could claim unpersisted
+ * entries, crash, and win on an old vote with a shorter log.
+ */
 function isPromise(message: OutboundMessage): boolean {
   if (message.type === 'appendEntriesResponse') return message.outcome === 'success'
   if (message.type === 'installSnapshotResponse') return message.outcome === 'installed'

@@ -1,16 +1,18 @@
-// When a leader sends a snapshot (§7): as soon as it hears a peer that needs entries which the log no longer holds.
-// Each peer gets one transfer at a time, which is given up when the peer falls silent or says that it failed. The pause
-// before the next one doubles with each failure in a row (H57). Sees no bytes: the driver opens the newest snapshot and
-// sends it.
+// Decides when a leader sends a snapshot (§7): as soon as it hears from a peer that needs compacted entries. Each peer
+// has one transfer at a time, which is aborted if the peer stops responding or reports a failure. The backoff doubles
+// with each consecutive failure (H57). The driver opens the latest snapshot and sends the bytes.
 import type { Core } from './core.js'
 import type { SnapshotUnsentEvent } from './event.js'
 import { heardAt, type Progress } from './progress.js'
 import type { LogIndex, NodeId } from './types.js'
 
-/** Longest pause after failed transfers to a peer, ms; an election timeout if that is longer. */
+/** Maximum backoff after failed snapshot transfers to a peer, in ms; an election timeout if that is longer. */
 const MAX_TRANSFER_PAUSE_MS = 60_000
 
-/** Leader only: the peer has just answered. Begins a transfer if it needs one, and forgets one that it no longer needs. */
+/**
+ * Leader only, after a peer responds: starts a snapshot transfer if the peer needs one, or clears a transfer that it no
+ * longer needs.
+ */
 export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): void {
   const { state, output } = core
   if (progress.state !== 'snapshot') {
@@ -26,7 +28,10 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
   output.sendSnapshots.push({ to: peer, term, addedAt: progress.session, transfer: progress.transfer })
 }
 
-/** Gives up transfers to silent peers. When one responds again, a new transfer begins with the latest snapshot. */
+/**
+ * Aborts snapshot transfers to unresponsive peers. When a peer responds again, a new transfer starts with the latest
+ * snapshot.
+ */
 export function checkTransfersOfSnapshots(core: Core): void {
   const { state, options } = core
   for (const progress of state.progress.values()) {
@@ -36,15 +41,16 @@ export function checkTransfersOfSnapshots(core: Core): void {
   }
 }
 
-/** The driver could not send it. */
+/** Handles a snapshot transfer that the driver failed to send. */
 export function onSnapshotUnsent(core: Core, { peer, transfer }: SnapshotUnsentEvent): void {
   const progress = core.state.progress.get(peer)
   if (progress?.transfer === transfer) failTransfer(core, progress)
 }
 
 /**
- * A transfer failed, here or on the peer. The next one begins after an election timeout, and the pause doubles with each failure in a row:
- * if the cause persists, as with a full disk, the whole snapshot would be sent again and again (H57).
+ * Records a snapshot transfer that failed locally or on the peer. The backoff starts at an election timeout and doubles
+ * with each consecutive failure. Otherwise a persistent cause, such as a full disk, would have the whole snapshot
+ * resent constantly (H57).
  */
 export function failTransfer(core: Core, progress: Progress): void {
   const { electionTimeoutMs } = core.options
@@ -53,7 +59,7 @@ export function failTransfer(core: Core, progress: Progress): void {
   wait(core, progress, progress.transferPauseMs)
 }
 
-/** The peer needs no snapshot any more, or it has restarted: earlier failures say nothing about the next transfer. */
+/** Resets the snapshot backoff, because the peer no longer needs a snapshot or has restarted. */
 export function forgetFailures(progress: Progress): void {
   progress.transferAt = 0
   progress.transferPauseMs = 0
@@ -64,7 +70,10 @@ function wait({ state }: Core, progress: Progress, pauseMs: number): void {
   progress.transferAt = state.now + pauseMs
 }
 
-/** The first index that a peer in state `snapshot` will need; Infinity while nothing is sent to it. */
+/**
+ * Returns the first index that a peer will need after the snapshot being sent to it, or Infinity if no transfer is in
+ * progress.
+ */
 export function firstBehindTransfer({ transfer, transferIndex }: Progress): LogIndex {
   return transfer === 0 ? Number.POSITIVE_INFINITY : transferIndex + 1
 }

@@ -1,34 +1,38 @@
-// Which rules the state machine applies. They change by a configuration entry, so at one index on every node, and snapshots carry them. The
-// leader raises them as soon as every member has said that its program can apply them: a quorum isn't enough, because the others would have
-// to stop. It asks them along with its heartbeats, and only while there is something to raise.
+// Negotiates the state machine version. It changes with a configuration entry, so at the same index on every node, and
+// snapshots record it. The leader raises it as soon as every member reports support for the new version. A quorum isn't
+// enough, because the other members would have to stop. The leader polls members with each heartbeat, and only while it
+// supports a newer version itself.
 import { type Core, currentConfiguration } from './core.js'
 import type { StateVersionRequest, StateVersionResponse } from './messages.js'
 import { noteBoot, sessionWith } from './replication.js'
 import { send } from './send.js'
 import type { Configuration, NodeId } from './types.js'
 
-/** The version in force when no version is declared. */
+/** The state machine version that applies when none is declared. */
 const FIRST_STATE_VERSION = 1
 
-/** The newest rules that this node accepts. */
+/** Returns the newest state machine version that this node supports. */
 function ownVersion({ options }: Core): number {
   return options.stateVersion ?? FIRST_STATE_VERSION
 }
 
-/** The rules in force under that configuration. */
+/** Returns the state machine version of a configuration. */
 export function stateVersionOf(configuration: Configuration | null): number {
   return configuration?.stateVersion ?? FIRST_STATE_VERSION
 }
 
-/** `next`, under the rules in force or its own, if those are newer: no membership change reverts them. */
+/**
+ * Returns `next` with the higher of its own and the current state machine version, so that a membership change never
+ * lowers the version.
+ */
 export function withStateVersion(next: Configuration, current: Configuration | null): Configuration {
   const version = Math.max(stateVersionOf(next), stateVersionOf(current))
   return version === stateVersionOf(next) ? next : { ...next, stateVersion: version }
 }
 
 /**
- * Leader only, with each heartbeat that is due: asks every peer which rules it can apply, if newer ones may come. What a peer said
- * before doesn't count any more: it may have been told to hold them back.
+ * Leader only, with each scheduled heartbeat: if an upgrade is possible, asks every peer which state machine version it
+ * supports. Earlier responses are discarded, because a peer may since have been configured to hold back the upgrade.
  */
 export function askForStateVersions(core: Core): void {
   const { state } = core
@@ -46,7 +50,10 @@ export function handleStateVersionRequest(core: Core, from: NodeId, message: Sta
   send(core, from, { type: 'stateVersionResponse', term, addedAt, boot: options.boot, version: ownVersion(core) })
 }
 
-/** An answer from before the peer's last start may be from a different program. */
+/**
+ * Records a peer's supported version. Ignores a response from before the peer's last restart, when it may have run a
+ * different program.
+ */
 export function handleStateVersionResponse(core: Core, from: NodeId, message: StateVersionResponse): void {
   const progress = sessionWith(core, from, message)
   if (progress === null) return
@@ -55,7 +62,10 @@ export function handleStateVersionResponse(core: Core, from: NodeId, message: St
   progress.stateVersion = message.version
 }
 
-/** The rules that come next, if the leader appends them now; null while there are none that every member can apply. */
+/**
+ * Returns the state machine version that the leader can upgrade to now, or null if not every member supports a newer
+ * one.
+ */
 export function nextStateVersion(core: Core, current: Configuration): number | null {
   const { state, options, rules } = core
   const own = ownVersion(core)
