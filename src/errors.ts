@@ -63,7 +63,10 @@ export interface RaftErrorOptions {
 export class RaftError extends Error {
   /** A machine-readable code for what went wrong. */
   readonly code: RaftErrorCode
-  /** `rejected`: the command was not and will not be applied. `unknown`: it may be applied; a read can show that it was, but not that it never will be. A session settles it. */
+  /**
+   * `rejected`: the command was not and will not be applied. `unknown`: it may be applied; a read can prove that it
+   * was, but not that it never will be. Use a session to resolve this.
+   */
   readonly outcome: 'rejected' | 'unknown'
   /** True when the same call can safely be retried, on this node or another. Never true when `outcome` is `unknown`. */
   readonly retryable: boolean
@@ -96,8 +99,8 @@ export class NotLeaderError extends RaftError {
 }
 
 /**
- * Whether `error` is a RaftError, with one of `codes` if any are given; its `subcode` counts, too. Checks a brand, not the class, so that
- * it works across copies of the package.
+ * Returns whether `error` is a RaftError and, if `codes` are given, whether its `code` or `subcode` is among them.
+ * Checks a brand instead of the class, so that it works across copies of the package.
  */
 export function isRaftError<C extends RaftErrorCode = RaftErrorCode>(
   error: unknown,
@@ -113,7 +116,7 @@ export function isRaftError(error: unknown, ...codes: readonly string[]): boolea
   return codes.length === 0 || codes.includes(code) || (subcode !== undefined && codes.includes(subcode))
 }
 
-/** The message of whatever was thrown. Internal: not exported from the root. */
+/** Returns the message of any thrown value. Internal: not exported from the root. */
 export function textOf(error: unknown): string {
   return isError(error) ? error.message : String(error)
 }

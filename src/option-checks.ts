@@ -2,7 +2,7 @@
 import { RaftError } from './errors.js'
 import { kindOf } from './values.js'
 
-/** Whether `given` can hold options: an object that isn't an array. */
+/** Returns whether `given` is a valid options object: an object that isn't an array. */
 export function isOptions(given: unknown): given is object {
   return typeof given === 'object' && given !== null && !Array.isArray(given)
 }
@@ -48,7 +48,7 @@ export function refuse(message: string): never {
   throw new RaftError('RAFT_INVALID_OPTION', message)
 }
 
-/** @param use - what to pass instead. @throws RaftError RAFT_INVALID_OPTION */
+/** @param use - description of a valid value, for the error message. @throws RaftError RAFT_INVALID_OPTION */
 export function checkObject(name: string, value: unknown, use: string): Readonly<Record<string, unknown>> {
   if (isOptions(value)) return value as Record<string, unknown>
   return refuse(`${name} is ${show(value)}: use ${use}`)
@@ -79,13 +79,13 @@ export function checkBoolean(name: string, value: unknown): void {
   if (typeof value !== 'boolean') refuse(`${name} is ${show(value)}: use true or false`)
 }
 
-/** A number of ms: a time of the simulation, or how long something lasts. @throws RaftError RAFT_INVALID_OPTION */
+/** Validates a simulated time or a duration, in ms. @throws RaftError RAFT_INVALID_OPTION */
 export function checkMs(name: string, value: unknown): number {
   if (typeof value === 'number' && value >= 0 && Number.isFinite(value)) return value
   return refuse(`${name} is ${show(value)}: use a number of ms from 0 on`)
 }
 
-/** A fraction of the whole. @throws RaftError RAFT_INVALID_OPTION */
+/** Validates a ratio from 0 to 1. @throws RaftError RAFT_INVALID_OPTION */
 export function checkRatio(name: string, value: unknown): void {
   if (!(typeof value === 'number' && value >= 0 && value <= 1))
     refuse(`${name} is ${show(value)}: use a number from 0 to 1`)

@@ -2,8 +2,8 @@
 // node_modules, or one copy in each bundle of a framework.
 
 /**
- * Returns the value created by the first copy that asked for `name`. Copies of other versions get it too, so a change of its shape needs a
- * new name.
+ * Returns the process-wide value for `name`, created by the first copy of the library that asks for it. Other versions
+ * of the library share it, so changing its shape requires a new name.
  */
 export function processWide<T>(name: string, make: () => T): T {
   const places = globalThis as Record<symbol, T | undefined>

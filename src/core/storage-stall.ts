@@ -1,6 +1,7 @@
-// Handles a disk that hangs (H87). A leader with such a disk keeps sending heartbeats, so nobody replaces it, but applies none of the
-// commands that it accepts. So it hands over on its own, with TimeoutNow (thesis §3.10), to a voter that proved to be faster. Each time it
-// waits twice as long, because otherwise no leader would last when every disk is slow (H125). A follower with such a disk doesn't campaign.
+// Handles a stalled disk (H87). A leader with a stalled disk keeps sending heartbeats, so it is never replaced, but it
+// applies none of the commands that it accepts. It therefore transfers leadership automatically with TimeoutNow (thesis
+// §3.10), to a voter that has proved to be faster. The backoff doubles each time, or no leader would last when every
+// disk is slow (H125). A follower with a stalled disk doesn't campaign.
 import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { heardAt } from './progress.js'
@@ -8,10 +9,13 @@ import { type CoreState, type CoreView, NO_STALL } from './state.js'
 import { beginTransfer, bestOf } from './transfer.js'
 import type { NodeId } from './types.js'
 
-/** The disk counts as healthy once no write has been late for this multiple of the patience. A single write that finishes in time may be luck. */
+/**
+ * The disk counts as healthy after this multiple of the backoff without a stalled write. One timely write could be
+ * luck.
+ */
 const SOUND_AFTER = 10
 
-/** The log write in progress is taking too long. */
+/** Handles `storageStalled`: the log write in progress is taking too long. */
 export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalledEvent): void {
   const { state } = core
   const { storageStall } = state
@@ -20,7 +24,7 @@ export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalled
   checkStorageStall(core)
 }
 
-/** A log write ended. When none was late for a long time the disk is healthy, and the next stall counts as the first one. */
+/** Records a completed log write. Resets the stall history and its backoff after a long period without stalls. */
 export function noteWriteEnded(state: CoreState): void {
   const { storageStall } = state
   if (storageStall === NO_STALL) return
@@ -29,7 +33,10 @@ export function noteWriteEnded(state: CoreState): void {
   else if (state.now - lateAt >= SOUND_AFTER * patienceMs) state.storageStall = NO_STALL
 }
 
-/** Runs with each heartbeat round: a voter may have got ahead meanwhile, or the last successor did not win. */
+/**
+ * Transfers leadership if a write has been stalled long enough. Runs every heartbeat round, because a voter may have
+ * moved ahead, or the last successor may have lost.
+ */
 export function checkStorageStall(core: Core): void {
   const { state, rules } = core
   const { since, patienceMs, handedOverAt } = state.storageStall
@@ -47,9 +54,9 @@ export function checkStorageStall(core: Core): void {
 }
 
 /**
- * The voter that could lead in this leader's place while its disk hangs; null for none. This node's vote in the next term would not be
- * durable before the disk answers, so the others must be a quorum without it. Otherwise there would be no leader at all, instead of one
- * that still answers reads.
+ * Returns a voter that could replace this leader while its disk is stalled, or null. This node can't persist a vote
+ * until the disk recovers, so the other voters must form a quorum on their own. Otherwise the cluster would have no
+ * leader at all, instead of one that still serves reads.
  */
 export function successorOf({ state, options, rules }: SuccessorContext): NodeId | null {
   const heard = [...state.progress].filter(
@@ -61,12 +68,13 @@ export function successorOf({ state, options, rules }: SuccessorContext): NodeId
       return state.quorum.incoming.includes(id) && rules.isAheadOfStall(matchIndex, state.persistedIndex)
     })
     .map(([id]) => id)
-  // The last successor did not take over, or this node leads again with a stall: prefer another one.
+  // Prefer a different successor than last time: that one didn't take over, or leadership came back to this stalled
+  // node.
   const others = ahead.filter((id) => id !== state.storageStall.handedOverTo)
   return bestOf({ state, options }, others.length > 0 ? others : ahead)
 }
 
-/** What the choice of a successor depends on. */
+/** The inputs for choosing a successor. */
 interface SuccessorContext {
   readonly state: CoreView
   readonly options: Pick<Core['options'], 'id' | 'electionTimeoutMs'>

@@ -1,19 +1,25 @@
-// What replication records about a peer that acknowledges no entries. `large-messages.ts` decides what follows from it.
+// Tracks peers that acknowledge no entries. `large-messages.ts` acts on this information.
 import type { Core } from './core.js'
 import type { Progress } from './progress.js'
 
-/** Entries reach the peer, or it waits for none. */
+/** Marks the peer as not stuck: entries reach it, or it needs none. */
 export function noteArrival(progress: Progress): void {
   progress.stuckSince = null
   progress.lostAt = null
 }
 
-/** Entries that were sent to the peer are lost: it answered a later question without them, or their connection ended. */
+/**
+ * Records that entries sent to a stuck peer were lost: it rejected a later append for lack of them, or the connection
+ * closed.
+ */
 export function noteLoss({ state }: Core, progress: Progress): void {
   if (progress.stuckSince !== null) progress.lostAt = state.now
 }
 
-/** Whether the next probe goes without entries. One that is lost gets no answer, so the loss would never show. */
+/**
+ * Returns whether the next probe should be empty. A large probe that is dropped gets no response, so the loss would
+ * never be detected.
+ */
 export function probesEmpty({ state, options }: Core, { stuckSince }: Progress): boolean {
   return stuckSince !== null && state.now - stuckSince >= options.electionTimeoutMs
 }

@@ -1,6 +1,6 @@
-// Leadership transfer (thesis §3.10), the leader's side: it stops accepting proposals, brings the target up to date, tells it to campaign
-// at once, and remains the leader if nothing comes of that within an election timeout (H20). Never decides who leads next: the target must
-// still win an election. The target's side is in election.ts.
+// The leader's side of leadership transfer (thesis §3.10). The leader stops accepting proposals, brings the target up
+// to date, and sends it TimeoutNow. It remains the leader if the transfer doesn't complete within an election timeout
+// (H20). The target must still win an election. The target's side is in election.ts.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { endLease } from './lease.js'
@@ -11,7 +11,10 @@ import { send } from './send.js'
 import type { CoreOptions, CoreView, Transfer } from './state.js'
 import type { NodeId } from './types.js'
 
-/** A client of this node wants to transfer leadership: to `to`, or to the best voter if that is null. The answer comes in `Output.transfers`. */
+/**
+ * Handles a local request to transfer leadership to `to`, or to the most up-to-date voter if that is null. The outcome
+ * appears in `Output.transfers`.
+ */
 export function onTransfer(core: Core, id: number, to: NodeId | null): void {
   const { output } = core
   const target = targetOf(core, to)
@@ -23,8 +26,8 @@ export function onTransfer(core: Core, id: number, to: NodeId | null): void {
 }
 
 /**
- * Leader only: from here on no proposal is accepted, until the transfer ends. `id` is 0 if no client asked for it. An `offer` is made once,
- * and may be declined.
+ * Leader only: starts a transfer and rejects proposals until it ends. `id` is 0 for an automatic transfer. An `offer`
+ * is sent once and may be declined.
  */
 export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer['kind'] = 'order'): void {
   const { state, output } = core
@@ -34,21 +37,21 @@ export function beginTransfer(core: Core, id: number, to: NodeId, kind: Transfer
   continueTransfer(core)
 }
 
-/** The target may have caught up, or the last TimeoutNow may be lost: it is sent again once per heartbeat interval. */
+/** Sends TimeoutNow once the target has caught up, and resends it every heartbeat interval in case it was lost. */
 export function continueTransfer(core: Core): void {
   const { state, options, rules } = core
   const { transfer } = state
   if (transfer === null) return
   const progress = state.progress.get(transfer.to)
-  // A change of the configuration may have taken it out, or taken its vote.
+  // A membership change may have removed or demoted the target.
   if (progress === undefined || !state.quorum.incoming.includes(transfer.to)) {
     endTransfer(core, 'notVoter')
     return
   }
   const isEscape = transfer.kind === 'escape'
   if (!isEscape && !rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
-  // Clients wait for what this leader appended. Once it is left out it no longer hears that their entries are
-  // committed.
+  // Clients are waiting for this leader's entries. A removed leader would never learn of their commit, so commit them
+  // first.
   if (!isEscape && !isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
   if (transfer.toldAt !== null && transfer.kind === 'offer') return
   if (transfer.toldAt !== null && state.now - transfer.toldAt < options.heartbeatIntervalMs) return
@@ -58,8 +61,8 @@ export function continueTransfer(core: Core): void {
 }
 
 /**
- * A leader that a committed configuration leaves out takes no more proposals, and tells the best voter to take over.
- * Returns whether that is done, or can't be: then it steps down.
+ * Transfers leadership to the most up-to-date voter after a committed configuration has removed this leader's vote.
+ * Returns true once TimeoutNow is sent or no target is available; the leader then steps down.
  */
 export function hasHandedOver(core: Core): boolean {
   const { state, options } = core
@@ -74,17 +77,17 @@ export function hasHandedOver(core: Core): boolean {
   return state.transfer !== null && state.transfer.toldAt !== null
 }
 
-/** Gives up after one election timeout: clients have waited long enough (thesis §3.10). */
+/** Aborts a transfer after one election timeout, so that clients aren't blocked any longer (thesis §3.10). */
 export function checkTransferTimer(core: Core): void {
   const { state, options, rules } = core
   if (state.transfer === null) return
-  // Compared with the same sum as the deadline of the tick: a difference could be rounded to less than a timeout.
+  // Use the same sum as the tick's deadline. A floating-point difference could round to slightly less than a timeout.
   const isDue = state.now >= transferDeadline(core)
   const sinceStartMs = isDue ? options.electionTimeoutMs : state.now - state.transfer.startedAt
   if (rules.isTransferOver(sinceStartMs, options.electionTimeoutMs)) endTransfer(core, 'timeout')
 }
 
-/** The target's own side ended its connection: it was stopped or killed and hears nobody now. */
+/** Aborts the transfer if the target closed its connection, which means that it was stopped or killed. */
 export function onTargetReset(core: Core, peer: NodeId): void {
   if (core.state.transfer?.to === peer) endTransfer(core, 'unreachable')
 }
@@ -98,7 +101,7 @@ export function endTransfer(core: Core, reason: TransferEndReason): void {
   output.transfers.push({ type: 'ended', id, to, reason, wasTold: toldAt !== null })
 }
 
-/** When the transfer is given up, ms; Infinity without one. */
+/** Returns the time at which the transfer times out, in ms; Infinity if there is no transfer. */
 export function transferDeadline({ state, options }: Core): number {
   return state.transfer === null ? Number.POSITIVE_INFINITY : state.transfer.startedAt + options.electionTimeoutMs
 }
@@ -114,7 +117,10 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
   return best === null ? { refusal: 'nobodyHeard' } : { id: best }
 }
 
-/** The most up-to-date node of those in `others` that were heard from within an election timeout; on a tie, the one heard from last. */
+/**
+ * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the most
+ * recent contact.
+ */
 export function bestOf(
   { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
   others: readonly NodeId[],

@@ -1,5 +1,5 @@
-// The concepts of the paper as plain data: cluster members, durable state and log entries. Everything above the core re-exports them from
-// here; nothing here has behaviour.
+// The concepts of the Raft paper as plain data types: cluster members, durable state and log entries. Higher layers
+// re-export them from here.
 
 /** Name of a node, unique in its cluster: 1 to 64 of `A-Z a-z 0-9 . _ -`. */
 export type NodeId = string
@@ -7,10 +7,13 @@ export type NodeId = string
 export type Term = number
 /** Position in the log: a safe integer, 1-based; 0 means "before the first entry". */
 export type LogIndex = number
-/** `preCandidate` asks whether an election could be won, without changing anything (thesis §9.6). */
+/**
+ * A node's Raft role. A `preCandidate` checks whether it could win an election, without changing any term or vote
+ * (thesis §9.6).
+ */
 export type Role = 'follower' | 'preCandidate' | 'candidate' | 'leader'
 
-/** A member of the cluster, as the configuration holds it. */
+/** A cluster member, as stored in the configuration. */
 export interface Member {
   readonly id: NodeId
   /** The address that peers dial. It is only a hint, never an identity. */
@@ -19,7 +22,10 @@ export interface Member {
   readonly suffrage: 'voter' | 'learner'
   /** Application data, replicated with the configuration. At most 1 KiB in total. */
   readonly metadata?: Readonly<Record<string, string>> | undefined
-  /** Set by the library: the store that the member was added with; a different store with this id is refused. */
+  /**
+   * Set by the library: id of the store that the member was added with. A node with the same id but a different store
+   * is refused.
+   */
   readonly storeId?: string | undefined
   /** Set by the library: index of the entry that added the member. Together with the term, it identifies a replication session. */
   readonly addedAt?: LogIndex | undefined
@@ -39,11 +45,13 @@ export interface Configuration {
   readonly members: readonly Member[]
   /** The voters that are being replaced by the change in progress; empty otherwise. */
   readonly votersOutgoing: readonly Member[]
-  /** Version of the rules by which the state machine applies the entries after this configuration. @defaultValue 1 */
+  /** State machine version used to apply the entries after this configuration. @defaultValue 1 */
   readonly stateVersion?: number | undefined
 }
 
-/** What must be durable before a vote or an acknowledgement leaves this node (figure 2, "persistent state"). */
+/**
+ * The state that must be durable before this node sends a vote or an acknowledgement (figure 2, "persistent state").
+ */
 export interface HardState {
   /** The latest term that this node has seen. */
   readonly currentTerm: Term
@@ -51,7 +59,7 @@ export interface HardState {
   readonly votedFor: NodeId | null
 }
 
-/** What clients propose: a plain state machine command, or a session step (§8). */
+/** Entry types that clients can propose: a plain state machine command, or a session operation (§8). */
 export type ProposedType = 'command' | 'session'
 
 /** One entry of the replicated log. The core inspects `data` only for configuration entries. */
@@ -63,17 +71,17 @@ export interface LogEntry {
   readonly type: ProposedType | 'noop' | 'configuration'
   /** Leader's wall clock at append in ms since 1970, never decreasing along the log. */
   readonly timestamp: number
-  /** The encoded command, or whatever the type calls for. */
+  /** The payload: an encoded command, or other data depending on `type`. */
   readonly data: Uint8Array
 }
 
 /** The log position and configuration that a snapshot represents (§7). */
 export interface SnapshotMeta {
-  /** The snapshot holds the effect of every entry up to this one. */
+  /** Index of the last entry that the snapshot covers. */
   readonly lastIncludedIndex: LogIndex
-  /** The term of that entry. */
+  /** Term of the entry at `lastIncludedIndex`. */
   readonly lastIncludedTerm: Term
-  /** Log time continues from this value when the log has no entries left. */
+  /** Timestamp of the entry at `lastIncludedIndex`. Log time continues from it when the log is empty. */
   readonly lastIncludedTimestamp: number
   /** The members as of `lastIncludedIndex`. */
   readonly configuration: Configuration

@@ -1,4 +1,4 @@
-// Time as the node sees it, so that tests and the simulator can control it.
+// The clock abstraction, which lets tests and the simulator control a node's time.
 
 /** The handle that `schedule` returns. */
 export interface Timer {
@@ -8,10 +8,10 @@ export interface Timer {
 
 /** A node's source of time. */
 export interface Clock {
-  /** Monotonic, ms, may have fractions; unaffected by changes of the wall clock. */
+  /** Returns monotonic time in ms, possibly fractional. Unaffected by changes to the wall clock. */
   now(): number
-  /** Wall clock, ms since 1970. */
+  /** Returns wall clock time, in ms since 1970. */
   wallTime(): number
-  /** Fires once at or after `atMs` of `now()`, never before it and never within this call. */
+  /** Calls `fire` once, when `now()` has reached `atMs`. Never calls it early or synchronously. */
   schedule(atMs: number, fire: () => void): Timer
 }

@@ -1,4 +1,4 @@
-// How a value becomes the bytes of a command, and back.
+// The interface for encoding and decoding commands.
 
 /**
  * The command type when a program specifies none. The default codec accepts any plain value, and only the state machine
@@ -7,10 +7,10 @@
 // eslint-disable-next-line @typescript-eslint/no-explicit-any
 export type AnyCommand = any
 
-/** Turns values into bytes and back, the same on every node. */
+/** Encodes values to bytes and decodes them. Must behave identically on every node. */
 export interface Codec<T> {
-  /** The bytes that go into the log. May throw for a value that it can't encode. */
+  /** Encodes a value for the log. May throw for an unsupported value. */
   readonly encode: (value: T) => Uint8Array
-  /** Must not keep a view of `data`. */
+  /** Decodes a value. Must not keep a view of `data`. */
   readonly decode: (data: Uint8Array) => T
 }

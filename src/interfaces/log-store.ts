@@ -1,55 +1,61 @@
 // The durable log and hard state of a node (figure 2, "persistent state on all servers").
 import type { HardState, LogEntry, LogIndex, Term } from '../core/types.js'
 
-/** The node and cluster that this store belongs to. Written at the first start, and with a new boot counter at each one. */
+/**
+ * The node and cluster that a store belongs to. Written at the first start, and rewritten with a new boot counter at
+ * every start.
+ */
 export interface StoreIdentity {
-  /** Empty until the store belongs to a cluster. */
+  /** Id of the cluster. Empty until the store belongs to one. */
   readonly clusterId: string
   /**
-   * Random id chosen when the cluster was created; empty until the store belongs to one. Only the founder has it
-   * earlier.
+   * Random id chosen when the cluster was created. Empty until the store belongs to a cluster, except on the node that
+   * bootstraps it.
    */
   readonly nonce: string
-  /** Random, generated once per store, so a wiped disk gets a new one. */
+  /** Random id generated once per store, so a wiped disk gets a new one. */
   readonly storeId: string
   /**
-   * Increases at each start, durably before anything is sent: by one, or to the store's age in seconds if that is
-   * larger.
+   * Boot counter, persisted at each start before anything is sent. It increases by one, or to the store's age in
+   * seconds if that is larger.
    */
   readonly bootCount: number
   /** Longest lease ever promised, ms. */
   readonly leasePromiseMs: number
-  /** The node that first used this store. Another node on it could vote a second time in terms in which the first one voted. */
+  /**
+   * Id of the node that first used this store. A different node using the store could vote a second time in the same
+   * term.
+   */
   readonly nodeId?: string | undefined
   /**
-   * Digest of the bootstrap list to create the cluster with; empty once it is created, and on a node without a list.
+   * Digest of the bootstrap list for creating the cluster. Empty once the cluster exists, and on a node without a list.
    */
   readonly bootstrapDigest?: string | undefined
 }
 
 /** The index and term that uniquely identify an entry (§5.3). */
 export interface LogPosition {
-  /** Its position in the log. */
+  /** Index of the entry in the log. */
   readonly index: LogIndex
-  /** The term of the leader that made it. */
+  /** Term of the leader that created the entry. */
   readonly term: Term
 }
 
 /** The state recovered from the store. */
 export interface RestoredLog {
-  /** `{ currentTerm: 0, votedFor: null }` for a new store. */
+  /** The stored term and vote; `{ currentTerm: 0, votedFor: null }` for a new store. */
   readonly hardState: HardState
-  /** 1 for a new store. For an empty log `lastIndex` is `firstIndex - 1`. */
+  /** Index of the oldest entry; 1 for a new store. For an empty log, `lastIndex` is `firstIndex - 1`. */
   readonly firstIndex: LogIndex
-  /** The newest entry. */
+  /** Index of the newest entry. */
   readonly lastIndex: LogIndex
-  /** Term at `firstIndex - 1`, as `resetTo` gave it or as it was when compacted; 0 for a log that begins at 1. */
+  /** Term at `firstIndex - 1`, as set by `resetTo` or preserved by compaction; 0 for a log that starts at 1. */
   readonly previousTerm: Term
-  /** Where each term begins in `firstIndex..lastIndex`, ascending; the first one begins at `firstIndex`. */
+  /** First index of each term in `firstIndex..lastIndex`, in ascending order, starting with `firstIndex`. */
   readonly termRuns: readonly { readonly first: LogIndex; readonly term: Term }[]
   /** The configuration entries of `firstIndex..lastIndex`. */
   readonly configurations: readonly LogEntry[]
-  /** Null for a new store. */
+  /** The stored identity; null for a new store. */
   readonly identity: StoreIdentity | null
   /** The last value passed to `noteCommitted`, or possibly an earlier one after a crash. Omitted if there is none. */
   readonly committed?: LogPosition | undefined
@@ -57,17 +63,20 @@ export interface RestoredLog {
 
 /** One atomic batch. It takes effect in the order `resetTo`, truncation, `entries`. */
 export interface LogWrite {
-  /** Replaces the stored one. */
+  /** New hard state, which replaces the stored one. */
   readonly hardState?: HardState
-  /** Contiguous. The stored suffix from `entries[0].index` on is dropped first, in the same batch. */
+  /** Contiguous entries to append. The stored log is first truncated from `entries[0].index`, in the same batch. */
   readonly entries?: readonly LogEntry[]
-  /** The whole log is replaced by this position: `firstIndex` becomes `index + 1`, `previousTerm` `term`. */
+  /**
+   * Discards the whole log and restarts it after this position: `firstIndex` becomes `index + 1`, and `previousTerm`
+   * becomes `term`.
+   */
   readonly resetTo?: { readonly index: LogIndex; readonly term: Term }
-  /** Replaces the stored one. */
+  /** New identity, which replaces the stored one. */
   readonly identity?: StoreIdentity
 }
 
-/** What an operator needs to know about the location of a store's log. */
+/** Operator-facing information about the location of a store's log. */
 export interface StorePlace {
   /** Warnings about the location, each with a remedy. The node logs them after opening the store. */
   readonly warnings: readonly string[]
@@ -78,36 +87,43 @@ export interface StorePlace {
   readonly lost: Promise<Error>
 }
 
-/** Durable log and hard state. The node calls it; calls never overlap, except `read`, `compact` and `noteCommitted` with a running `write`. */
+/**
+ * Stores a node's log and hard state durably. The node never overlaps calls, except that `read`, `compact` and
+ * `noteCommitted` may run during a `write`.
+ */
 export interface LogStore {
   /**
-   * First call, once. Returns what survived; rejects with `RAFT_CORRUPTION` rather than guess. A store that can't be read
-   * must never open as an empty one.
+   * Opens the store and resolves to the recovered state. Called once, before any other method. Rejects with
+   * `RAFT_CORRUPTION` rather than guessing. An unreadable store must never open as an empty one.
    */
   open(): Promise<RestoredLog>
-  /** One atomic, durable batch: resolves when it survives a power cut. A rejection is fatal to the node; it is never retried. */
+  /**
+   * Writes one batch atomically, and resolves once it would survive a power cut. A rejection is fatal to the node and
+   * is never retried.
+   */
   write(batch: LogWrite): Promise<void>
   /**
-   * Entries `first..last`, both included; may stop early past `maxBytes` of payload, after at least one. Sees the state
-   * before or after a running write, whole. [] when `first` is compacted or beyond the end; rejects only on I/O or corruption.
+   * Reads entries `first..last`, inclusive. May stop early once the payloads exceed `maxBytes`, but returns at least
+   * one entry. Sees a concurrent write either completely or not at all. Resolves to [] if `first` is compacted or
+   * beyond the end; rejects only on I/O errors or corruption.
    */
   read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]>
-  /** Forgets entries up to and including `index`, at most up to the last one. Idempotent; may be lazy. */
+  /** Discards entries up to and including `index`, capped at the last entry. Idempotent; may be lazy. */
   compact(index: LogIndex): Promise<void>
   /**
-   * Records that the log is committed up to this entry, replacing the previous note; index 0 means none. On startup,
-   * the node applies that much without a leader. Called at most once a second, and before `close`. It needs no sync of
-   * its own: it must survive `close`, but a crash may lose it. A rejection is fatal to the node. A store that keeps no
-   * such note omits this method.
+   * Records that the log is committed up to this entry, replacing the previous record; index 0 means none. On startup,
+   * the node applies that much without a leader. Called at most once a second, and before `close`. Needs no fsync of
+   * its own: the record must survive `close`, but a crash may lose it. A rejection is fatal to the node. A store that
+   * doesn't record the commit position omits this method.
    */
   noteCommitted?(position: LogPosition): Promise<void>
-  /** Called after the last call has settled. Idempotent. */
+  /** Closes the store. Called after all other calls have settled. Idempotent. */
   close(): Promise<void>
   /**
    * Approximate disk space used by the log while it is open, in bytes, for `status()`. Omitted if the store doesn't
    * know.
    */
   readonly sizeBytes?: number | undefined
-  /** Valid while the store is open. Omitted if there is nothing to report about its location. */
+  /** Information about the store's location, valid while it is open. Omitted if there is nothing to report. */
   readonly storePlace?: StorePlace | undefined
 }

@@ -1,4 +1,4 @@
-// Where a node's log lines go; compatible with pino.
+// The logger interface of a node, compatible with pino.
 
 /** Receives log lines: variable data as fields, and a constant message. */
 export interface Logger {

@@ -1,18 +1,19 @@
-// What an application implements: the replicated state. One caller, in log order.
+// The replicated state machine that an application implements. It is called sequentially, in log order.
 import type { LogIndex, SnapshotMeta, Term } from '../core/types.js'
 
 export type { SnapshotMeta } from '../core/types.js'
 
 /** The entry that `apply` is called for. */
 export interface ApplyContext {
-  /** Its position in the log. */
+  /** Index of the entry in the log. */
   readonly index: LogIndex
-  /** The term of the leader that appended it. */
+  /** Term of the leader that appended the entry. */
   readonly term: Term
   /** Log time at append, ms since 1970, never decreasing along the log: the only clock that `apply` may read. */
   readonly timestamp: number
   /**
-   * Version of the rules to apply, the same on every node: see `StateMachine.version`. The node always provides it.
+   * State machine version to apply the entry with, the same on every node; see `StateMachine.version`. The node always
+   * provides it.
    * @defaultValue 1
    */
   readonly version?: number | undefined
@@ -20,57 +21,58 @@ export interface ApplyContext {
 
 /** The point in the log at which a snapshot is taken. */
 export interface SnapshotContext {
-  /** The last applied entry. */
+  /** Index of the last applied entry. */
   readonly index: LogIndex
-  /** The term of that entry. */
+  /** Term of the last applied entry. */
   readonly term: Term
   /** Aborts when the snapshot is abandoned and its chunks are no longer read. */
   readonly signal: AbortSignal
   /**
-   * Version of the rules in force at this point. Until every member can apply newer ones, a snapshot must be one that
-   * older programs can restore.
+   * State machine version in effect at this index. Until every member supports a newer version, the snapshot must be
+   * restorable by older programs.
    * @defaultValue 1
    */
   readonly version?: number | undefined
 }
 
 /**
- * The replicated application. Called by one caller, in log order; never concurrently with `restore`. Specify the type
- * of its commands if they aren't bytes.
+ * The replicated application. Its methods are called sequentially, in log order, and never concurrently with `restore`.
+ * Specify the command type if commands aren't bytes.
  */
 export interface StateMachine<Command = Uint8Array, Result = unknown> {
   /**
-   * MUST be deterministic: no clock but `context.timestamp`, no randomness, no I/O whose outcome can differ. A thrown
-   * error stops the node (`RAFT_STATE_MACHINE`); to refuse a command, return a value. `command` is always decoded from
-   * the log, also on the leader. After each start it runs again for the commands that the last snapshot doesn't cover.
+   * Applies a committed command. MUST be deterministic: no clock but `context.timestamp`, no randomness, no I/O whose
+   * outcome can differ. A thrown error stops the node (`RAFT_STATE_MACHINE`); to reject a command, return a value.
+   * `command` is always decoded from the log, even on the leader. After each restart, the commands that the last
+   * snapshot doesn't cover are applied again.
    */
   readonly apply: (command: Command, context: ApplyContext) => Result | Promise<Result>
   /**
-   * Called for each command on the node where it is proposed, before it is encoded: returns what goes into the log, or
-   * throws to refuse it there, and `propose` rejects with that error. `version` is the version in force on this node,
-   * which may be lagging.
+   * Called for each command on the proposing node, before it is encoded. Returns the value to store in the log, or
+   * throws to reject the command, in which case `propose` rejects with that error. `version` is the state machine
+   * version in effect on this node, which may be lagging.
    * @defaultValue none: every command goes into the log as it is
    */
   beforePropose?(command: Command, context: { readonly version: number }): unknown
   /**
-   * The newest version of its rules that this program can apply, as an integer. Raise it when `apply` starts to handle
+   * The newest state machine version that this program supports, as an integer. Raise it when `apply` starts to handle
    * a command differently, and keep the old behaviour for a lower `context.version`. All nodes switch at the same
    * index, once every member supports the new version.
    * @defaultValue 1
    */
   readonly version?: number | undefined
   /**
-   * The version that this state currently requests, up to `version`. Keep it lower until a command needs the newer
-   * rules: until then, you can roll back to the older program. It is read after each batch of entries, must depend only
-   * on the state, and never decreases.
+   * The version that the current state requires, at most `version`. Keep it lower until a command needs the newer
+   * version, so that you can still roll back to the older program. It is read after each batch of entries, must depend
+   * only on the state, and must never decrease.
    * @defaultValue `version`
    */
   readonly wantedVersion?: number | undefined
   /**
-   * A short string, at most 256 characters, that is the same for equal states and almost always differs for different
-   * ones. Called between two applies, at the same index on each node, every 20 election timeouts, so update it as you
-   * apply instead of reading the whole state. `version` is the version in force: change the computation only with a new
-   * version.
+   * Returns a digest of the state: at most 256 characters, equal for equal states and almost always different
+   * otherwise. Called between two applies, at the same index on each node, every 20 election timeouts, so maintain it
+   * incrementally instead of reading the whole state. `version` is the version in effect; change the computation only
+   * with a new version.
    * @defaultValue none: states aren't compared
    */
   digest?(context: { readonly version: number }): string | Promise<string>

@@ -1,16 +1,20 @@
-// Descriptors that this process reserves for its stores. A server in the same process accepts clients until it has none
-// left, and the log couldn't open its next file then. Clients are accepted on this thread, so a descriptor that changes
-// hands within one turn never goes to one of them. Opens nothing but the null device.
+// File descriptors that the process reserves for its stores. Otherwise a server in the same process could use them all
+// up for clients, and the log couldn't open its next file. Clients are accepted on this thread, so a descriptor that is
+// closed and reopened within one event loop turn never goes to a client. The spare descriptors all refer to the null
+// device.
 import { closeSync, openSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { hasCode } from '../../values.js'
 
-/** More than a node has open at once: segments, snapshots in both directions, and directories that it syncs. */
+/**
+ * Size of the reserve. More than a node has open concurrently: segments, incoming and outgoing snapshots, and
+ * directories being synced.
+ */
 const RESERVE = 16
-/** Between two attempts to fill it up, ms. */
+/** Interval between attempts to refill the reserve, in ms. */
 const REFILL_MS = 1_000
 
-/** Whether the process or the machine has too many open files. */
+/** Returns whether `error` means that the process or the system has too many open files. */
 export function lacksDescriptors(error: unknown): boolean {
   return hasCode(error, 'EMFILE', 'ENFILE')
 }
@@ -21,7 +25,7 @@ class DescriptorReserve {
   #lentCount = 0
   #timer: NodeJS.Timeout | null = null
 
-  /** The reserve exists as long as somebody holds it. */
+  /** Increments the reference count. The reserve is kept for as long as it has a holder. */
   hold(): void {
     this.#holderCount += 1
     this.#refill()
@@ -32,7 +36,10 @@ class DescriptorReserve {
     if (this.#holderCount === 0) this.giveUp()
   }
 
-  /** Runs `open` with a descriptor free for it; null if the reserve has none. Call `takeBack` in the turn in which that is closed. */
+  /**
+   * Frees a spare descriptor and runs `open`, or returns null if the reserve is empty. Call `takeBack` in the same
+   * event loop turn that closes the file.
+   */
   lend<T>(open: () => T): T | null {
     const spare = this.#spares.pop()
     if (spare === undefined) return null
@@ -53,8 +60,8 @@ class DescriptorReserve {
   }
 
   /**
-   * Frees them all for whatever opens a file first: LevelDB opens its files on other threads, so nothing can be lent to
-   * it.
+   * Frees all spare descriptors for whichever code opens a file next. Needed for LevelDB, which opens its files on
+   * other threads and so can't use `lend`.
    */
   giveUp(): void {
     for (const spare of this.#spares.splice(0)) closeSync(spare)
@@ -65,7 +72,10 @@ class DescriptorReserve {
     return this.#holderCount === 0 ? 0 : RESERVE - this.#lentCount - this.#spares.length
   }
 
-  /** Only when as many stay free: it must not take back what it has given up while that is needed. */
+  /**
+   * Refills the reserve, but only if as many descriptors again stay free, so that it doesn't reclaim released
+   * descriptors that are still needed.
+   */
   #refill(): void {
     const count = this.#missingCount
     const opened = openSpares(2 * count)
@@ -80,16 +90,16 @@ class DescriptorReserve {
   }
 }
 
-/** One per process, like the limit. */
+/** One reserve per process, because the descriptor limit is per process. */
 export const DESCRIPTOR_RESERVE: DescriptorReserve = new DescriptorReserve()
 
-/** Up to `count`. */
+/** Opens up to `count` spare descriptors. */
 function openSpares(count: number): number[] {
   const opened: number[] = []
   try {
     while (opened.length < count) opened.push(openSync(devNull, 'r'))
   } catch {
-    // There are no more now, or the process may not open that file, as under Node's permission model.
+    // No descriptors are left, or the process may not open the null device, as under Node's permission model.
   }
   return opened
 }
