@@ -15,7 +15,7 @@ const of = (members: readonly Member[], votersOutgoing: readonly Member[] = []):
 })
 const many = (count: number) => Array.from({ length: count }, (_, at) => member(`n${at}`))
 
-describe('a configuration is refused, in words', () => {
+describe('configurationProblem', () => {
   it.each<[string, Configuration]>([
     ['there are 65 members: at most 64 are allowed', of(many(65))],
     ["'a b' is not a node id (1 to 64 of A-Z a-z 0-9 . _ -)", of([member('a b')])],
@@ -28,27 +28,27 @@ describe('a configuration is refused, in words', () => {
       "the metadata of 'a' has 1025 characters: at most 1024 are allowed",
       of([member('a', { metadata: { zone: 'x'.repeat(1_000), rack: 'y'.repeat(17) } })]),
     ],
-  ])('%s', (problem, configuration) => {
+  ])('configurationProblem reports "%s"', (problem, configuration) => {
     expect(configurationProblem(configuration)).toBe(problem)
   })
 
-  it('and accepted up to each of the limits', () => {
+  it('configurationProblem accepts a configuration that is exactly at each limit', () => {
     const longest = { address: 'x'.repeat(255), metadata: { zone: 'x'.repeat(1_000), rack: 'y'.repeat(16) } }
     expect(configurationProblem(of(many(64), many(64)))).toBeNull()
     expect(configurationProblem(of([member('a', longest), member('b', { suffrage: 'learner' })]))).toBeNull()
   })
 })
 
-describe('the id of a node', () => {
-  it('is 1 to 64 letters, digits, dots, underscores and hyphens, and nothing around them', () => {
+describe('isNodeId', () => {
+  it('isNodeId accepts only 1 to 64 letters, digits, dots, underscores and hyphens', () => {
     for (const id of ['a', 'Node-1.eu_west', 'x'.repeat(64)]) expect(isNodeId(id), id).toBe(true)
     for (const id of ['', 'x'.repeat(65), 'a/b', ' a', 'a ', 'ä', 7, undefined])
       expect(isNodeId(id), `${id}`).toBe(false)
   })
 })
 
-describe('the members of a bootstrap list', () => {
-  it('are sorted by id, so that the order of the list says nothing, and vote unless it says otherwise', () => {
+describe('bootstrapConfiguration', () => {
+  it('bootstrapConfiguration sorts members by id, and makes them voters by default', () => {
     const list = ['c', 'a', 'b'].map((id) => ({ id, address: id, ...(id === 'b' && { suffrage: 'learner' as const }) }))
     const { members, votersOutgoing } = bootstrapConfiguration(list)
     expect(members.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual(['a voter', 'b learner', 'c voter'])
@@ -57,14 +57,14 @@ describe('the members of a bootstrap list', () => {
   })
 })
 
-describe('while voters leave (§6)', () => {
+describe('a joint configuration (§6)', () => {
   const joint = of([member('a'), member('b'), member('c', { address: 'new:1' })], [member('c'), member('d')])
 
-  it('the log goes to them too, and to nobody twice', () => {
+  it('peersOf includes the outgoing voters of a joint configuration, without duplicates', () => {
     expect(peersOf(joint, 'a')).toEqual(['b', 'c', 'd'])
   })
 
-  it('they are found, and the new facts of a member count before its old ones', () => {
+  it("findMember finds outgoing voters, and prefers a member's new entry over its outgoing one", () => {
     expect(findMember(joint, 'd')?.id).toBe('d')
     expect(findMember(joint, 'c')?.address).toBe('new:1')
     expect(findMember(joint, 'x')).toBeNull()

@@ -6,28 +6,28 @@ import { heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 const told = (term: number) => ({ type: 'timeoutNow', term }) as const
 const vote = (term: number) => ({ type: 'requestVoteResponse', term, voteGranted: true }) as const
 
-describe('a node that its leader tells to take over', () => {
-  it('does so although it has not heard that leader before', () => {
+describe('a node that receives TimeoutNow', () => {
+  it('a node campaigns on TimeoutNow even if it has not heard from that leader before', () => {
     const node = new SoloCore()
     node.receive('b', told(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2 })
   })
 
-  it('does so while it asks for pre-votes', () => {
+  it('a pre-candidate becomes a candidate on TimeoutNow', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.timeOut()
     node.receive('b', told(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2 })
   })
 
-  it('ignores what the same leader said in an earlier term', () => {
+  it('a follower ignores a TimeoutNow that its leader sent in an earlier term', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 3 }))
     node.receive('b', told(2))
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 3 })
   })
 
-  it('stays in the election that it holds already', () => {
+  it('a candidate ignores TimeoutNow and stays in its current election', () => {
     const node = new SoloCore()
     node.becomeCandidate()
     node.receive('b', told(1))
@@ -36,28 +36,28 @@ describe('a node that its leader tells to take over', () => {
 })
 
 describe('votes', () => {
-  it('H12: of the life before a restart are none, although rounds are counted from one again', () => {
+  it('H12: pre-votes granted before a restart are ignored, even though round numbers start at 1 again', () => {
     const node = new SoloCore({ currentTerm: 5 })
     node.timeOut()
     for (const from of ['b', 'c']) node.receive(from, { type: 'preVoteResponse', term: 3, round: 1, voteGranted: true })
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('H5: are written once, however often the candidate asks', () => {
+  it('H5: a vote is persisted only once, however often the candidate requests it', () => {
     const node = new SoloCore()
     expect(node.receive('b', requestVote({ term: 1 })).hardState).toEqual({ currentTerm: 1, votedFor: 'b' })
     expect(node.receive('b', requestVote({ term: 1 })).hardState).toBeUndefined()
     expect(node.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('are known to the candidate by name, for who asks why nobody leads', () => {
+  it('a candidate tracks which nodes voted for it, for diagnosing a failed election', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     node.receive('d', vote(1))
     expect(node.state).toMatchObject({ role: 'candidate', votes: new Set(['a', 'd']) })
   })
 
-  it('for the term before still elect a node that asks for pre-votes again, and are none of those', () => {
+  it('late votes still elect a candidate that has returned to pre-vote, and do not count as pre-votes', () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     node.becomeCandidate(['b', 'c'])
     node.timeOut()
@@ -69,7 +69,7 @@ describe('votes', () => {
 })
 
 describe('a candidate with a slow disk', () => {
-  it('gives the others a whole timeout from when its requests leave', () => {
+  it('a candidate with a slow disk waits a full election timeout from when its vote requests are sent', () => {
     const node = new SoloCore()
     node.persistence = 'later'
     node.becomeCandidate()
@@ -80,8 +80,8 @@ describe('a candidate with a slow disk', () => {
   })
 })
 
-describe('followers whose leader ended the connection', () => {
-  it('ask one after the other, by their ids, half a heartbeat interval apart', () => {
+describe('followers after the leader resets the connection', () => {
+  it('after the leader resets its connections, followers campaign in id order, half a heartbeat interval apart', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c', 'd', 'e'] })
     cluster.elect('c')
     for (const [turn, id] of ['a', 'b', 'd', 'e'].entries()) {
@@ -95,7 +95,7 @@ describe('followers whose leader ended the connection', () => {
 })
 
 describe('a learner whose leader is silent', () => {
-  it('gives it up at the election timeout, and does not campaign', () => {
+  it('a learner clears a silent leader at the election timeout, and does not campaign', () => {
     const node = new SoloCore({ voters: ['b', 'c'], learners: ['a'] })
     node.receive('b', heartbeat({ term: 1 }))
     node.tick(node.state.electionDeadline - 1)

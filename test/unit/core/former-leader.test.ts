@@ -11,8 +11,8 @@ function settledLeader(): SoloCore {
   return leader
 }
 
-describe('freshness of a state whose node led until now', () => {
-  it('counts from the last sure contact with a quorum, not from before it led', () => {
+describe('freshness of a former leader', () => {
+  it("a former leader's freshness is measured from its last confirmed contact with a quorum", () => {
     const leader = settledLeader()
     leader.clock += 300_000
     const { currentTerm: term } = leader.state
@@ -23,7 +23,7 @@ describe('freshness of a state whose node led until now', () => {
     expect(freshness(leader.state, leader.clock)).toBe(25)
   })
 
-  it('waits for what this leader had committed and not applied yet', () => {
+  it("a former leader's freshness is unknown until it has applied everything that it committed", () => {
     const leader = settledLeader()
     const { currentTerm: term } = leader.state
     leader.applies = 'later'
@@ -36,7 +36,7 @@ describe('freshness of a state whose node led until now', () => {
     expect(freshness(leader.state, leader.clock)).toBe(5)
   })
 
-  it('H63: is unknown if nothing of its own term was committed', () => {
+  it("H63: a former leader's freshness is unknown if it committed nothing in its own term", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     const { currentTerm: term } = leader.state

@@ -20,19 +20,19 @@ function leaderWithFullTable(): SoloCore {
   return leader
 }
 
-it('a full table takes no new origin while all its answers may be needed, but a new boot of a known one', () => {
+it("a full forwardOrigins table rejects a new origin if nothing is evictable, but accepts a known origin's new boot", () => {
   const leader = leaderWithFullTable()
   expect([isAnswered(leader, 'c'), isAnswered(leader, 'b', 2)]).toEqual([false, true])
 })
 
-it('a full table forgets the node that left first, and only for a member', () => {
+it('a full forwardOrigins table evicts the node that was removed first, and only to admit a member', () => {
   const leader = leaderWithFullTable()
   for (const id of ['b', 'x9', 'x5']) forgetAnswers(leader, id)
   expect([isAnswered(leader, 'stranger'), isAnswered(leader, 'c')]).toEqual([false, true])
   expect(['b', 'x1', 'x5', 'x9'].filter((id) => !leader.state.forwardOrigins.has(id))).toEqual(['x9'])
 })
 
-it('a new leadership begins with an empty table', () => {
+it('a re-elected leader starts with an empty forwardOrigins table', () => {
   const leader = leaderWithFullTable()
   leader.receive('b', heartbeat({ term: 2 }))
   leader.becomeLeader()

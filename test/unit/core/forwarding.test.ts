@@ -21,7 +21,7 @@ const ask = (leader: SoloCore, fields: Partial<ProposeRequest> & { number: numbe
 }
 
 describe('a forwarded proposal', () => {
-  it('is appended, and answered with its index and term before it is durable', () => {
+  it('the leader appends a forwarded proposal, and responds with its index and term before it is durable', () => {
     const leader = leaderOf()
     leader.persistence = 'later'
     expect(ask(leader, { number: 1 })).toMatchObject([
@@ -29,7 +29,7 @@ describe('a forwarded proposal', () => {
     ])
   })
 
-  it('H115: that comes twice is taken once and answered alike, also after others, and when the leader stepped down', () => {
+  it('H115: a duplicate forwarded proposal is appended once and gets the same response, even after the leader steps down', () => {
     const leader = leaderOf()
     const first = ask(leader, { number: 1 })
     ask(leader, { number: 2 })
@@ -40,7 +40,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 1', 'forward 2'])
   })
 
-  it('with a number below one already taken is refused, for good', () => {
+  it("a forwarded proposal with a lower number than an accepted one is permanently rejected as 'reordered'", () => {
     const leader = leaderOf()
     ask(leader, { number: 2 })
     expect(ask(leader, { number: 1 })).toMatchObject([{ number: 1, refusal: 'reordered' }])
@@ -48,7 +48,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 2'])
   })
 
-  it('H115: that was refused is refused again, though it would be taken now', () => {
+  it('H115: a duplicate of a rejected forwarded proposal is rejected again, even if it could be accepted now', () => {
     const leader = leaderOf()
     leader.budgetBytes = 0
     expect(ask(leader, { number: 1 })).toMatchObject([{ refusal: 'overloaded' }])
@@ -57,7 +57,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: 2 })).toMatchObject([{ refusal: null }])
   })
 
-  it('H124: that is larger than what every member accepts is refused, and at the bound it is taken', () => {
+  it("H124: a forwarded command is accepted up to entryBytes, and rejected as 'tooLarge' beyond that", () => {
     const leader = new SoloCore({ entryBytes: 10 })
     leader.becomeLeader()
     leader.sent = []
@@ -69,7 +69,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toHaveLength(2)
   })
 
-  it('H115: of a node that was taken out since gets no answer when a copy comes, and takes no room', () => {
+  it("H115: the leader drops a removed node's cached responses, and ignores duplicates of its forwarded proposals", () => {
     const leader = leaderOf()
     ask(leader, { number: 1 })
     forgetAnswers(leader, 'b')
@@ -79,7 +79,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 1', 'forward 2'])
   })
 
-  it('H131: for a term that this node does not remember leading gets no answer: an old disk may have taken it', () => {
+  it('H131: after a disk rollback, a node ignores a forwarded proposal for a term that it may have led', () => {
     const leader = new SoloCore()
     const older = structuredClone(leader.durable)
     leader.becomeLeader()
@@ -90,7 +90,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: 1 })).toEqual([])
   })
 
-  it('H115: that may have been taken before a restart or in an earlier leadership gets no answer', () => {
+  it('H115: a node ignores a forwarded proposal that it may have appended before a restart or in an earlier term', () => {
     const leader = leaderOf()
     ask(leader, { number: 1 })
     leader.crash()
@@ -106,7 +106,7 @@ describe('a forwarded proposal', () => {
     expect(ask(again, { number: 1 })).toEqual([])
   })
 
-  it('of an earlier boot of its origin gets no answer; a new boot begins with an empty memory', () => {
+  it("the leader ignores forwarded proposals from an origin's earlier boot, and restarts numbering for a new boot", () => {
     const leader = leaderOf()
     ask(leader, { number: 7, boot: 2 })
     expect(ask(leader, { number: 8, boot: 1 })).toEqual([])
@@ -114,13 +114,13 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 7', 'forward 1'])
   })
 
-  it('of one origin says nothing about those of another', () => {
+  it('the leader tracks forwarded proposal numbers separately for each origin', () => {
     const leader = leaderOf()
     ask(leader, { number: 5 }, 'b')
     expect(ask(leader, { number: 1 }, 'c')).toMatchObject([{ refusal: null }])
   })
 
-  it('is remembered within the window and not below it', () => {
+  it('the leader repeats its response to a duplicate within FORWARD_WINDOW, and ignores older duplicates', () => {
     for (const [back, answers] of [
       [FORWARD_WINDOW - 1, 1],
       [FORWARD_WINDOW, 0],
@@ -135,7 +135,7 @@ describe('a forwarded proposal', () => {
     }
   })
 
-  it('the memory of an origin is bounded by the window, also when numbers leap', () => {
+  it('the leader caches at most FORWARD_WINDOW responses per origin, even when the numbers jump', () => {
     const leader = leaderOf()
     for (let number = 1; number <= FORWARD_WINDOW + 50; number++) ask(leader, { number, commands: [new Uint8Array(1)] })
     const answers = () => leader.state.forwardOrigins.get('b')?.answers.size
@@ -145,7 +145,7 @@ describe('a forwarded proposal', () => {
     expect(ask(leader, { number: FORWARD_WINDOW })).toEqual([])
   })
 
-  it('H37: is taken at most once and in order, however it is doubled and reordered', () => {
+  it('H37: forwarded proposals are appended at most once and in order, however they are duplicated or reordered', () => {
     const property = fc.property(fc.array(fc.integer({ min: 1, max: 12 }), { maxLength: 60 }), (numbers) => {
       const leader = leaderOf()
       const answers = new Map<number, unknown>()
@@ -161,7 +161,7 @@ describe('a forwarded proposal', () => {
   })
 })
 
-describe('the origin of a forward', () => {
+describe('a follower that forwards proposals', () => {
   function follower(): SoloCore {
     const node = new SoloCore({ currentTerm: 3 })
     node.receive('b', heartbeat({ term: 3 }))
@@ -169,7 +169,7 @@ describe('the origin of a forward', () => {
     return node
   }
 
-  it('names the term of the leader that it means, its boot, and a number that rises by one', () => {
+  it("a follower tags each forwarded proposal with the leader's term, its own boot and a consecutive number", () => {
     const node = follower()
     node.propose('x', 'y')
     node.propose('z')
@@ -182,7 +182,7 @@ describe('the origin of a forward', () => {
     expect(sent[0]?.message.commands.map(text)).toEqual(['x', 'y'])
   })
 
-  it('hears what became of it, but nothing of an earlier boot', () => {
+  it("a follower reports the leader's response to a forwarded proposal, but ignores responses for an earlier boot", () => {
     const node = follower()
     const response = {
       type: 'proposeResponse',

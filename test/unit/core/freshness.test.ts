@@ -6,8 +6,8 @@ import { append, entriesOf, heartbeat, heartbeatResponse, SoloCore } from '../..
 const UNKNOWN = Number.POSITIVE_INFINITY
 const SUSPENDED_MS = 60_000
 
-describe('the age of a state', () => {
-  it('is not known by a part of what the leader had committed', () => {
+describe('freshness', () => {
+  it("a follower's freshness is unknown until it has applied everything that the leader had committed", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.applies = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 2 }))
@@ -19,7 +19,7 @@ describe('the age of a state', () => {
     expect(freshness(node.state, 60)).toBe(20)
   })
 
-  it('H117: is not known by what was sent before the machine of this follower was suspended', () => {
+  it("H117: a follower's freshness is unknown if the echoed timestamp predates a suspension of its machine", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.clock = 60
     node.receive('b', heartbeat({ term: 1 }))
@@ -28,7 +28,7 @@ describe('the age of a state', () => {
     expect(freshness(node.state, 60)).toBe(UNKNOWN)
   })
 
-  it('H117: is not known by what this leader sent before its machine was suspended', () => {
+  it("H117: a leader's freshness ignores responses to heartbeats sent before its machine was suspended", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -42,7 +42,7 @@ describe('the age of a state', () => {
     expect(freshness(leader.state, leader.clock)).toBe(0)
   })
 
-  it('is counted from the newest clock that the leader got, of the newest boot', () => {
+  it("the leader echoes the latest timestamp from a follower's latest boot", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)

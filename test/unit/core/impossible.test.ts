@@ -33,7 +33,7 @@ const received = (meta: SnapshotMeta, now = 0) => {
   return { type: 'snapshotReceived', now, source: { from: 'b', term: 2, addedAt: 0, transfer: 1 }, meta } as const
 }
 
-describe('a driver that says what can’t be stops the node', () => {
+describe('invalid events from the driver', () => {
   const persisted = (index: number) => ({ type: 'persisted', now: 0, hardState: null, index, epoch: 0 }) as const
 
   it.each<[string, () => unknown]>([
@@ -59,12 +59,12 @@ describe('a driver that says what can’t be stops the node', () => {
         node.step(received(snapshotOf(9, 3)))
       },
     ],
-  ])('%s', (message, run) => {
+  ])('an invalid driver event fails the assertion "%s"', (message, run) => {
     expect(run).toThrow(message)
   })
 })
 
-describe('a peer that breaks the rules of Raft stops the node', () => {
+describe('peers that violate the Raft protocol', () => {
   const withGap = [...entriesOf(3, 2), ...entriesOf(5, 2)]
   const noMembers: LogEntry = { index: 3, term: 2, type: 'configuration', timestamp: 0, data: new Uint8Array([9]) }
 
@@ -87,12 +87,12 @@ describe('a peer that breaks the rules of Raft stops the node', () => {
       'entry 3 is a configuration',
       () => follower().receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: [noMembers] })),
     ],
-  ])('%s', (message, run) => {
+  ])('a protocol violation by a peer fails the assertion "%s"', (message, run) => {
     expect(run).toThrow(message)
   })
 })
 
-describe('a store that holds what can’t be stops the start', () => {
+describe('inconsistent stored state', () => {
   const restored: RestoredState = {
     hardState: { currentTerm: 2, votedFor: null },
     firstIndex: 4,
@@ -111,18 +111,18 @@ describe('a store that holds what can’t be stops the start', () => {
     ['the snapshot of 7 is within the log that begins after 3 and ends at 6', { lastIncludedIndex: 7 }],
     ['entry 4 belongs to a run of a term', { termRuns: [{ first: 5, term: 2 }] }],
     ['entry 5 is a configuration', { configurationEntries: entriesOf(5, 2) }],
-  ])('%s', (message, wrong) => {
+  ])('starting from an inconsistent store fails the assertion "%s"', (message, wrong) => {
     expect(start({})).not.toThrow()
     expect(start(wrong)).toThrow(message)
   })
 
-  it('but not one whose snapshot ends with the log, or whose log is empty', () => {
+  it('the core starts from a store whose snapshot covers the whole log, or whose log is empty', () => {
     expect(start({ lastIncludedIndex: 6 })).not.toThrow()
     expect(start({ lastIndex: 3, termRuns: [] })).not.toThrow()
   })
 })
 
-describe('within the core', () => {
+describe('internal preconditions', () => {
   const coreOf = ({ options, boot, state }: SoloCore): Core => {
     return { options: { ...options, boot }, rules: RULES, state, output: new Output() }
   }
@@ -159,12 +159,12 @@ describe('within the core', () => {
     ],
     ['commitIndex rises within the log: 1', follower, (core) => setCommitIndex(core, 1)],
     ['commitIndex rises within the log: 3', follower, (core) => setCommitIndex(core, 3)],
-  ])('%s', (message, nodeOf, act) => {
+  ])('an invalid internal call fails the assertion "%s"', (message, nodeOf, act) => {
     const core = coreOf(nodeOf())
     expect(() => act(core)).toThrow(message)
   })
 
-  it('a term is led once, and only if it began in this boot', () => {
+  it('becomeLeader fails an assertion for a term that the node has already led, or that began before this boot', () => {
     for (const led of [{ ledTerm: 1 }, { forgottenTerm: 1 }]) {
       const node = candidate()
       for (const id of ['a', 'b']) node.state.grants.add(id)

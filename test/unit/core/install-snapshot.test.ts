@@ -32,8 +32,8 @@ function installing(): SoloCore {
   return node
 }
 
-describe('a snapshot that is received', () => {
-  it('is a sign of life of the leader, chunk by chunk', () => {
+describe('receiving a snapshot', () => {
+  it('each snapshot chunk counts as leader contact and resets the election timer', () => {
     const node = follower()
     node.tick(90)
     node.receive('b', chunk({ sizeBytes: 9 }))
@@ -41,14 +41,14 @@ describe('a snapshot that is received', () => {
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(190)
   })
 
-  it('of a leader of the past is refused, and our term tells it so', () => {
+  it('a follower rejects a snapshot from a stale leader, and responds with its own term', () => {
     const node = follower()
     node.receive('b', chunk({ term: 2 }))
     expect(node.last('installSnapshotResponse')).toMatchObject({ term: 3, outcome: 'refused' })
     expect(node.state.leaderId).toBeNull()
   })
 
-  it('with members that make no sense is refused, and the leader is a leader all the same', () => {
+  it('a follower rejects a snapshot with an invalid configuration, but still accepts the sender as leader', () => {
     const node = follower()
     for (const voters of [[], ['b', 'b']]) {
       node.receive('b', chunk({ meta: { ...META, configuration: configurationOf(voters) } }))
@@ -57,7 +57,7 @@ describe('a snapshot that is received', () => {
     expect(node.state).toMatchObject({ leaderId: 'b', installing: null })
   })
 
-  it('makes a candidate of its term a follower, with an Output of its own', () => {
+  it('a pre-candidate becomes a follower on a snapshot chunk with a higher term', () => {
     const node = follower()
     node.timeOut()
     const term = node.state.currentTerm
@@ -65,7 +65,7 @@ describe('a snapshot that is received', () => {
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: term + 1, leaderId: 'b' })
   })
 
-  it('at or below commitIndex is ignored: its state is behind ours, and the leader hears how far we are (H54)', () => {
+  it("a follower skips a snapshot at or below its commitIndex, and responds 'installed' (H54)", () => {
     const node = follower([1, 1, 1, 2, 2, 3])
     node.receive('b', append({ term: 3, prevLogIndex: 6, prevLogTerm: 3, leaderCommit: 6 }))
     node.receive('b', chunk())
@@ -74,7 +74,7 @@ describe('a snapshot that is received', () => {
     expect(node.state.installing).toBeNull()
   })
 
-  it('whose last entry is in the log commits up to there, and drops nothing that follows (H54)', () => {
+  it("a follower that has a snapshot's last entry commits up to it, and keeps the entries that follow (H54)", () => {
     const node = follower([1, 1, 1, 2, 2, 3])
     node.receive('b', chunk())
     expect(node.last('installSnapshotResponse')).toMatchObject({ outcome: 'installed', index: 5 })
@@ -82,7 +82,7 @@ describe('a snapshot that is received', () => {
     expect(node.state.log).toMatchObject({ baseIndex: 0, lastIndex: 6 })
   })
 
-  it('is acknowledged behind the writes of the entries that it proves', () => {
+  it('a follower acknowledges a snapshot that its log covers only after those entries are durable', () => {
     const node = follower([])
     node.persistence = 'later'
     node.receive('b', append({ term: 3, prevLogIndex: 0, prevLogTerm: 0, entries: entriesOf(1, 1, 1, 1, 2, 2) }))
@@ -92,7 +92,7 @@ describe('a snapshot that is received', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject({ outcome: 'installed', index: 5 })
   })
 
-  it('is discarded at its end when the log got there meanwhile', () => {
+  it('a follower discards a fully received snapshot if its log has caught up in the meantime', () => {
     const node = follower()
     node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 1, entries: entriesOf(4, 2, 2) }))
     const source = { from: 'b', term: 3, addedAt: 0, transfer: 1 }
@@ -101,7 +101,7 @@ describe('a snapshot that is received', () => {
     expect(node.state).toMatchObject({ commitIndex: 5, installing: null })
   })
 
-  it('is kept by one who campaigns, until a leader asks for it again', () => {
+  it('a campaigning node keeps a fully received snapshot without installing it', () => {
     const node = follower()
     node.timeOut()
     const source = { from: 'b', term: 3, addedAt: 0, transfer: 1 }
@@ -110,7 +110,7 @@ describe('a snapshot that is received', () => {
     expect(node.state.installing).toBeNull()
   })
 
-  it('is installed whoever leads by then, and only the leader of this term is answered', () => {
+  it('a follower installs a received snapshot even after a leader change, but does not respond to the old leader', () => {
     const node = follower()
     const source = { from: 'b', term: 3, addedAt: 0, transfer: 1 }
     node.receive('c', heartbeat({ term: 4 }))
@@ -122,8 +122,8 @@ describe('a snapshot that is received', () => {
   })
 })
 
-describe('while a snapshot is installed', () => {
-  it('AppendEntries are answered busy, count as leader contact, and change no index', () => {
+describe('during a snapshot install', () => {
+  it("during a snapshot install, AppendEntries gets a 'busy' response, counts as leader contact, and changes no index", () => {
     const node = installing()
     node.tick(50)
     const before = structuredClone(node.state.log)
@@ -133,21 +133,21 @@ describe('while a snapshot is installed', () => {
     expect(node.state).toMatchObject({ commitIndex: 0, leaderContactAt: 50 })
   })
 
-  it('a heartbeat confirms its round, and commits nothing', () => {
+  it("during a snapshot install, a heartbeat's round is confirmed, but nothing is committed", () => {
     const node = installing()
     node.receive('b', heartbeat({ term: 3, prevLogIndex: 3, prevLogTerm: 1, leaderCommit: 3, round: 7 }))
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 7 })
     expect(node.state.commitIndex).toBe(0)
   })
 
-  it('it does not campaign, not even when it is told to', () => {
+  it('during a snapshot install, a follower does not campaign, even on TimeoutNow', () => {
     const node = installing()
     node.tick(1_000)
     node.receive('b', { type: 'timeoutNow', term: 3 })
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 3, preVoteRound: 0 })
   })
 
-  it('another snapshot is answered busy, and one that the log holds as ever', () => {
+  it("during a snapshot install, another snapshot gets 'busy', unless the log already covers it", () => {
     const node = installing()
     node.sent = []
     node.receive('b', chunk({ transfer: 2, meta: { ...META, lastIncludedIndex: 9 } }))
@@ -157,7 +157,7 @@ describe('while a snapshot is installed', () => {
     expect(node.state.commitIndex).toBe(0)
   })
 
-  it('a new term comes and a vote is given, by the log as it still is', () => {
+  it('during a snapshot install, a follower adopts a new term and votes based on its current log', () => {
     const node = installing()
     node.tick(200)
     node.receive('c', requestVote({ term: 4, lastLogIndex: 3, lastLogTerm: 1 }))
@@ -167,7 +167,7 @@ describe('while a snapshot is installed', () => {
     expect(node.take('installSnapshotResponse')).toEqual([])
   })
 
-  it('an older snapshot of its own becomes durable, and nothing is forgotten for it (H119)', () => {
+  it('during a snapshot install, completing an older local snapshot does not compact the log (H119)', () => {
     const node = follower([1, 1, 1])
     node.receive('b', append({ term: 3, prevLogIndex: 3, prevLogTerm: 1, leaderCommit: 3 }))
     node.receive('b', chunk())
@@ -179,7 +179,7 @@ describe('while a snapshot is installed', () => {
     expect(node.state).toMatchObject({ snapshotIndex: 5, compactableIndex: 5 })
   })
 
-  it('a write that was under way counts for the log that is gone', () => {
+  it('a log write that completes after a snapshot install does not advance persistedIndex', () => {
     const node = follower([])
     node.persistence = 'later'
     node.receive('b', append({ term: 3, prevLogIndex: 0, prevLogTerm: 0, entries: entriesOf(1, 1, 1) }))
@@ -191,8 +191,8 @@ describe('while a snapshot is installed', () => {
   })
 })
 
-describe('when a snapshot is installed', () => {
-  it('the log is empty behind it, all of it is committed, applied and durable, and the leader hears it', () => {
+describe('after a snapshot install', () => {
+  it('a snapshot install empties the log, advances all indexes to the snapshot, and notifies the leader', () => {
     const node = installing()
     node.sent = []
     node.completeInstall()
@@ -211,14 +211,14 @@ describe('when a snapshot is installed', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject(answer)
   })
 
-  it('its configuration is in force, with the index that it has in the log (H59)', () => {
+  it("an installed snapshot's configuration takes effect at its original log index (H59)", () => {
     const node = installing()
     node.completeInstall()
     expect(node.state.log.configurations).toEqual([{ index: 4, configuration: META.configuration }])
     expect(node.state.quorum.incoming).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  it('learners and outgoing voters of its configuration are what they are in it', () => {
+  it("an installed snapshot's joint configuration keeps its learners and outgoing voters", () => {
     const node = follower()
     const joint = { ...configurationOf(['a', 'b'], ['d']), votersOutgoing: configurationOf(['b', 'c']).members }
     node.receive('b', chunk({ meta: { ...META, configuration: joint } }))
@@ -227,7 +227,7 @@ describe('when a snapshot is installed', () => {
     expect(node.state.log.configurations.at(-1)?.configuration).toEqual(joint)
   })
 
-  it('a voter that is a learner in it campaigns no more, and a learner that is a voter in it may', () => {
+  it("an installed snapshot's configuration can demote a voter or promote a learner, which decides whether it campaigns", () => {
     const voter = follower()
     voter.receive('b', chunk({ meta: { ...META, configuration: configurationOf(['b', 'c'], ['a']) } }))
     voter.completeInstall()
@@ -239,7 +239,7 @@ describe('when a snapshot is installed', () => {
     expect(learner.state.role).toBe('preCandidate')
   })
 
-  it('entries that conflict with it are gone, and the next ones follow it', () => {
+  it('a snapshot install discards conflicting entries, and replication continues after the snapshot', () => {
     const node = follower([1, 1, 1, 1, 1, 1])
     node.receive('b', chunk())
     node.completeInstall()
@@ -248,14 +248,14 @@ describe('when a snapshot is installed', () => {
     expect(node.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 6 })
   })
 
-  it('the election timer begins anew', () => {
+  it('completing a snapshot install resets the election timer', () => {
     const node = installing()
     node.tick(500)
     node.completeInstall()
     expect(node.state.electionDeadline).toBeGreaterThanOrEqual(600)
   })
 
-  it('a restart begins behind it', () => {
+  it('a follower restarts from the index and configuration of an installed snapshot', () => {
     const node = installing()
     node.completeInstall()
     node.crash()
@@ -264,7 +264,7 @@ describe('when a snapshot is installed', () => {
     expect(node.state.log.configurations).toEqual([{ index: 4, configuration: META.configuration }])
   })
 
-  it('and its content is not what it should be, nothing was replaced, and the leader is told', () => {
+  it("a failed snapshot install leaves the log intact, and the follower responds 'refused'", () => {
     const node = installing()
     node.sent = []
     node.failInstall()
@@ -276,8 +276,8 @@ describe('when a snapshot is installed', () => {
   })
 })
 
-describe('the answers to chunks', () => {
-  it('go to the leader of the term that they are of', () => {
+describe('responses to snapshot chunks', () => {
+  it("a follower acknowledges a snapshot chunk only while still in the sender's term", () => {
     const node = follower()
     node.receive('b', chunk({ sizeBytes: 9 }))
     node.failInstall()
@@ -292,8 +292,8 @@ describe('the answers to chunks', () => {
   })
 })
 
-describe('the end of a snapshot', () => {
-  it('of which the log has got everything meanwhile is told to the leader, and nothing is replaced', () => {
+describe('completing a snapshot transfer', () => {
+  it("a follower whose log caught up during a snapshot transfer discards the snapshot and responds 'installed'", () => {
     const node = follower()
     node.receive('b', append({ term: 3, entries: entriesOf(1, 1, 1, 1, 2, 2), leaderCommit: 5 }))
     node.sent = []
@@ -303,7 +303,7 @@ describe('the end of a snapshot', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject({ outcome: 'installed', index: 5, transfer: 1 })
   })
 
-  it('shows how fresh the state is, if the leader had committed no more when it last told', () => {
+  it('a snapshot install establishes freshness if the snapshot covers the last known leaderCommit', () => {
     const node = installing()
     node.clock = 60
     node.receive('b', heartbeat({ term: 3, leaderCommit: 5, echoBoot: 1, echoMs: 40 }))
@@ -313,7 +313,7 @@ describe('the end of a snapshot', () => {
   })
 })
 
-describe('the answer to a chunk', () => {
+describe("the leader's handling of InstallSnapshot responses", () => {
   const leading = (): SoloCore => {
     const disk = { hardState: { currentTerm: 3, votedFor: null }, baseIndex: 5, baseTerm: 3, log: [] }
     const leader = new SoloCore({ disk })
@@ -324,7 +324,7 @@ describe('the answer to a chunk', () => {
   }
   const answer = { type: 'installSnapshotResponse', term: 4, addedAt: 0, transfer: 1, offset: 0, index: 0 } as const
 
-  it('ends the transfer only when the peer refuses', () => {
+  it("the leader aborts a snapshot transfer on 'refused', but not on 'continue' or 'busy'", () => {
     const leader = leading()
     for (const outcome of ['continue', 'busy'] as const) {
       leader.receive('b', { ...answer, outcome })
@@ -334,7 +334,7 @@ describe('the answer to a chunk', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ transfer: 0, transferPauseMs: 100 })
   })
 
-  it('that claims more than the leader has is none, and one that claims all of it is one', () => {
+  it("the leader ignores an 'installed' response beyond its log, and accepts one at its last index", () => {
     const leader = leading()
     leader.receive('b', { ...answer, outcome: 'installed', index: 7 })
     expect(leader.state.progress.get('b')?.matchIndex).toBe(0)

@@ -26,7 +26,7 @@ const meta = {
   configuration,
 }
 
-describe('a state in which something impossible holds stops the node, which says what', () => {
+describe('checkState', () => {
   it.each<[string, (state: CoreState) => Partial<CoreState>]>([
     ['persistedIndex 4 is in the log up to 3', () => ({ persistedIndex: 4 })],
     ['commitIndex 4 is in the log up to 3', () => ({ commitIndex: 4 })],
@@ -53,18 +53,18 @@ describe('a state in which something impossible holds stops the node, which says
         transfer: { id: 1, to: 'b', kind: 'order', startedAt: 0, toldAt: null },
       }),
     ],
-  ])('%s', (message, broken) => {
+  ])('checkState detects a violation of "%s"', (message, broken) => {
     const state = leaderState()
     expect(() => checkState(state)).not.toThrow()
     expect(() => checkState({ ...state, ...broken(state) })).toThrow(message)
   })
 
-  it('a follower may install a snapshot, and lead nothing', () => {
+  it('checkState accepts a follower that is installing a snapshot', () => {
     expect(() => checkState({ ...followerState(), installing: { source: noTransfer, meta } })).not.toThrow()
   })
 })
 
-describe('an event that takes back what must stand stops the test, which says what', () => {
+describe('checkStep', () => {
   it.each<[string, (state: CoreState) => Partial<CoreState>]>([
     ['currentTerm never falls', () => ({ currentTerm: 1 })],
     ['a vote never changes within its term', () => ({ votedFor: 'c' })],
@@ -75,20 +75,20 @@ describe('an event that takes back what must stand stops the test, which says wh
     ['matchIndex of b never falls', ({ progress }) => ({ progress: lowered(progress) })],
     ['a leader steps down to follower', () => ({ role: 'candidate' })],
     ['a leader steps down to follower', () => ({ role: 'preCandidate' })],
-  ])('%s', (message, after) => {
+  ])('checkStep detects a violation of "%s"', (message, after) => {
     const state = leaderState()
     const before = summarize(state)
     expect(() => checkStep(before, state)).not.toThrow()
     expect(() => checkStep(before, { ...state, ...after(state) })).toThrow(message)
   })
 
-  it('the base of the log never falls', () => {
+  it("checkStep detects a decrease of the log's baseIndex", () => {
     const state = leaderState()
     const before = { ...summarize(state), baseIndex: 1 }
     expect(() => checkStep(before, state)).toThrow('the base of the log never falls')
   })
 
-  it('a leader only appends (figure 3)', () => {
+  it('checkStep rejects log truncation on a leader, but allows it on a follower (figure 3)', () => {
     const node = new SoloCore()
     node.becomeLeader()
     node.propose('never committed')
@@ -99,14 +99,14 @@ describe('an event that takes back what must stand stops the test, which says wh
     expect(() => checkStep(before, follower)).not.toThrow()
   })
 
-  it('a follower campaigns before it leads', () => {
+  it('checkStep detects a follower that becomes leader without campaigning', () => {
     const state = leaderState()
     const before = { ...summarize(state), role: 'follower' } as const
     expect(() => checkStep(before, state)).toThrow('a follower campaigns before it leads')
     expect(() => checkStep({ ...before, currentTerm: 1 }, state)).not.toThrow()
   })
 
-  it('another term brings another vote, a compaction keeps what was committed, and a new session begins at 0', () => {
+  it('checkStep allows a new vote in a new term, compaction, and a matchIndex reset in a new replication session', () => {
     const state = leaderState()
     const before = summarize(state)
     expect(() => checkStep({ ...before, currentTerm: 1, votedFor: 'b' }, state)).not.toThrow()

@@ -34,21 +34,24 @@ function run(cluster: CoreCluster, ms: number, { lost, held }: { lost?: Match; h
 const termOf = (cluster: CoreCluster): number | undefined => cluster.leader?.state.currentTerm
 const cutOff = (cluster: CoreCluster): readonly NodeId[] => peersWithoutEntries(cluster.node('a').state, 100)
 
-describe('a leader whose large messages get lost', () => {
-  it.each([[['a', 'b', 'c']], [['a', 'b', 'c', 'd', 'e']]])('hands over after two election timeouts: %j', (voters) => {
-    const cluster = ledByA(voters)
-    cluster.node('a').propose(LARGE)
-    run(cluster, 200, { lost: largeAt('a') })
-    expect(cluster.leader?.id).toBe('a')
-    run(cluster, 200, { lost: largeAt('a') })
-    expect(termOf(cluster)).toBe(2)
-    expect(cluster.leader?.id).not.toBe('a')
-    cluster.leader?.propose(LARGE)
-    run(cluster, 5_000, { lost: largeAt('a') })
-    expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([2, 3])
-  })
+describe('a leader whose large messages are lost', () => {
+  it.each([[['a', 'b', 'c']], [['a', 'b', 'c', 'd', 'e']]])(
+    'a leader whose large messages are lost transfers leadership after two election timeouts (voters %j)',
+    (voters) => {
+      const cluster = ledByA(voters)
+      cluster.node('a').propose(LARGE)
+      run(cluster, 200, { lost: largeAt('a') })
+      expect(cluster.leader?.id).toBe('a')
+      run(cluster, 200, { lost: largeAt('a') })
+      expect(termOf(cluster)).toBe(2)
+      expect(cluster.leader?.id).not.toBe('a')
+      cluster.leader?.propose(LARGE)
+      run(cluster, 5_000, { lost: largeAt('a') })
+      expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([2, 3])
+    },
+  )
 
-  it('hands over as well where they wedge a connection, when that has ended', () => {
+  it('a leader whose connections are blocked by large messages transfers leadership once they close', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 6_000, { held: BULK })
@@ -59,7 +62,7 @@ describe('a leader whose large messages get lost', () => {
     expect(termOf(cluster)).toBe(2)
   })
 
-  it('hands over to the voter with the longest log, since no other could win', () => {
+  it('a leader whose large messages are lost transfers to the voter with the longest log', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 10, { lost: (packet) => isLarge(packet) && packet.to === 'b' })
@@ -68,7 +71,7 @@ describe('a leader whose large messages get lost', () => {
     expect([cluster.leader?.id, termOf(cluster)]).toEqual(['c', 2])
   })
 
-  it('stays, and names the peer, if the others are no quorum without it', () => {
+  it('a leader whose large messages are lost stays and reports the peer, if the others have no quorum without it', () => {
     const cluster = ledByA()
     cluster.crash('c')
     cluster.node('a').propose(LARGE)
@@ -76,7 +79,7 @@ describe('a leader whose large messages get lost', () => {
     expect([termOf(cluster), cluster.node('a').transfers, cutOff(cluster)]).toEqual([1, [], ['b']])
   })
 
-  it('stays, and names the follower until entries arrive again, if only that one loses them', () => {
+  it('if only one follower loses large messages, the leader stays and reports it until entries arrive again', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 3_000, { lost: largeAt('c') })
@@ -85,7 +88,7 @@ describe('a leader whose large messages get lost', () => {
     expect(cutOff(cluster)).toEqual([])
   })
 
-  it('hands over less and less often if all links lose them, at last once a minute', () => {
+  it('if all links lose large messages, leadership transfers back off to once a minute', () => {
     const cluster = ledByA()
     const terms = [0, 1, 2, 3, 4, 5].map(() => {
       const before = termOf(cluster) ?? 0
@@ -102,8 +105,8 @@ describe('a leader whose large messages get lost', () => {
   })
 })
 
-describe('a leader whose entries only take long', () => {
-  it('stays on a slow line, also after a connection ended early on', () => {
+describe('a leader whose entries are only delayed', () => {
+  it('a leader on a slow link keeps its leadership, even after an early connection close', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 150, { held: BULK })
@@ -114,7 +117,7 @@ describe('a leader whose entries only take long', () => {
     expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([1, 2])
   })
 
-  it('stays while the disks of its followers are slow, and blames no network when one of them dies', () => {
+  it('a leader whose followers have slow disks stays, and reports no network fault when one of them crashes', () => {
     const cluster = ledByA()
     for (const id of ['b', 'c']) cluster.node(id).persistence = 'later'
     cluster.node('a').propose(LARGE)
@@ -126,8 +129,8 @@ describe('a leader whose entries only take long', () => {
   })
 })
 
-describe('a large forward without an answer', () => {
-  it('makes the leader test its links, and hand over if they lose the test, too', () => {
+describe('an unanswered large forwarded proposal', () => {
+  it('an unanswered large forward makes the leader test its links with a padded no-op, and transfer if that is lost too', () => {
     const cluster = ledByA()
     cluster.node('b').propose(LARGE)
     run(cluster, 150, { lost: largeAt('a') })
@@ -136,7 +139,7 @@ describe('a large forward without an answer', () => {
     expect(termOf(cluster)).toBe(2)
   })
 
-  it("costs one test and no election if the fault is the follower's", () => {
+  it("unanswered large forwards cause one link test and no election if the follower's link is at fault", () => {
     const cluster = ledByA()
     for (let round = 0; round < 20; round++) {
       cluster.node('b').propose(LARGE)
@@ -145,7 +148,7 @@ describe('a large forward without an answer', () => {
     expect([termOf(cluster), cluster.checks.committedIndex, cutOff(cluster)]).toEqual([1, 2, ['b']])
   })
 
-  it('costs a test of 16 KiB at most, once in five seconds, if the line is only slow', () => {
+  it('unanswered large forwards on a slow link cause at most one 16 KiB link test every five seconds', () => {
     const cluster = ledByA()
     for (let round = 0; round < 18; round++) {
       cluster.node('b').propose('x'.repeat(100_000))
@@ -159,7 +162,7 @@ describe('a large forward without an answer', () => {
     ['is small', 'x'.repeat(255), ofType('proposeRequest'), undefined],
     ['was answered after all', LARGE, () => false, undefined],
     ['comes while nobody could take over', LARGE, isLarge, 'c'],
-  ])('is not followed up if it %s', (_, command, lost, down) => {
+  ])('a forwarded proposal triggers no link test if it %s', (_, command, lost, down) => {
     const cluster = ledByA()
     if (down !== undefined) cluster.crash(down)
     cluster.run(100)

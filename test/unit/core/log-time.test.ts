@@ -68,7 +68,7 @@ function followerAt(timestamp: number, options: ConstructorParameters<typeof Sol
 }
 
 describe('log time of a new leader', () => {
-  it('goes on from the newest entry that it got, whatever its own monotonic clock says', () => {
+  it("a new leader continues log time from its latest entry, regardless of its monotonic clock's value", () => {
     const node = new TimedCore({ currentTerm: 1 })
     node.clock = 500_000
     const [entry] = entriesOf(1, 1)
@@ -79,7 +79,7 @@ describe('log time of a new leader', () => {
 })
 
 describe('log time', () => {
-  it('begins with the wall clock', () => {
+  it('log time starts at the wall clock time', () => {
     const node = new TimedCore({ voters: ['a'] })
     node.wrongByMs = 5_000
     node.lookAtClocks()
@@ -87,7 +87,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.right + 5_000)
   })
 
-  it('goes on with the monotonic clock, whichever way the wall clock jumps, and nothing is left of a jump that comes back', () => {
+  it('log time follows the monotonic clock, unaffected by temporary wall clock jumps in either direction', () => {
     for (const jumpMs of [HOUR, -HOUR, 1_500, -1_500]) {
       const node = settled()
       node.wrongByMs = jumpMs
@@ -101,7 +101,7 @@ describe('log time', () => {
     }
   })
 
-  it('jumps to a wall clock that stays ahead for five minutes, and says by how much', () => {
+  it('log time jumps to a wall clock that stays ahead for five minutes, and reports the jump', () => {
     const node = settled()
     node.wrongByMs = HOUR
     node.lookAtClocks()
@@ -113,7 +113,7 @@ describe('log time', () => {
     expect(node.jumps).toEqual([HOUR])
   })
 
-  it('is drawn to a wall clock that stays a little ahead, a tenth faster than the monotonic clock', () => {
+  it('log time runs 10 % faster to catch up with a wall clock that stays slightly ahead', () => {
     const node = settled()
     node.wrongByMs = 9_000
     node.lookAtClocks()
@@ -127,7 +127,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.right + 9_000)
   })
 
-  it('never stands still while the wall clock is behind: it goes a tenth slower until they meet', () => {
+  it('log time runs 10 % slower, without stopping, until it meets a wall clock that is behind', () => {
     const node = settled()
     node.wrongByMs = -9_000
     node.lookAtClocks()
@@ -141,7 +141,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.right - 9_000)
   })
 
-  it('passes at the right pace when entries are much less than a millisecond apart', () => {
+  it('log time does not drift when entries are much less than a millisecond apart', () => {
     const node = settled()
     const before = node.time() - node.clock
     for (let at = 0; at < 400; at++) {
@@ -151,7 +151,7 @@ describe('log time', () => {
     expect(node.time() - node.clock).toBe(before)
   })
 
-  it('goes on without a gap when another node begins to lead, whatever its wall clock says', () => {
+  it("log time is continuous across a leader change, regardless of the new leader's wall clock", () => {
     for (const wrongByMs of [HOUR, -HOUR]) {
       const node = followerAt(EPOCH)
       node.wrongByMs = wrongByMs
@@ -161,7 +161,7 @@ describe('log time', () => {
     }
   })
 
-  it('lets a new leader try its wall clock for as long, too', () => {
+  it('a new leader also waits five minutes before log time follows its wall clock', () => {
     const node = followerAt(EPOCH)
     node.wrongByMs = HOUR
     node.pass(HOUR)
@@ -173,7 +173,7 @@ describe('log time', () => {
     expect(Math.abs(node.time() - node.right - HOUR)).toBeLessThanOrEqual(1)
   })
 
-  it('survives timestamps of the far future, and still passes', () => {
+  it('log time keeps advancing after a timestamp in the far future', () => {
     const node = followerAt(EPOCH + 1_000 * HOUR)
     node.becomeLeader()
     const from = node.time()
@@ -183,7 +183,7 @@ describe('log time', () => {
     expect(passed).toBeLessThanOrEqual(HOUR)
   })
 
-  it('H127: log time is not lowered by the truncation of the entry that carried it', () => {
+  it('H127: log time does not go backwards when the entry that carried it is truncated', () => {
     const node = followerAt(EPOCH + 8_000)
     node.receive('c', append({ term: 2, entries: entriesOf(1, 2) }))
     node.becomeLeader()
@@ -198,7 +198,7 @@ describe('log time', () => {
     expect(node.time()).toBe(8_000 + node.right)
   })
 
-  it('goes on from the wall clock after a start, at once, so that nothing new ends early', () => {
+  it('after a restart, log time resumes immediately from the wall clock, so that nothing new expires early', () => {
     const node = followerAt(EPOCH)
     node.crash()
     node.start()
@@ -211,7 +211,7 @@ describe('log time', () => {
     expect(node.jumps).toEqual([])
   })
 
-  it('says how long an old log was left alone', () => {
+  it('after a long downtime, the core reports the gap as a jump in log time', () => {
     const node = followerAt(EPOCH)
     node.crash()
     node.start()
@@ -221,7 +221,7 @@ describe('log time', () => {
     expect(Math.abs((node.jumps[0] as number) - 24 * HOUR)).toBeLessThanOrEqual(1)
   })
 
-  it('is not what old entries say that a follower catches up on', () => {
+  it('old entries that a follower catches up on do not set log time back', () => {
     const day = 24 * HOUR
     for (const [term, leaderCommit] of [
       [1, 1],
@@ -235,7 +235,7 @@ describe('log time', () => {
     }
   })
 
-  it('does not follow a wall clock that runs away', () => {
+  it('log time does not follow a wall clock that runs much too fast', () => {
     const node = settled()
     const from = node.time()
     for (let at = 0; at < 60; at++) {

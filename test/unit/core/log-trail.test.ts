@@ -42,7 +42,7 @@ function termOf({ baseIndex, baseTerm, terms }: Model, index: number): number | 
 }
 
 describe('LogTrail', () => {
-  it('says of every index what a plain array of terms says', () => {
+  it('LogTrail agrees with a plain array of terms after any appends, truncations and compactions', () => {
     const property = fc.property(bases, steps, ([baseIndex, baseTerm], sequence) => {
       const trail = emptyTrail(baseIndex, baseTerm)
       const model: Model = { baseIndex, baseTerm, terms: [] }
@@ -69,7 +69,7 @@ describe('LogTrail', () => {
     fc.assert(property, { numRuns: 200 })
   })
 
-  it('holds a run for each term, not for each entry', () => {
+  it('LogTrail stores one run per term, not one per entry', () => {
     const trail = emptyTrail(0, 0)
     for (let index = 1; index <= 1_000; index++)
       appendRun(trail, { first: index, last: index, term: Math.ceil(index / 250) })
@@ -81,7 +81,7 @@ describe('LogTrail', () => {
     ])
   })
 
-  it('refuses a gap, an overlap, a term that falls, and a truncation of what it does not hold', () => {
+  it('LogTrail rejects gaps, overlaps, decreasing terms, and truncation outside the log', () => {
     const trail = emptyTrail(5, 2)
     appendRun(trail, { first: 6, last: 8, term: 3 })
     expect(() => appendRun(trail, { first: 10, last: 10, term: 3 })).toThrow(/follow 8/)
@@ -95,7 +95,7 @@ describe('LogTrail', () => {
     expect(lastTerm(trail)).toBe(2)
   })
 
-  it('drops the configurations of truncated entries and keeps the bootstrap one', () => {
+  it('truncateFrom drops the configurations of truncated entries, and keeps the bootstrap configuration', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4]) trail.configurations.push({ index, configuration })
@@ -106,7 +106,7 @@ describe('LogTrail', () => {
     expect(trail.configurations.map(({ index }) => index)).toEqual([0])
   })
 
-  it('keeps the configuration in force at its base, and those behind it', () => {
+  it('compactUpTo keeps the configuration in effect at baseIndex and all later ones', () => {
     const trail = emptyTrail(0, 0)
     const configuration = { members: [], votersOutgoing: [] }
     for (const index of [0, 2, 4, 6]) trail.configurations.push({ index, configuration })
@@ -119,7 +119,7 @@ describe('LogTrail', () => {
     expect(trail.configurations.map(({ index }) => index)).toEqual([4])
   })
 
-  it('compacts up to its last entry and no further, and never twice', () => {
+  it('compactUpTo accepts the last index, and rejects an index that is beyond it or already compacted', () => {
     const trail = emptyTrail(0, 0)
     appendRun(trail, { first: 1, last: 3, term: 2 })
     expect(() => compactUpTo(trail, 4)).toThrow(/entry 4 is in the log 1\.\.3/)
@@ -128,7 +128,7 @@ describe('LogTrail', () => {
     expect(() => compactUpTo(trail, 3)).toThrow(/entry 3 is in the log 4\.\.3/)
   })
 
-  it('finds a conflict only where it holds an entry of another term', () => {
+  it('hasConflict is true only if the log has an entry with the same index and a different term', () => {
     const trail = emptyTrail(0, 0)
     appendRun(trail, { first: 1, last: 2, term: 1 })
     appendRun(trail, { first: 3, last: 4, term: 2 })
@@ -157,7 +157,7 @@ function compare(trail: LogTrail, model: Model): void {
   }
 }
 
-it('finds where each term begins among entries, wherever they begin', () => {
+it('termRunsOf returns the first index of each term, for entries that start at any index', () => {
   const entries = [2, 2, 5, 5, 5, 6].map((term, at) => ({ index: 4 + at, term }))
   const runs = [
     { first: 4, term: 2 },

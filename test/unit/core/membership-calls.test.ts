@@ -32,15 +32,15 @@ function leader(): SoloCore {
   return node
 }
 
-describe('a node that is asked for a change', () => {
-  it('and knows no leader says so: the client asks again', () => {
+describe('a follower that is asked for a membership change', () => {
+  it('a membership change gets a retry result on a node that knows no leader', () => {
     const node = new SoloCore()
     const id = node.change('add', ['d'])
     expect(node.changes).toEqual([{ type: 'retry', id }])
     expect(node.take('membershipRequest')).toEqual([])
   })
 
-  it('passes on one at a time', () => {
+  it("a follower forwards one membership change at a time, and rejects a second as 'pending'", () => {
     const node = follower()
     node.change('add', ['d'])
     const id = node.change('add', ['e'])
@@ -48,7 +48,7 @@ describe('a node that is asked for a change', () => {
     expect(node.take('membershipRequest')).toHaveLength(1)
   })
 
-  it('repeats the same request once in an election timeout, while nobody answers', () => {
+  it('a follower resends an unanswered membership request once per election timeout', () => {
     const node = follower()
     node.change('add', ['d'])
     const [first] = node.take('membershipRequest')
@@ -61,7 +61,7 @@ describe('a node that is asked for a change', () => {
     expect(repeated).toEqual([first, first])
   })
 
-  it('tells the leader when its client gave up, and only then', () => {
+  it('a follower forwards a cancellation once, and only for its pending membership change', () => {
     const node = follower()
     const id = node.change('add', ['d'])
     node.sent = []
@@ -73,7 +73,7 @@ describe('a node that is asked for a change', () => {
     expect(node.take('membershipRequest')).toEqual([])
   })
 
-  it('hands on what became of it, in the words of the leader', () => {
+  it("a follower reports the progress and outcome of a membership change from the leader's responses", () => {
     const configuration = { members: [LEARNER], votersOutgoing: [] }
     const outcomes: [Partial<MembershipResponse>, object][] = [
       [
@@ -109,7 +109,7 @@ describe('a node that is asked for a change', () => {
     }
   })
 
-  it('ignores the answer to another request, and to one from before its restart', () => {
+  it('a follower ignores a membership response for another request or an earlier boot', () => {
     const node = follower()
     node.change('add', ['d'])
     node.receive('b', response({ number: 2, outcome: 'notLeader' }))
@@ -118,8 +118,8 @@ describe('a node that is asked for a change', () => {
   })
 })
 
-describe('a node that another one asks for a change', () => {
-  it('and doesn’t lead that term tells a member so, and a stranger also who leads which members', () => {
+describe('a node that receives a forwarded membership change', () => {
+  it("a non-leader answers a membership request with 'notLeader', and gives a non-member the leader and configuration", () => {
     const node = follower()
     node.receive('c', request())
     expect(node.last('membershipResponse')).toEqual(response({ outcome: 'notLeader' }))
@@ -131,14 +131,14 @@ describe('a node that another one asks for a change', () => {
     expect(lost.last('membershipResponse')).toEqual(response({ outcome: 'notLeader', configuration }))
   })
 
-  it('and led an earlier term takes nothing that was meant for that one', () => {
+  it('a leader rejects a membership request that was addressed to an earlier term', () => {
     const node = leader()
     node.receive('c', request({ term: 0 }))
     expect(node.last('membershipResponse').outcome).toBe('notLeader')
     expect(node.state.change).toBeNull()
   })
 
-  it('and leads gives a copy of a request the same answer, and an older one none', () => {
+  it('a leader repeats its response to a duplicate membership request, and ignores older requests', () => {
     const node = leader()
     const remove: MembershipChange = { type: 'remove', members: [LEARNER] }
     node.receive('c', request({ boot: 2, number: 5, change: remove }))
@@ -154,7 +154,7 @@ describe('a node that another one asks for a change', () => {
     expect(node.take('membershipResponse')).toHaveLength(1)
   })
 
-  it('never begins a request whose cancellation came first', () => {
+  it('a leader never starts a membership change whose cancellation arrived first', () => {
     const node = leader()
     node.receive('c', request({ change: null }))
     node.receive('c', request())
@@ -162,7 +162,7 @@ describe('a node that another one asks for a change', () => {
     expect(node.state.log.lastIndex).toBe(1)
   })
 
-  it('begins one again that the same node asked for in an earlier leadership: that one is over', () => {
+  it('a leader clears its record of forwarded membership requests when it steps down', () => {
     const node = leader()
     node.receive('c', request({ number: 5 }))
     expect(node.state.changeOrigins.size).toBe(1)
@@ -170,7 +170,7 @@ describe('a node that another one asks for a change', () => {
     expect(node.state.changeOrigins.size).toBe(0)
   })
 
-  it('remembers 256 of them. A former member makes room once it is answered; somebody who still waits does not', () => {
+  it('changeOrigins holds 256 nodes, and evicts a former member only after it has been answered', () => {
     const full = (answer: MembershipResponse | null) => {
       const node = leader()
       for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
@@ -185,7 +185,7 @@ describe('a node that another one asks for a change', () => {
     expect(changed.size).toBe(256)
   })
 
-  it('forgets no member, although it was answered', () => {
+  it('changeOrigins never evicts a current member, even after it has been answered', () => {
     const node = leader()
     for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
     node.state.changeOrigins.set('b', { boot: 1, number: 1, answer: response({}) })
@@ -193,7 +193,7 @@ describe('a node that another one asks for a change', () => {
     expect(node.state.changeOrigins.has('new')).toBe(false)
   })
 
-  it('tells it to ask again when it was silent for so long that it may have given up', () => {
+  it("a leader abandons a forwarded change and responds 'notLeader' when the requester stops repeating it", () => {
     const node = leader()
     node.receive('c', request({ change: { type: 'add', members: [{ ...LEARNER, suffrage: 'voter' }] } }))
     node.sent = []
@@ -206,8 +206,8 @@ describe('a node that another one asks for a change', () => {
   })
 })
 
-describe('a member that was taken out', () => {
-  it('gets no answer to a late copy of its proposal: nobody remembers any more whether it was taken', () => {
+describe('a removed member', () => {
+  it("the leader ignores a late duplicate of a removed member's proposal, because its cached response is gone", () => {
     const node = leader()
     node.receive('c', proposeRequest({ term: 1, number: 1 }))
     node.receive('c', proposeRequest({ term: 1, number: 1 }))
@@ -221,8 +221,8 @@ describe('a member that was taken out', () => {
   })
 })
 
-describe('a client of the leader', () => {
-  it('hears with each heartbeat how far a future voter is', () => {
+describe('a membership change requested on the leader', () => {
+  it("the leader reports a new voter's catch-up progress with each heartbeat", () => {
     const node = leader()
     const id = node.change('add', ['d'])
     for (const peer of ['b', 'c']) node.acknowledge(peer, 2)
@@ -234,7 +234,7 @@ describe('a client of the leader', () => {
     expect(node.changes.at(-1)).toEqual({ type: 'progress', id, member: 'd', matchIndex: 1, lastIndex: 2 })
   })
 
-  it('may give up its own change, and no other', () => {
+  it('cancelChange cancels only the local change with the matching id', () => {
     const node = leader()
     const id = node.change('add', ['d'])
     node.cancelChange(id + 1)
@@ -249,7 +249,7 @@ describe('a client of the leader', () => {
 })
 
 describe('a leader that steps down', () => {
-  it('tells its client that the next leader may finish the change', () => {
+  it("a pending membership change ends with 'steppedDown' when the leader steps down", () => {
     const node = leader()
     const id = node.change('add', ['d'])
     node.receive('c', heartbeat({ term: 2 }))
