@@ -1,4 +1,4 @@
-// Which configurations a cluster may have. A wrong one is refused in words, before anything is written.
+// Validation of configurations. An invalid one is rejected with a readable message before anything is written.
 import { bootstrapConfiguration, type Configuration, configurationProblem, type Member } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { findMember, isNodeId, peersOf } from '../../../src/core/configuration.js'

@@ -1,4 +1,5 @@
-// What the paper leaves to whoever builds it: old copies of messages, slow disks, and who asks first.
+// Election details that the paper leaves to the implementer: delayed duplicates, slow disks, and which node campaigns
+// first.
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
 import { heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'

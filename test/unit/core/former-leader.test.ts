@@ -1,9 +1,9 @@
-// How old the state of a node is that led until now (H121).
+// The freshness (state age) of a node that has just stopped being leader (H121).
 import { freshness } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { heartbeat, heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 
-/** A leader of term 1 whose no-op is committed. */
+/** Creates the leader of term 1 with its no-op committed. */
 function settledLeader(): SoloCore {
   const leader = new SoloCore()
   leader.becomeLeader()

@@ -1,4 +1,4 @@
-// H115: the table of nodes that have forwarded proposals is bounded, and only members get room in a full one.
+// H115: the table of nodes that have forwarded proposals is bounded. When it is full, only a member can evict an entry.
 import { expect, it } from 'vitest'
 import { forgetAnswers, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
 import { heartbeat, proposeRequest, SoloCore } from '../../support/solo-core.js'
@@ -8,7 +8,9 @@ function isAnswered(leader: SoloCore, from: string, boot = 1): boolean {
   return leader.take('proposeResponse').length > 0
 }
 
-/** It remembers an answer for member `b`, and for strangers `x1`, `x2` and so on. */
+/**
+ * Creates a leader whose table is full, with cached responses for member `b` and the non-members `x1`, `x2` and so on.
+ */
 function leaderWithFullTable(): SoloCore {
   const leader = new SoloCore()
   leader.becomeLeader()

@@ -1,4 +1,4 @@
-// Forwarded proposals: however often and in whatever order a transport delivers them, each is taken once (H37, H115).
+// Forwarded proposals: each is appended at most once, however the transport duplicates or reorders them (H37, H115).
 import fc from 'fast-check'
 import { FORWARD_WINDOW, type ProposeRequest } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'

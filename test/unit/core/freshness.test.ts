@@ -1,4 +1,4 @@
-// How old a node says that its state is, where a wrong answer would let a read miss what it must see.
+// The state age that a node reports, in cases where underestimating it would allow a stale read.
 import { freshness } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { append, entriesOf, heartbeat, heartbeatResponse, SoloCore } from '../../support/solo-core.js'

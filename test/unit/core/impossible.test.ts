@@ -1,5 +1,5 @@
-// What can't happen while driver, peers and core keep their rules. If it happens the node must stop before it lies to anybody, and say
-// what it found.
+// Situations that are impossible while the driver, the peers and the core follow their rules. If one occurs, the node
+// must stop before it sends anything wrong, and report what it found.
 import { configurationOf, diskOf } from '../../support/core-cluster.js'
 import { append, entriesOf, heartbeat, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 import { type LogEntry, Output, RaftCore, type RestoredState, RULES, type SnapshotMeta } from 'helios-raft/core'
@@ -18,7 +18,7 @@ function leader(options: SoloOptions = {}): SoloCore {
   return node
 }
 
-/** A follower of `b` in term 2, which has committed the first of two entries. */
+/** Creates a follower of `b` in term 2 that has committed the first of two entries. */
 function follower(): SoloCore {
   const node = new SoloCore({ disk: diskOf([1, 1], 2) })
   node.receive('b', append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, leaderCommit: 1 }))

@@ -1,5 +1,5 @@
-// A snapshot on its way into a follower: what the core decides about it, and what may happen while it is installed
-// (H54-H59). The bytes are the driver's.
+// A follower that receives a snapshot: what the core decides about it, and what may happen during the install
+// (H54-H59). The driver handles the bytes.
 import { type CoreEvent, freshness, type InstallSnapshot, type SnapshotMeta } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { configurationOf } from '../../support/core-cluster.js'
@@ -18,7 +18,7 @@ function chunk(fields: Partial<InstallSnapshot> = {}): InstallSnapshot {
   return installSnapshot({ term: 3, transfer: 1, meta: META, ...fields })
 }
 
-/** A follower in term 3 with the log 1:1 2:1 3:1, which lacks the entries of the snapshot. */
+/** Creates a follower in term 3 with the log 1:1 2:1 3:1 (index:term), which lacks the snapshot's last entries. */
 function follower(terms: readonly number[] = [1, 1, 1]): SoloCore {
   const node = new SoloCore({ terms, currentTerm: 3 })
   node.installs = 'later'

@@ -1,11 +1,11 @@
-// The checks that run in production after each event, and those that tests add between two events. Each must notice its own rule,
-// and say it: it is all that an operator has when a node stops.
+// The checks that run in production after each event, and those that tests add between events. Each must detect its own
+// violation and name it, because that message is all an operator has when a node stops.
 import { checkState, checkStep, type CoreState, summarize } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { diskOf } from '../../support/core-cluster.js'
 import { SoloCore } from '../../support/solo-core.js'
 
-/** A leader of term 2 with two old entries and its no-op, all of it committed and applied. */
+/** Returns the state of a leader of term 2 with two old entries and its no-op, all committed and applied. */
 function leaderState(): CoreState {
   const node = new SoloCore({ disk: diskOf([1, 1]) })
   node.becomeLeader()
@@ -13,7 +13,7 @@ function leaderState(): CoreState {
   return node.state
 }
 
-/** A follower with the same log. */
+/** Returns the state of a follower with the same log. */
 const followerState = (): CoreState => new SoloCore({ disk: diskOf([1, 1, 2], 2, 'b') }).state
 
 const noTransfer = { transfer: 0, addedAt: 0, term: 2, from: 'b' }
@@ -117,7 +117,7 @@ describe('checkStep', () => {
   })
 })
 
-/** As if `b` had acknowledged nothing; in a session that began at `addedAt`, if one is given. */
+/** Returns the progress with every matchIndex reset to 0, in a new replication session if `session` is given. */
 function lowered(progress: CoreState['progress'], session?: number): CoreState['progress'] {
   return new Map([...progress].map(([id, one]) => [id, { ...one, matchIndex: 0, session: session ?? one.session }]))
 }

@@ -1,4 +1,5 @@
-// H132: heartbeats pass and large messages don't. When a leader hands over for that, and when it must not.
+// H132: links that deliver heartbeats but drop large messages. Tests when the leader transfers leadership because of
+// that, and when it must not.
 import type { NodeId } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { peersWithoutEntries } from '../../../src/core/large-messages.js'
@@ -16,7 +17,7 @@ const largeAt =
     isLarge(packet) && (ids.includes(packet.from) || ids.includes(packet.to))
 const BULK = ofType('appendEntries', 'proposeRequest')
 
-/** Led by a, with an election timeout of 100 ms. */
+/** Creates a cluster led by a, with an election timeout of 100 ms. */
 function ledByA(voters = ['a', 'b', 'c']): CoreCluster {
   const cluster = new CoreCluster({ voters })
   cluster.elect('a')

@@ -1,23 +1,23 @@
-// Log time under clocks that are wrong, jump and stand still (H127).
+// Log time with clocks that are wrong, jump or stop (H127).
 import type { CoreEvent, Output } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { append, entriesOf, SoloCore } from '../../support/solo-core.js'
 
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
-/** How long a wall clock has to be steady. */
+/** How long a wall clock must be steady before log time follows it. */
 const TRIAL = 5 * MINUTE
-/** What a right clock says when `clock` is 0. */
+/** The correct wall time when `clock` is 0. */
 const EPOCH = 1_700_000_000_000
 
-/** A core with a wall clock that goes on with the monotonic one. */
+/** A core whose wall clock advances with its monotonic clock. */
 class TimedCore extends SoloCore {
-  /** How far the wall clock is wrong, ms. */
+  /** Error of the wall clock, in ms. */
   wrongByMs = 0
-  /** The jumps of log time, ms. */
+  /** Reported jumps of log time, in ms. */
   jumps: number[] = []
 
-  /** What a right clock says, in whole ms since EPOCH. */
+  /** The correct wall time, in whole ms since EPOCH. */
   get right(): number {
     return Math.round(this.clock)
   }
@@ -29,7 +29,7 @@ class TimedCore extends SoloCore {
     return output
   }
 
-  /** Lets time pass, during which the node looks at its clocks every ten seconds. */
+  /** Advances time, letting the node sample its clocks every ten seconds. */
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= 10_000) {
       this.clock += Math.min(left, 10_000)
@@ -37,19 +37,22 @@ class TimedCore extends SoloCore {
     }
   }
 
-  /** Any read brings both clocks. */
+  /** Makes the core sample both clocks, which every read event carries. */
   lookAtClocks(): void {
     this.read()
   }
 
-  /** The log time of a new entry, counted from EPOCH. */
+  /** Appends an entry and returns its log time, relative to EPOCH. */
   time(): number {
     this.propose('x')
     return (this.log.at(-1)?.timestamp ?? 0) - EPOCH
   }
 }
 
-/** The only voter leads, with a log whose time is right, and a wall clock that it has tried. */
+/**
+ * Creates a single-voter leader whose log time is correct and whose wall clock has been steady long enough to be
+ * trusted.
+ */
 function settled(): TimedCore {
   const node = new TimedCore({ voters: ['a'] })
   node.lookAtClocks()
@@ -60,7 +63,7 @@ function settled(): TimedCore {
   return node
 }
 
-/** A follower whose newest entry came just now. */
+/** Creates a follower that has just received an entry with the given timestamp. */
 function followerAt(timestamp: number, options: ConstructorParameters<typeof SoloCore>[0] = {}): TimedCore {
   const node = new TimedCore({ currentTerm: 1, ...options })
   node.receive('b', append({ term: 1, entries: entriesOf(1, 1).map((entry) => ({ ...entry, timestamp })) }))

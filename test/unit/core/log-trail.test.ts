@@ -1,4 +1,4 @@
-// LogTrail against a plain array of terms: whatever is appended, truncated and compacted, both say the same (§5.3).
+// Tests LogTrail against a plain array of terms. Both must agree after any appends, truncations and compactions (§5.3).
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {

@@ -1,5 +1,5 @@
-// How a change of the membership gets from the node that was asked to the leader, and its outcome back, over a network that loses,
-// doubles and reorders.
+// How a membership change is forwarded to the leader and its outcome returned, over a network that loses, duplicates
+// and reorders messages.
 import type { MembershipChange, MembershipRequest, MembershipResponse } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { heartbeat, proposeRequest, SoloCore } from '../../support/solo-core.js'
@@ -23,7 +23,7 @@ function follower(): SoloCore {
   return node
 }
 
-/** Leads term 1, and knows that its entry is committed. */
+/** Creates the leader of term 1 with its no-op committed. */
 function leader(): SoloCore {
   const node = new SoloCore()
   node.becomeLeader()
@@ -80,7 +80,7 @@ describe('a follower that is asked for a membership change', () => {
         { outcome: 'done', index: 7, configuration },
         { type: 'done', index: 7, configuration },
       ],
-      // No release sends that; the client would otherwise be told of a configuration that nobody knows.
+      // No release sends 'done' without a configuration. Retry, because there is no configuration to report.
       [{ outcome: 'done' }, { type: 'retry' }],
       [{ outcome: 'notLeader' }, { type: 'retry' }],
       [{ outcome: 'steppedDown' }, { type: 'retry' }],
@@ -100,7 +100,7 @@ describe('a follower that is asked for a membership change', () => {
       const id = node.change('add', ['d'])
       node.receive('b', response({ outcome: 'progress', member: 'd', index: 3, lastIndex: 9 }))
       node.receive('b', response(told))
-      // A copy of the answer comes too late.
+      // A duplicate response is ignored.
       node.receive('b', response(told))
       expect(node.changes).toEqual([
         { type: 'progress', id, member: 'd', matchIndex: 3, lastIndex: 9 },
