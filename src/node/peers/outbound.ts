@@ -1,6 +1,7 @@
-// Outgoing messages. Control messages go straight to the transport. Ranges of entries go through one lane per peer, in order: filled from
-// the cache or the store, cut to what a message may hold, and held while the peer's byte window is full. Never sends entries under a term
-// other than the one that they were requested in (H128), and never drops any silently.
+// Outgoing messages. Control messages go straight to the transport. Entry ranges pass through one ordered lane per
+// peer, where they are filled from the cache or the store, split to fit a message, and held while the peer's byte
+// window is full. Entries are never sent under a different term from the one they were requested in (H128), and never
+// dropped silently.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes, protocolOf } from '../../codec/message-codec.js'
 import type { AppendEntries, AppendRange, Envelope, InstallSnapshot, Message } from '../../core/messages.js'
@@ -15,8 +16,8 @@ import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
 
 /**
- * Entries up to this size are sent speculatively, and resent when in doubt, bytes. For larger ones the peer is asked first, because its
- * link may be slow.
+ * Payload size up to which entries are sent speculatively and resent when in doubt, in bytes. Above it, the peer is
+ * probed first, because its link may be slow.
  */
 export const CHEAP_BYTES: number = 4 * 1024
 
@@ -34,14 +35,16 @@ interface Lane {
   readonly peer: NodeId
   readonly term: Term
   readonly addedAt: LogIndex
-  /** Not sent yet, in order; bounded by the core's window of ranges. The first may be the rest of a larger range. */
+  /**
+   * Unsent ranges, in order; bounded by the core's in-flight window. The first may be the remainder of a larger range.
+   */
   readonly queue: AppendRange[]
-  /** Sent and not acknowledged: the last index, its term and the bytes of each message. */
+  /** Unacknowledged messages, each with its last index, that entry's term, and its size. */
   readonly inflight: { readonly last: LogIndex; readonly lastTerm: Term; readonly bytes: number }[]
   inflightBytes: number
   readonly roundTrip: RoundTrip
   isReading: boolean
-  /** The first index of the last probe that went without its entries; 0 for none. */
+  /** First index of the last probe that was sent without its entries; 0 if none. */
   askedBefore: LogIndex
 }
 
@@ -61,7 +64,7 @@ export class Outbound {
     return Math.min(settings.limits.appendBytes, transport.maxMessageBytes - messageOverheadBytes)
   }
 
-  /** Sends what may be sent now, in order; ranges only as far as window and cache allow. */
+  /** Sends the messages in order. Entry ranges are queued if the window is full or they must be read from the store. */
   send(envelopes: readonly Envelope[]): void {
     for (const { to, message } of envelopes) {
       if (message.type === 'appendRange') this.#enqueue(to, message)
@@ -69,12 +72,12 @@ export class Outbound {
     }
   }
 
-  /** Sends a chunk. Its sender decides how many are in flight. */
+  /** Sends a snapshot chunk. The caller limits how many are in flight. */
   sendSnapshot(to: NodeId, message: InstallSnapshot): void {
     this.#transmit(to, message)
   }
 
-  /** Something was acknowledged, or written, or leadership changed: continues with what was held back. */
+  /** Resumes sending queued ranges after an acknowledgement, a write or a leadership change. */
   pump(): void {
     for (const lane of this.#lanes.values()) {
       this.#noteAcknowledged(lane)
@@ -83,7 +86,7 @@ export class Outbound {
     }
   }
 
-  /** Sends nothing more. */
+  /** Stops sending permanently. */
   close(): void {
     this.#isClosed = true
     this.#lanes.clear()
@@ -107,8 +110,9 @@ export class Outbound {
   }
 
   /**
-   * The core is starting over with entries of which many may still be in flight. Returns whether that was dealt with here. A probe is sent
-   * after them: if it is answered and they are not, they were lost, and only then are they sent again.
+   * Avoids resending large entries that may still be in flight when the core rewinds. Sends an empty probe after them
+   * instead: only if the probe is answered and they are not are they considered lost and resent. Returns whether the
+   * range was handled here.
    */
   #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
     const sent = lane.inflight.at(-1)
@@ -126,7 +130,7 @@ export class Outbound {
     return true
   }
 
-  /** Probes without the entries. If the logs match there, the core asks for them again. */
+  /** Sends the probe without its entries. If the logs match at that point, the core requests the entries again. */
   #askBefore(lane: Lane, range: AppendRange): void {
     lane.queue.length = 0
     lane.askedBefore = range.first
@@ -134,8 +138,8 @@ export class Outbound {
   }
 
   /**
-   * The core asks whether its entries arrived, and the window is full. What fills the window may be lost, so the question goes first,
-   * and is about the last entry that was really sent.
+   * Sends the core's empty probe ahead of the ranges held by a full window, because the messages filling the window may
+   * have been lost. The probe refers to the last entry that was actually sent.
    */
   #askAtHeld(lane: Lane, range: AppendRange, { prevLogIndex, prevLogTerm }: AppendRange): void {
     this.#transmitEntries(lane, { ...range, prevLogIndex, prevLogTerm }, [])
@@ -168,8 +172,8 @@ export class Outbound {
   }
 
   /**
-   * Later ranges that also have to be read from the store are merged into the first, as many as fit in one message. While a peer lags, each
-   * turn adds a range of what it wrote. In separate messages, these would reach the peer no faster than later turns add new ones.
+   * Merges the following ranges that also need a store read into the first, up to one message's worth. While a peer
+   * lags, each turn queues another range, and sending those separately would never let it catch up.
    */
   #joinFirst(queue: AppendRange[], range: AppendRange): AppendRange {
     const { cache } = this.#context
@@ -187,7 +191,7 @@ export class Outbound {
     return joined
   }
 
-  /** Sends entries that are only in the store. Reading them takes a while. */
+  /** Reads uncached entries from the store and sends them. */
   async #fill(lane: Lane, range: AppendRange, lastStored: LogIndex): Promise<void> {
     lane.isReading = true
     const last = Math.min(range.last, lastStored)
@@ -195,8 +199,8 @@ export class Outbound {
       const entries = await this.#context.reader.read(range.first, last, this.#appendBytes)
       lane.isReading = false
       if (this.#isClosed || this.#lanes.get(lane.peer) !== lane) return
-      // Meanwhile the node may lead another term or none (H98, H128). Or the core has started over with the same entries, because the
-      // read took longer than the core waits for an answer: then these entries will do.
+      // During the read, this node may have lost or changed its leader term (H98, H128). Or the core may have timed out
+      // and requested the same entries again, in which case these are still usable.
       const maySend = this.#runtime.rules.maySendRange(this.#isCurrent(lane))
       const wanted = lane.queue[0]
       const isOfUse = wanted?.first === range.first && wanted.last >= wanted.first && maySend
@@ -208,13 +212,13 @@ export class Outbound {
     }
   }
 
-  /** Sends the first entries of a range, as many as one message holds, and keeps the rest at the front. */
+  /** Sends as many of a range's entries as fit in one message, and requeues the rest at the front. */
   #take(lane: Lane, range: AppendRange, entries: readonly LogEntry[]): boolean {
     const piece = this.#cut(entries)
     const tail = piece.at(-1)
     lane.queue.shift()
     if (tail === undefined) {
-      // Gone from the log meanwhile: the core decides what the peer gets instead.
+      // The entries have since been removed from the log. The core decides what to send instead.
       lane.queue.length = 0
       this.#runtime.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
       return false
@@ -255,12 +259,12 @@ export class Outbound {
       const isAlone = lane.inflight.length === 0
       lane.inflight.push({ last: tail.index, lastTerm: tail.term, bytes })
       lane.inflightBytes += bytes
-      // A range that serves as a probe is sent repeatedly: nobody knows which copy an answer is about.
+      // Don't time probes: they are retransmitted, so a response can't be matched to a particular send.
       const nowMs = this.#runtime.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
       else lane.roundTrip.forget()
     }
-    // The newest commitIndex of the same leadership: a range that was held doesn't have to carry a stale one.
+    // Use the latest commitIndex of this leader term, so that a queued range doesn't carry a stale one.
     const leaderCommit = Math.max(range.leaderCommit, this.#runtime.state.commitIndex)
     const message: AppendEntries = {
       type: 'appendEntries',
@@ -274,15 +278,15 @@ export class Outbound {
     this.#transmit(lane.peer, message)
   }
 
-  /** Whether the byte window has room. An empty one takes a message of any size. */
+  /** Whether the byte window has capacity. An empty window accepts a message of any size. */
   #hasRoom(lane: Lane): boolean {
     this.#noteAcknowledged(lane)
     return lane.inflight.length === 0 || lane.inflightBytes < this.#runtime.settings.limits.inflightBytes
   }
 
   /**
-   * Only a few messages at once are read from the store. While the core probes this limit doesn't apply: it has one range out at a time,
-   * and what is in flight ahead of it may be lost for good.
+   * Whether another message may be read from the store; only a few may be in flight. The limit doesn't apply while the
+   * core is probing, because it then has one range outstanding and earlier messages may be permanently lost.
    */
   #mayRead(lane: Lane): boolean {
     return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#runtime.clock.now())
@@ -306,7 +310,7 @@ export class Outbound {
     lane.roundTrip.answered(matchIndex, clock.now())
   }
 
-  /** Whether the node still leads the term of the lane, in the same replication session. */
+  /** Whether this node is still the leader in the lane's term and replication session. */
   #isCurrent({ peer, term, addedAt }: Lane): boolean {
     const { state } = this.#runtime
     return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.session === addedAt
@@ -326,7 +330,7 @@ export class Outbound {
     try {
       this.#runtime.options.transport.send(addresses.destination(to), message)
     } catch {
-      // The contract forbids exceptions. A message that the transport could not take is lost, which Raft tolerates.
+      // The transport contract forbids throwing. Treat the message as lost, which Raft tolerates.
     }
   }
 }
@@ -337,7 +341,10 @@ function payloadBytes(entries: readonly LogEntry[]): number {
   return bytes
 }
 
-/** While the core probes, what is in flight ahead of the probe may be lost for good: nothing else would ever make room. */
+/**
+ * Clears the window when the core starts probing. Messages sent before the probe may be permanently lost, and would
+ * otherwise occupy the window forever.
+ */
 function forgetInflight(lane: Lane): void {
   lane.inflight.length = 0
   lane.inflightBytes = 0
@@ -345,8 +352,8 @@ function forgetInflight(lane: Lane): void {
 }
 
 /**
- * The core started over at `first`: what was queued or in flight from there on will be sent again. A question that still waits for a
- * slow read is replaced by the next one, or questions would pile up for as long as the read hangs.
+ * Drops the queued and in-flight ranges from `first` onward, because the core has rewound and will resend them. A new
+ * empty probe replaces a queued one, so that probes don't pile up behind a hung read.
  */
 function supersede(lane: Lane, { first, last }: AppendRange): void {
   const tail = lane.queue.at(-1)

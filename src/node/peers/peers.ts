@@ -1,5 +1,5 @@
-// The entry point of this room: this node's identity, which peers it accepts, and what it sends. Creates the room's parts. No protocol rule
-// is decided here.
+// Entry point of this component, which owns this node's identity, the acceptance of peers, and outgoing messages.
+// Creates the component's parts. Contains no protocol rules.
 import type { Envelope, InstallSnapshot } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { NodeId } from '../../core/types.js'
@@ -17,7 +17,7 @@ import { Outbound } from './outbound.js'
 import { bootNumber } from './store-identity.js'
 import type { PeersRuntime, RefusedHello, Component } from '../runtime/runtime.js'
 
-/** Election timeouts after which a voter that can be reached should have answered a candidate. */
+/** Election timeouts within which a reachable voter is expected to answer a candidate. */
 export const DEAF_TIMEOUTS: number = 5
 
 type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
@@ -27,24 +27,26 @@ interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
   readonly error: { readonly message: string }
 }
 
-/** What `status()` says about the peers. */
+/** The peer information that `status()` reports. */
 export interface PeerFacts {
   readonly clusterId: string
-  /** Empty while there is none. */
+  /** Bootstrap nonce of the cluster; empty until it is known. */
   readonly foundingId: string
   /** A description of what this node is waiting for before it has a cluster; null if it isn't waiting. */
   readonly founding: string | null
-  /** There is no configuration, or it doesn't match the bootstrap list yet, so no leader is reported. */
+  /**
+   * Whether the leader goes unreported, because there is no configuration or it doesn't match the bootstrap list yet.
+   */
   readonly hidesLeader: boolean
-  /** The last peer that was refused, or null. */
+  /** Reason for the most recent peer refusal; null if there was none. */
   readonly lastRefusal: string | null
   /** Peers whose connection is up. */
   readonly connected: readonly NodeId[]
   /** Peers whose connection has been up for several election timeouts; none during the first start, which may just be slow. */
   readonly longConnected: readonly NodeId[]
-  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   readonly refusalOf: (peer: NodeId, withinMs: number) => RefusalFacts | null
-  /** Members under whose id a node with a later store is connected. */
+  /** Members whose connected node has a newer store than the one in the configuration. */
   readonly withLaterStore: readonly NodeId[]
   /** A peer's shortest recent heartbeat round trip, ms; null for none. */
   readonly roundTripMs: (peer: NodeId) => number | null
@@ -62,7 +64,7 @@ export class Peers implements Component {
   /** Null unless individual messages are traced. */
   readonly #traced: MessageSpans | null
 
-  /** @param stored - the identity that the store of this node holds */
+  /** @param stored - the identity held in this node's store */
   constructor(runtime: PeersRuntime, stored: StoreIdentity, log: Log) {
     const { messageSpans } = runtime.options
     const traced = messageSpans === null ? null : new MessageSpans(messageSpans)
@@ -83,7 +85,7 @@ export class Peers implements Component {
     this.#outbound = new Outbound(runtime, { identity, addresses, cache: log.cache, reader: log.reader, traced })
   }
 
-  /** What the transport is given. */
+  /** The `TransportLocal` to pass to the transport. */
   get local(): TransportLocal {
     return this.#inbound.local
   }
@@ -92,17 +94,19 @@ export class Peers implements Component {
     return this.#identity.clusterId
   }
 
-  /** This node leads the cluster that it is creating, and is adding its initial members. */
+  /** Whether this node is bootstrapping a cluster and still adding its initial members. */
   get isFounding(): boolean {
     return this.#founding.isUnderWay
   }
 
-  /** There is no configuration, or it doesn't match the bootstrap list yet, so no leader is reported. */
+  /**
+   * Whether the leader goes unreported, because there is no configuration or it doesn't match the bootstrap list yet.
+   */
   get hidesLeader(): boolean {
     return this.#founding.hidesLeader
   }
 
-  /** Whether the leader drops what this node forwards to it. */
+  /** Whether the leader would drop this node's forwarded requests, mistaking it for a member of another cluster. */
   get isTakenForStranger(): boolean {
     return this.#identity.isTakenForStranger
   }
@@ -130,7 +134,10 @@ export class Peers implements Component {
     }
   }
 
-  /** Lets the voters know that this member is back. A leader that found it gone would wait up to a second before it dials again. */
+  /**
+   * Notifies the voters that this member is back. Otherwise a leader that saw it go down would wait up to a second
+   * before redialling.
+   */
   announce(): void {
     const { configuration, options, isClosed } = this.#runtime
     const members = isClosed ? [] : (configuration?.members ?? [])
@@ -139,7 +146,7 @@ export class Peers implements Component {
       try {
         options.transport.announceTo?.(this.#addresses.placesOf(voter))
       } catch {
-        // The contract forbids exceptions. The leader will dial.
+        // The transport contract forbids throwing. The leader will redial anyway.
       }
     }
   }
@@ -150,12 +157,12 @@ export class Peers implements Component {
     this.#joining.begin()
   }
 
-  /** @param nextNumber - numbers the requests that this node makes as a member */
+  /** @param nextNumber - returns the next request number that this node uses as a member */
   rejoin(nextNumber: () => number): void {
     this.#joining.rejoin(nextNumber)
   }
 
-  /** Sends what may be sent now; ranges of entries as far as windows and cache allow. */
+  /** Sends the messages. Entry ranges are queued if the window is full or they must be read from the store. */
   send(envelopes: readonly Envelope[]): void {
     this.#outbound.send(envelopes)
   }
@@ -164,37 +171,37 @@ export class Peers implements Component {
     this.#outbound.sendSnapshot(to, message)
   }
 
-  /** Continues with what was held back. */
+  /** Resumes sending queued entry ranges. */
   pump(): void {
     this.#outbound.pump()
   }
 
-  /** This voter is about to promise a lease of that length: stores the promise first. */
+  /** Persists the lease duration that this voter is about to promise. */
   promise(leasePromiseMs: number): void {
     this.#log.writeIdentity(this.#identity.promised(leasePromiseMs))
   }
 
-  /** The cluster that this node created now has its initial members. */
+  /** Records that the bootstrap is complete: the new cluster has its initial members. */
   founded(): void {
     this.#log.writeIdentity(this.#identity.founded())
   }
 
-  /** Which of the core's changes may be announced while the cluster is being created. */
+  /** Returns the role and leader changes that may be announced; some are hidden during bootstrap. */
   newsOf(output: Output): Pick<Output, 'roles' | 'leader'> {
     return this.#founding.newsOf(output)
   }
 
-  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null {
     return this.#inbound.refusalOf(peer, withinMs)
   }
 
-  /** The largest message that a peer accepts; Infinity when it never said so. */
+  /** Returns the largest message that the peer accepts; Infinity if it hasn't reported a limit. */
   maxMessageBytesOf(peer: NodeId): number {
     return this.#identity.heardOf(peer)?.maxMessageBytes ?? Number.POSITIVE_INFINITY
   }
 
-  /** The newest version of the protocol that a peer speaks; null while no connection to it is up. */
+  /** Returns the newest protocol version that the peer supports; null while it isn't connected. */
   protocolOf(peer: NodeId): number | null {
     return this.#inbound.isConnected(peer) ? (this.#identity.heardOf(peer)?.maxVersion ?? null) : null
   }
@@ -206,6 +213,6 @@ export class Peers implements Component {
     this.#traced?.close()
   }
 
-  /** The log reads the entries for peers, and waits for its own reads. */
+  /** Resolves immediately. Store reads for peers go through the log component, which waits for them. */
   async idle(): Promise<void> {}
 }

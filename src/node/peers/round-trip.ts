@@ -1,33 +1,33 @@
-// How far away a peer is, measured by its shortest recent round trip: `RoundTrip` paces a peer that is catching up, and `AnswerTimes` feeds
-// the status.
+// Estimates the latency to each peer from its shortest recent round trip. `RoundTrip` paces a peer that is catching up,
+// and `AnswerTimes` feeds the status.
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 
-/** One more message may be in flight for each multiple of this in the shortest round trip, ms. */
+/** Round-trip time that allows one additional in-flight message, in ms. */
 const MS_PER_MESSAGE = 25
 
-/** After this time the round trip is measured again, ms: the route can get longer. */
+/** Age at which the round trip is measured again, since the route may have become slower, in ms. */
 const MEMORY_MS = 10_000
 
 /**
- * How many messages may be in flight to a peer that has to catch up. Over a long distance more of them cost nothing. Over a short one they
- * would only keep the peer, its disk and the reader of the store busier, and peers that keep up would have to wait.
+ * Sizes the in-flight window of a peer that is catching up. On a high-latency link, a larger window costs nothing. On a
+ * low-latency link it would only add load on the peer, its disk and the store reader, and delay the up-to-date peers.
  */
 export class RoundTrip {
-  /** The message whose answer is timed: where it ends, when it was sent, and whether nothing was in flight ahead of it. */
+  /** The message being timed: its end position, its send time, and whether it was the only one in flight. */
   #timed: { readonly end: number; readonly atMs: number; readonly isAlone: boolean } | null = null
   #shortestMs = Number.POSITIVE_INFINITY
   #measuredAtMs = Number.NEGATIVE_INFINITY
 
-  /** A message that ends at `end` is sent. `isAlone`: no earlier one is unanswered. */
+  /** Records the sending of a message that ends at `end`. `isAlone` means that no earlier message is unanswered. */
   sent(end: number, { nowMs, isAlone }: { readonly nowMs: number; readonly isAlone: boolean }): void {
     if (isAlone) this.#timed = null
     this.#timed ??= { end, atMs: nowMs, isAlone }
   }
 
   /**
-   * The peer has everything up to `end`. A message that was queued after others takes longer: it may lower the measured time, but never
-   * begin a new measurement, or the window would grow with the queue that it creates.
+   * Records that the peer has everything up to `end`. A message queued after others takes longer, so it may lower the
+   * estimate but never starts a new measurement. Otherwise the window would grow with the queue that it creates.
    */
   answered(end: number, nowMs: number): void {
     if (this.#timed === null || end < this.#timed.end) return
@@ -41,12 +41,12 @@ export class RoundTrip {
     }
   }
 
-  /** What was sent will be sent again, so its answer can't be timed. */
+  /** Cancels the timing, because the message will be resent and its response would be ambiguous. */
   forget(): void {
     this.#timed = null
   }
 
-  /** How many messages may be in flight: one until an answer was timed, and again when that was too long ago. */
+  /** Returns the number of messages that may be in flight. It is 1 while there is no recent measurement. */
   window(nowMs: number): number {
     return this.#isOld(nowMs) ? 1 : 1 + Math.floor(this.#shortestMs / MS_PER_MESSAGE)
   }
@@ -56,9 +56,9 @@ export class RoundTrip {
   }
 }
 
-/** The shortest time of two such spans counts, the current one and the one before it, ms. */
+/** Length of a measurement window, in ms. The minimum is taken over the current and the previous window. */
 const SPAN_MS = 5_000
-/** More than a cluster has members. */
+/** Maximum number of peers tracked. Exceeds the maximum cluster size. */
 const MAX_PEERS = 128
 
 interface Times {
@@ -68,13 +68,16 @@ interface Times {
 }
 
 /**
- * How long each peer takes to answer a heartbeat. An answer may have to wait for a write on the peer, so the shortest time of the last few
- * seconds counts.
+ * Tracks each peer's heartbeat round-trip time. A response may be delayed by a write on the peer, so the minimum over
+ * the last few seconds is used.
  */
 export class AnswerTimes {
   readonly #times = new BoundedMap<NodeId, Times>(MAX_PEERS)
 
-  /** The peer answered, at `now`, a heartbeat that was sent at `sentAt`. That time is meaningless if it comes from an earlier run of this node. */
+  /**
+   * Records a response at `now` to a heartbeat sent at `sentAt`. Ignores impossible times, which come from an earlier
+   * incarnation of this node.
+   */
   answered(peer: NodeId, sentAt: number, now: number): void {
     if (sentAt < 0 || sentAt > now) return
     const held = this.#times.get(peer)
@@ -87,7 +90,7 @@ export class AnswerTimes {
     this.#times.set(peer, { since: now, shortestBefore, shortest: now - sentAt })
   }
 
-  /** Null for a peer that has not answered lately. */
+  /** Returns the peer's shortest recent round trip; null if it hasn't responded recently. */
   shortestMs(peer: NodeId, now: number): number | null {
     const held = this.#times.get(peer)
     if (held === undefined || now - held.since >= 2 * SPAN_MS) return null

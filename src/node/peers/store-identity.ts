@@ -1,5 +1,5 @@
-// What a store says about its node and its cluster: the identity that it holds or begins with, and how to tell apart two stores, or
-// two runs of a node on one store.
+// The node and cluster identity kept in a store: how it is created and updated, and how to distinguish two stores, or
+// two incarnations of a node on one store.
 import type { Hello } from '../../codec/hello.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'
@@ -8,26 +8,26 @@ import { isSameMembers, votersOf } from '../../core/membership-change.js'
 import { RaftError } from '../../errors.js'
 import type { FixedOptions } from '../options/options.js'
 
-/** Hexadecimal digits of the wall clock, ms, that a store id begins with. */
+/** Number of leading hex digits in a store id that hold its creation time (wall clock, ms). */
 const TIME_DIGITS = 12
 
-/** A store id: the time at which the store was made, then random digits. */
+/** Builds a store id from the creation time followed by random digits. */
 export function makeStoreId(wallMs: number, random: string): string {
   return Math.floor(wallMs).toString(16).padStart(TIME_DIGITS, '0') + random.slice(0, 32 - TIME_DIGITS)
 }
 
 /**
- * The number of this run of the node, which distinguishes its forwards and reads from those of earlier runs. It also rises when a new store
- * replaces a lost one, although the boots of the new store are counted from 1 again (H66).
+ * Returns the number of this incarnation, which distinguishes its forwards and reads from those of earlier ones. It
+ * also increases when a new store replaces a lost one, even though the new store's boot count restarts at 1 (H66).
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
   return madeAt({ storeId }) + bootCount
 }
 
 /**
- * The boot count of the next start: one more, and at least the age of the store in seconds. With a plain counter, a restored disk would
- * reuse a number, and its leader would answer its forwards as it answered those of the forgotten run (H131). Seconds fit into 32 bits,
- * which may be all that a store keeps.
+ * Returns the next boot count: at least one more than the last, and at least the store's age in seconds. With a plain
+ * counter, a rolled-back disk would reuse a number, and the leader would answer its forwards with the responses meant
+ * for the lost incarnation (H131). Seconds fit into 32 bits, which may be all that a store keeps.
  */
 export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCount'>, wallMs: number): number {
   const madeAtMs = madeAt(identity)
@@ -36,25 +36,26 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
 }
 
 /**
- * What distinguishes this start from that of a copy of the store, which may have the same boot count: the readings of both clocks. The
- * monotonic one has fractions of a microsecond, and a simulation stays repeatable.
+ * Returns a token that distinguishes this process from a clone with the same boot count. It consists of both clock
+ * readings: the monotonic one has sub-microsecond resolution, and unlike random bytes they keep simulations
+ * deterministic.
  */
 export function makeRun(clock: Clock): Uint8Array {
   return new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer)
 }
 
-/** The run that a hello names, to be compared; '' for none. */
+/** Returns the incarnation token in a hello as a comparable string; '' if there is none. */
 export function runOf({ auth }: Pick<Hello, 'auth'>): string {
   return auth?.join() ?? ''
 }
 
-/** When the store was made, ms since 1970; 0 where its id does not say. */
+/** Returns the store's creation time in ms since the Unix epoch; 0 if its id doesn't encode one. */
 export function madeAt({ storeId }: Pick<StoreIdentity, 'storeId'>): number {
   const made = /^[0-9a-f]{12}/.exec(storeId)
   return made === null ? 0 : Number.parseInt(made[0], 16)
 }
 
-/** 128 random bits. Only randomness is independent of clock and seed, and a wiped disk must get a different id. */
+/** Returns 128 random bits in hex. A wiped disk must get a different id regardless of the clock and the seed. */
 export function randomId(): string {
   const bytes = globalThis.crypto.getRandomValues(new Uint8Array(16))
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
@@ -65,8 +66,9 @@ const PRIME = 0x100000001b3n
 const MASK = 0xffffffffffffffffn
 
 /**
- * A short name for a bootstrap list: FNV-1a, 64 bits, in hexadecimal; '' for no list. It tells lists apart, but does not protect
- * against forgery. Only sorted ids and suffrages count: with addresses a node that binds 0.0.0.0 would differ from its peers.
+ * Hashes a bootstrap list with 64-bit FNV-1a, in hex; '' for no list. The hash distinguishes lists but doesn't protect
+ * against forgery. It covers only the sorted ids and suffrages: with addresses included, a node that binds 0.0.0.0
+ * would disagree with its peers.
  */
 export function bootstrapDigest(bootstrap: Configuration | null): string {
   if (bootstrap === null) return ''
@@ -80,25 +82,30 @@ export function bootstrapDigest(bootstrap: Configuration | null): string {
 }
 
 /**
- * Replaces the list digest in the hello of a node that has set its damaged data aside and is waiting to be added. It differs from every
- * digest, so any node that is waiting to create a cluster refuses that node, in every release. Members have no digest, so they accept it.
+ * Sent instead of the bootstrap digest in the hello of a node that has quarantined its corrupt data and is waiting to
+ * be added. It differs from every real digest, so a node of any release that is waiting to bootstrap refuses the
+ * sender. Members have no digest, so they accept it.
  */
 export const LOST_DATA = 'lost-data'
 
 /** What `identityAtStart` needs from the store. */
 interface StoredIdentity {
   readonly identity: StoreIdentity | null
-  /** The configuration in force, according to the snapshot and log; null when the store does not belong to a member yet. */
+  /** The active configuration according to the snapshot and log; null if the store doesn't belong to a member yet. */
   readonly configuration: Configuration | null
 }
 
-/** The node that creates the cluster when all are present: the listed voter with the smallest id. */
+/**
+ * Returns the bootstrapping node, which creates the cluster once all are present: the listed voter with the smallest
+ * id.
+ */
 export function founderOf({ members }: Pick<Configuration, 'members'>): NodeId {
   return votersOf(members).toSorted()[0] ?? ''
 }
 
 /**
- * Whether the founder still has to add the listed members: it is alone, and was never told that the list is in force.
+ * Whether the bootstrapping node still has to add the listed members: it is the only voter, and never recorded the
+ * bootstrap as complete.
  */
 export function isStillFounding(
   { bootstrapDigest: digest, nodeId }: StoreIdentity,
@@ -113,10 +120,10 @@ export function isStillFounding(
 }
 
 /**
- * The identity of this boot: the stored one or a new one, with the boot counter raised. A store that knows its cluster no longer has
- * the digest of a bootstrap list, and no list changes that.
- * @throws RaftError RAFT_IDENTITY when the options name a different cluster from the store's, or a different list from the one that it is
- * bootstrapping with
+ * Returns the identity for this boot: the stored one with its boot count raised, or a new one. Once a store knows its
+ * cluster, it has no bootstrap digest, whatever list is given.
+ * @throws RaftError RAFT_IDENTITY when the options name a different cluster from the store's, or a different list from
+ * the one that it is bootstrapping with
  */
 export function identityAtStart(
   options: FixedOptions,
@@ -125,7 +132,7 @@ export function identityAtStart(
 ): StoreIdentity {
   const { id: nodeId, bootstrap, clusterId: given } = options
   const digest = bootstrapDigest(bootstrap)
-  // A joiner names no cluster before it has one: the cluster in its options is what it expects of others.
+  // A joining node has no cluster id until it joins. The one in its options is only what it expects from peers.
   const clusterId = bootstrap === null ? '' : (given ?? digest)
   const isFounder = bootstrap !== null && founderOf(bootstrap) === nodeId
   if (identity === null) {
@@ -140,19 +147,20 @@ export function identityAtStart(
     if (digest !== storedDigest) throw bootstrapError(options, storedDigest, digest)
     return { ...identity, nodeId, bootCount }
   }
-  // A store that keeps only what every store must keep has lost the digest: the founder's nonce may then be no more than an offer.
+  // A store that persists only the required fields has dropped the digest, so the bootstrapping node's nonce may be
+  // just an offer.
   const isOffer = isFounder && identity.bootstrapDigest === undefined
   const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
   if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
-  // Nothing has happened yet: another list may still be given, and make another member the founder. A nonce that may have been adopted is
-  // not offered again, or two clusters would look like one (H120).
+  // Bootstrap hasn't begun, so the list may still change and make another member the bootstrapping node. A nonce that
+  // may have been adopted is never offered again, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
   const nonce = isFounder ? offered || makeId() : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
 }
 
 function checkOwner(identity: StoreIdentity, { id, clusterId }: FixedOptions): void {
-  // Its votes belong to the other node: with two directories swapped, one id could vote twice in a term (H19).
+  // The stored votes belong to the other node. With two directories swapped, one id could vote twice in a term (H19).
   if (identity.nodeId !== undefined && identity.nodeId !== id) {
     throw identityError(
       `the store belongs to node '${identity.nodeId}' and the options say '${id}': use the directory of '${identity.nodeId}'`,
@@ -165,7 +173,10 @@ function checkOwner(identity: StoreIdentity, { id, clusterId }: FixedOptions): v
   )
 }
 
-/** The founding nonce of the cluster that a node belongs to; '' for none. A node that still has its list may offer one, but belongs to none yet. */
+/**
+ * Returns the bootstrap nonce of a node's cluster; '' if it has none. A node that still has a bootstrap digest may
+ * offer a nonce, but has no cluster yet.
+ */
 export function nonceOf({ nonce, bootstrapDigest }: Pick<StoreIdentity, 'nonce' | 'bootstrapDigest'>): string {
   return (bootstrapDigest ?? '') === '' ? nonce : ''
 }

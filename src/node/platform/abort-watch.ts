@@ -21,7 +21,7 @@ export function unwatchAbort(signal: AbortSignal, onAbort: OnAbort): void {
 class AbortWatch {
   readonly #signal: AbortSignal
   readonly #waiting = new Set<OnAbort>()
-  /** Each callback removes itself, and may remove others. */
+  /** Runs the callbacks. Each one unregisters itself, and may unregister others. */
   readonly #tell = (): void => {
     for (const onAbort of this.#waiting) onAbort(this.#signal.reason)
   }

@@ -10,14 +10,17 @@ export class AwakeWait {
     this.#lookedAt = now
   }
 
-  /** The wait at `now`, ms. If the last measurement is older than `standstillMs`, the wait restarts. */
+  /**
+   * Returns the elapsed time at `now`, in ms. A gap of more than `standstillMs` since the last call counts as a pause
+   * and restarts the measurement.
+   */
   measure(now: number, standstillMs: number): number {
     if (now - this.#lookedAt > standstillMs) this.#beganAt = now
     this.#lookedAt = now
     return now - this.#beganAt
   }
 
-  /** The wait at `now` as of the last measurement, ms. */
+  /** Returns the elapsed time at `now` without checking for a pause, in ms. */
   tookMs(now: number): number {
     return now - this.#beganAt
   }

@@ -1,4 +1,4 @@
-// A Map with a limit: beyond it, the key that was set longest ago is forgotten.
+// A Map with a size limit. When it is full, the least recently set key is evicted.
 
 export class BoundedMap<Key, Value> extends Map<Key, Value> {
   readonly #limit: number

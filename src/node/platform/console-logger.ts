@@ -3,7 +3,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import { oneLine } from '../../values.js'
 import { systemClock } from './system-clock.js'
 
-/** How important a line is. */
+/** Severity of a log line. */
 type Level = 'debug' | 'info' | 'warn' | 'error'
 const LEVELS: readonly (Level | 'silent')[] = ['debug', 'info', 'warn', 'error', 'silent']
 

@@ -1,6 +1,6 @@
-// The logger of a node that was given none. It drops every line, except what would otherwise go unnoticed: a node that failed with no
-// listener, an application callback that threw, or a call that had no effect. These go to stderr, and errors change the exit code of the
-// process, as they would without this library.
+// The default logger, used when none is given. It drops everything except problems that would otherwise go unnoticed: a
+// node failure with no listener, an application callback that threw, or a call that had no effect. These go to stderr,
+// and errors set the process exit code, as they would without this library.
 import { isRaftError, textOf } from '../../errors.js'
 import type { Clock } from '../../interfaces/clock.js'
 import type { Logger } from '../../interfaces/logger.js'
@@ -20,11 +20,11 @@ export class FallbackLogger implements Logger {
   error(): void {}
 
   reportError(fields: object, message: string, error: unknown): void {
-    // A browser has no process. A code that the application has set is kept.
+    // Browsers have no `process`. An exit code that the application has set is kept.
     const { process } = globalThis as { readonly process?: { exitCode?: number | string | null | undefined } }
     if (process !== undefined) process.exitCode ??= 1
     const reason = textOf(error)
-    // A listener may fail on every command.
+    // Throttle, because a listener may fail on every command.
     if (!this.#throttle.allows(`${message} ${reason}`)) return
     writeLine('error', { ...fields, reason, ...stackOf(error) }, message)
   }
@@ -34,7 +34,7 @@ export class FallbackLogger implements Logger {
   }
 }
 
-/** The stack of the original error, as a log field: nothing else points to the line in the application. */
+/** Returns the original error's stack as a log field. It is the only pointer to the failing line in the application. */
 export function stackOf(error: unknown): { readonly stack?: string } {
   const origin = isRaftError(error) ? error.cause : error
   const stack = (origin as { readonly stack?: unknown } | null | undefined)?.stack

@@ -1,5 +1,5 @@
-// An EventEmitter that its listeners can't harm. If one throws, or its promise rejects, the emitter isn't affected, and the other
-// listeners still get the event (H99, H100, H101).
+// An EventEmitter that isolates listener failures. If a listener throws or its promise rejects, the emitter isn't
+// affected, and the other listeners still get the event (H99, H100, H101).
 import { EventEmitter } from 'eventemitter3'
 import { isPromise } from '../../values.js'
 
@@ -11,7 +11,7 @@ export abstract class GuardedEmitter<Events extends object> extends EventEmitter
   readonly #guards = new WeakMap<AnyListener, AnyListener>()
   readonly #originals = new WeakMap<AnyListener, AnyListener>()
 
-  /** A listener threw or rejected. Must not throw. */
+  /** Called when a listener throws or rejects. Must not throw. */
   protected abstract onListenerError(error: unknown): void
 
   override on<Name extends EventEmitter.EventNames<Events>>(

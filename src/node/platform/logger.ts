@@ -5,7 +5,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import { oneLine } from '../../values.js'
 import { BoundedMap } from './bounded-map.js'
 
-/** Passes lines on, each as one line, and ignores exceptions of the logger: logging must not stop a node. */
+/** Wraps a logger so that messages stay on one line and its exceptions are ignored. Logging must never stop a node. */
 export function guardedLogger(logger: Logger): Logger {
   const guard = (level: keyof Logger) => (fields: object, message: string) => {
     try {
@@ -19,10 +19,10 @@ export function guardedLogger(logger: Logger): Logger {
 
 /** Shortest time between two lines of the same kind, ms. */
 const REPEAT_MS = 5_000
-/** Kinds of lines that are remembered; beyond it the oldest is forgotten. */
+/** Maximum number of line kinds tracked; the oldest is evicted. */
 const MAX_KINDS = 256
 
-/** Lets each kind of line through only once in a while, so that a broken peer can't fill a disk. */
+/** Rate-limits each kind of log line, so that a broken peer can't fill a disk. */
 export class LogThrottle {
   readonly #clock: Clock
   readonly #lastAt = new BoundedMap<string, number>(MAX_KINDS)
@@ -31,7 +31,7 @@ export class LogThrottle {
     this.#clock = clock
   }
 
-  /** Whether a line of this kind is due. */
+  /** Whether a line of this kind may be logged now. */
   allows(kind: string): boolean {
     const now = this.#clock.now()
     const lastAt = this.#lastAt.get(kind)

@@ -33,7 +33,7 @@ export class ChunkBuffer {
     return this.heldBytes >= length
   }
 
-  /** The next bytes, without consuming them. Call `has` first. */
+  /** Returns the next `length` bytes without consuming them. Call `has` first. */
   peek(length: number): Uint8Array {
     const [first] = this.#held
     if (first !== undefined && first.byteLength >= length) return first.subarray(0, length)
@@ -50,7 +50,7 @@ export class ChunkBuffer {
     this.heldBytes -= length
   }
 
-  /** Everything that wasn't dropped, as it comes. */
+  /** Yields all unconsumed bytes, followed by the rest of the stream. */
   async *rest(): AsyncGenerator<Uint8Array> {
     while (this.heldBytes > 0 || (await this.has(1))) {
       const [first] = this.#held
@@ -68,7 +68,7 @@ export class ChunkBuffer {
     try {
       await this.#iterator.return?.()
     } catch {
-      // Its data isn't needed any more.
+      // Ignore the error, because the stream's data is no longer needed.
     }
   }
 }

@@ -5,5 +5,5 @@ export function isThenable(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as { then?: unknown } | null | undefined)?.then === 'function'
 }
 
-/** Handles a rejection that is reported elsewhere. */
+/** A no-op, for rejections that are reported elsewhere. */
 export function ignore(): void {}

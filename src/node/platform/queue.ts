@@ -1,14 +1,14 @@
-// A list that grows at its end and shrinks at both, each step at constant cost. `Array.shift` would move all remaining items.
+// A queue with O(1) push, shift and pop. `Array.shift` would move all remaining items.
 
-/** Number of removed slots at the front that are tolerated before the remaining items are moved up. */
+/** Number of vacated slots at the front that are tolerated before the array is compacted. */
 const MAX_GONE = 1_024
 
 export class Queue<Item extends object> {
-  /** The items before `#head` are removed. */
+  /** Backing array. The slots before `#head` are vacated. */
   #items: (Item | undefined)[]
   #head = 0
 
-  /** @param items - taken over, not copied */
+  /** @param items - the initial items; the queue takes ownership of the array without copying it */
   constructor(items: Item[] = []) {
     this.#items = items
   }

@@ -4,7 +4,7 @@ import type { Clock, Timer } from '../../interfaces/clock.js'
 import { after, immediately, monotonicNow } from '../../timers.js'
 import { linuxUptime, wakingClock } from './waking-clock.js'
 
-/** Longest delay of setTimeout: a longer one would fire at once (H107). */
+/** Maximum delay of setTimeout. A longer one would fire immediately (H107). */
 export const MAX_DELAY_MS: number = 2 ** 31 - 1
 
 const wallTime = (): number => Date.now()
@@ -49,9 +49,9 @@ class SystemTimer {
 }
 
 /**
- * How a node asks for its next turn. With the platform's clock the turn runs after the I/O of this turn of the event loop, so
- * that everything that arrived together is one batch. With any other clock it is `schedule(now)`, so that the owner of the clock
- * controls the order of all turns.
+ * Returns the function with which a node schedules its next turn. With the system clock, the turn runs after the
+ * current event loop iteration's I/O, so that everything that arrived together forms one batch. With any other clock it
+ * uses `schedule(now)`, so that the clock's owner controls the order of all turns.
  */
 export function turnScheduler(clock: Clock): (turn: () => void) => void {
   if (clock !== systemClock) return (turn) => void clock.schedule(clock.now(), turn)

@@ -1,8 +1,9 @@
-// The only timer of a core: a tick is due at the deadline of the last Output. A late timer says more about this process than about the
-// cluster, so its tick is postponed once, and messages that arrived meanwhile are handled first (H105).
+// The core's only timer: it fires a tick at the deadline of the last Output. A late timer usually means that this
+// process was paused, not that the cluster is silent, so the tick is postponed once to handle the messages that arrived
+// in the meantime (H105).
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** Read each time that it is needed: it may change. */
+/** These settings are read on every use, because they can be reconfigured. */
 interface TickSettings {
   readonly heartbeatIntervalMs: number
 }
@@ -26,7 +27,10 @@ export class TickTimer {
     this.#onTick = options.onTick
   }
 
-  /** A tick is due at `deadline`. A later deadline than before costs nothing until the old one is reached. */
+  /**
+   * Schedules a tick at `deadline`. Moving the deadline later is free: the timer is re-armed only when the old one
+   * fires.
+   */
   arm(deadline: number): void {
     this.#deadline = deadline
     if (deadline === Number.POSITIVE_INFINITY || this.#firesAt <= deadline) return

@@ -1,25 +1,26 @@
 // A monotonic clock that counts the time in which the machine was suspended. A process's own clock does so on macOS and Windows, but on
 // Linux it stops, so sessions, keys and locks would outlive their TTL by as long as a laptop slept.
 
-/** The time sources for such a clock. */
+/** The time sources of `wakingClock`. */
 interface Sources {
   /** Monotonic, ms; may stop while the machine is suspended. */
   readonly now: () => number
-  /** Ms since 1970. */
+  /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: () => number
   /** Ms since the machine was started, including sleep; null if `now` already includes sleep, or no source does. */
   readonly uptime: () => number | null
 }
 
-/** If the wall clock gains more than this on the monotonic clock between two readings, ms, it is worth checking the machine's uptime. */
+/** Forward jump of the wall clock relative to the monotonic clock that triggers an uptime check, in ms. */
 const GAINED_MS = 1_000
 
-/** Uptime may be reported in whole seconds. */
+/** Tolerance for uptime readings, which may be rounded to whole seconds. */
 const ROUNDED_MS = 2_000
 
 /**
- * Returns its `now`. Uptime distinguishes a sleep from a wall clock that was set, but it is too coarse and too expensive to read every
- * time. The smaller of the two gains counts: a promise to a leader must not end too early.
+ * Returns a `now` function that includes sleep time. Uptime distinguishes a sleep from a wall clock adjustment, but is
+ * too coarse and too expensive to read every time. The smaller of the two jumps is used, so that a lease promised to a
+ * leader never ends early.
  */
 export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
   let sleptMs = 0
@@ -31,7 +32,8 @@ export function wakingClock({ now, wallTime, uptime }: Sources): () => number {
     wallAheadMs += gainedMs
     if (gainedMs > GAINED_MS) {
       const up = uptime()
-      // The monotonic clock is read again, and last: if the process pauses between two readings, that must not look like a sleep.
+      // Read the monotonic clock again, after the uptime, so that a process pause between the two readings doesn't look
+      // like a sleep.
       const sleptNowMs = up === null ? 0 : Math.max(0, up - now() - upAheadMs)
       upAheadMs += sleptNowMs
       // Whole milliseconds keep the time exact under fake timers, whose frozen clock can look like a sleep.

@@ -1,19 +1,20 @@
-// Calls whose commands are in a log, found by index when that is applied here (H35). The term of the entry decides whether it is
-// the call's own: by the index alone, a client could get the result of somebody else's command.
+// Tracks calls whose commands are in a log, and settles them when their index is applied locally (H35). The entry's
+// term confirms that it belongs to the call: matching by index alone could give a client the result of another client's
+// command.
 import type { LogIndex, Term } from '../../core/types.js'
 import { Queue } from '../platform/queue.js'
 import type { ProposalCall } from './proposal-call.js'
 
 export class AppendedCalls {
-  /** Calls that this node appended in one leadership, ascending. */
+  /** Calls that this node appended as leader in `#ownTerm`, in index order. */
   readonly #own = new Queue<ProposalCall>()
   #ownTerm: Term = 0
-  /** All other calls, under each of their indexes: from earlier leaderships and from other leaders. */
+  /** Calls from earlier terms and from other leaders, stored under each of their indexes. */
   readonly #scattered = new Map<LogIndex, ProposalCall[]>()
   /** Term of the last entry that was applied. */
   #appliedTerm: Term = 0
 
-  /** How many calls wait; scattered ones count by their indexes. */
+  /** Number of waiting calls. Those in `#scattered` count once per index. */
   get size(): number {
     return this.#own.size + this.#scattered.size
   }
@@ -29,9 +30,9 @@ export class AppendedCalls {
     this.#own.push(call)
   }
 
-  /** Adds a call that was appended elsewhere, or by this node in a term that is over. */
+  /** Adds a call that was appended by another leader, or by this node in an earlier term. */
   addScattered(call: ProposalCall): void {
-    // Indexes that are already applied never come again: the call would stay here forever.
+    // Skip indexes that are already applied, or the call would never be removed.
     for (let index = call.nextIndex; index <= call.lastIndex; index++) {
       const held = this.#scattered.get(index)
       if (held === undefined) this.#scattered.set(index, [call])
@@ -39,7 +40,7 @@ export class AppendedCalls {
     }
   }
 
-  /** The entry at `index` was applied here. Called once for each index, in order. */
+  /** Settles the calls waiting for the applied entry at `index`. Called once per index, in order. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     this.#applyOwn(index, term, result)
     if (term > this.#appliedTerm) this.#onTerm(index, term)
@@ -65,7 +66,10 @@ export class AppendedCalls {
     return taken
   }
 
-  /** Terms only rise in a log: what an earlier leader appended after `index` can't be there any more. Its clients don't have to wait. */
+  /**
+   * Rejects calls from earlier terms without waiting for their index. Terms never decrease along a log, so their
+   * entries after `index` must have been overwritten.
+   */
   #onTerm(index: LogIndex, term: Term): void {
     this.#appliedTerm = term
     if (this.#own.size > 0 && this.#ownTerm < term) for (const call of this.#own.toArray()) call.onTerm(index, term)

@@ -1,13 +1,13 @@
-// Results of recently applied entries. Kept only while a forward of this node is unanswered: the leader's answer, which says where the
-// command is, may come after the command was applied here (H116).
+// Results of recently applied entries, kept only while this node has an unanswered forward. The leader's response,
+// which gives the command's index, may arrive after the command was applied locally (H116).
 import type { LogIndex, Term } from '../../core/types.js'
 
-/** Maximum number of results kept. When an answer comes later than that, the outcome is unknown. */
+/** Maximum number of results kept. If a response arrives after its result was evicted, the outcome is unknown. */
 export const APPLIED_RESULTS = 8_192
 
 type AppliedResult =
   | { readonly type: 'held'; readonly term: Term; readonly result: unknown }
-  /** Applied, but before results were kept, or too long ago. */
+  /** The entry was applied, but its result was never kept or has been evicted. */
   | { readonly type: 'gone' }
 
 export class AppliedResults {
@@ -17,7 +17,7 @@ export class AppliedResults {
   #first: LogIndex = 1
   #last: LogIndex = 0
 
-  /** Called once for each index, in order, as long as results are kept. */
+  /** Stores a result. Called once per index, in order, while results are being kept. */
   add(index: LogIndex, term: Term, result: unknown): void {
     if (index !== this.#last + 1) {
       this.clear()
@@ -36,7 +36,7 @@ export class AppliedResults {
     return { type: 'held', term: this.#terms[slot] ?? 0, result: this.#results[slot] }
   }
 
-  /** Forgets all results: nobody waits for them any more. */
+  /** Drops all results once no forward is waiting for them. */
   clear(): void {
     for (let index = this.#first; index <= this.#last; index++) this.#results[index % APPLIED_RESULTS] = undefined
     this.#last = 0

@@ -1,6 +1,6 @@
-// Proposals that were forwarded to the leader and aren't answered yet, by the number of the forward. A forward is sent once. Its outcome is
-// known from the leader's answer and then from this node's own apply, or not at all. A leader that lost its leadership may still answer, so
-// it gets a moment for that.
+// Tracks proposals that were forwarded to the leader and await its response, by forward number. A forward is sent only
+// once. Its outcome is determined by the leader's response and then the local apply, or else remains unknown. A deposed
+// leader may still respond, so it gets a short grace period.
 import type { CoreView } from '../../core/state.js'
 import { FORWARD_WINDOW } from '../../core/forward-origins.js'
 import type { ProposeRefusal } from '../../core/messages.js'
@@ -25,7 +25,7 @@ export class Forwards {
   readonly #open = new Map<number, Forward>()
   readonly #results = new AppliedResults()
   #currentTerm: Term = 0
-  /** Gives up on the forwards of earlier terms. */
+  /** Timer that abandons the forwards of earlier terms. */
   #timer: Timer | null = null
 
   constructor(runtime: NodeRuntime, appended: AppendedCalls) {
@@ -33,12 +33,15 @@ export class Forwards {
     this.#appended = appended
   }
 
-  /** Whether no forward may be added to the open ones and `handed` others: the leader remembers only so many numbers. */
+  /**
+   * Whether the open forwards plus `handed` pending ones fill the window. The leader tracks only `FORWARD_WINDOW`
+   * forward numbers.
+   */
   isFull(handed: number): boolean {
     return this.#open.size + handed >= FORWARD_WINDOW
   }
 
-  /** The core forwarded the calls to the leader. */
+  /** Records that the core forwarded the calls to the leader. */
   sent(number: number, term: Term, calls: readonly ProposalCall[]): void {
     const unsettled = calls.filter((call) => !call.isSettled)
     if (unsettled.length === 0) return
@@ -46,7 +49,7 @@ export class Forwards {
     this.#open.set(number, { term, calls, unsettled: unsettled.length })
   }
 
-  /** The leader appended the calls from `firstIndex` on, now or earlier. */
+  /** Handles the leader's confirmation that it appended the calls starting at `firstIndex`. */
   accepted(number: number, firstIndex: LogIndex, term: Term): void {
     const forward = this.#close(number)
     if (forward === undefined) return
@@ -59,7 +62,10 @@ export class Forwards {
     this.#clearIfIdle()
   }
 
-  /** Ends a forward that was refused and that another leader may take. Returns its term and its calls, which nobody holds now. */
+  /**
+   * Closes a rejected forward that can be retried with another leader. Returns its term and its unsettled calls, which
+   * no node holds now.
+   */
   takeBack(number: number): { readonly term: Term; readonly calls: readonly ProposalCall[] } {
     const forward = this.#close(number)
     const calls = (forward?.calls ?? []).filter((call) => !call.isSettled)
@@ -68,32 +74,41 @@ export class Forwards {
     return { term: forward?.term ?? 0, calls }
   }
 
-  /** Whether a later forward is on its way to a later leader. This one would have to wait for it, and all others with it. */
+  /**
+   * Whether a forward from a later term is in flight. Retrying this one would have to wait for it, and block all
+   * others.
+   */
   isFollowedInLaterTerm(number: number): boolean {
     const forward = this.#open.get(number)
     return forward !== undefined && [...this.#open.values()].some(({ term }) => term > forward.term)
   }
 
-  /** The leader allows smaller commands than this node: rejects the calls with the largest one. The others may still fit. */
+  /**
+   * Rejects the calls with the largest command, when the leader's size limit is lower than this node's. The others may
+   * still fit.
+   */
   refuseLargest(number: number): void {
     const sizes = (this.#open.get(number)?.calls ?? []).map((call) => ({ call, size: largestOf(call) }))
     const largest = Math.max(...sizes.map(({ size }) => size))
     for (const { call, size } of sizes) if (size === largest) call.reject(tooLargeError())
   }
 
-  /** How many forwards are not answered. */
+  /** Number of unanswered forwards. */
   get openCount(): number {
     return this.#open.size
   }
 
-  /** The leader did not append the calls, and never will. */
+  /** Rejects the calls of a forward that the leader didn't append and never will. */
   refused(number: number, refusal: ProposeRefusal): void {
     const forward = this.#close(number)
     for (const call of forward?.calls ?? []) call.reject(refusalError(refusal))
     this.#clearIfIdle()
   }
 
-  /** A forward is valid for one term. If it has no answer a heartbeat interval after that term, none will come. */
+  /**
+   * Handles a term change. A forward is valid for one term, and is abandoned if it is still unanswered a heartbeat
+   * interval after that term ends.
+   */
   onTerm(currentTerm: Term): void {
     this.#currentTerm = currentTerm
     const isLate = [...this.#open.values()].some(({ term }) => term < currentTerm)
@@ -102,7 +117,7 @@ export class Forwards {
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = null
       this.#giveUpBefore(currentTerm)
-      // More forwards may have become late meanwhile.
+      // The term may have advanced again while the timer ran.
       this.onTerm(this.#currentTerm)
     })
   }
@@ -130,7 +145,7 @@ export class Forwards {
     this.#clearIfIdle()
   }
 
-  /** A call settled by itself. When none of its forward is left, nobody waits for the answer. */
+  /** Handles a call that settled on its own. The forward is dropped once all of its calls have settled. */
   released(call: ProposalCall): void {
     const forward = this.#open.get(call.forwardNumber)
     if (forward === undefined) return
@@ -179,7 +194,7 @@ function largestOf({ commands }: ProposalCall): number {
   return commands.reduce((largest, { length }) => Math.max(largest, length), 0)
 }
 
-/** The connection to the leader has ended, and nothing was heard from it since. */
+/** Whether the connection to the leader has closed, with no contact since. */
 export function isCutOff({ leaderId, leaderContactAt }: Pick<CoreView, 'leaderId' | 'leaderContactAt'>): boolean {
   return leaderId !== null && leaderContactAt === Number.NEGATIVE_INFINITY
 }

@@ -1,5 +1,5 @@
-// Which proposals a node accepts from its clients: nothing that could never be appended or forwarded, and no more than
-// `limits.uncommittedBytes` at once. A refused proposal has no effect.
+// Admission control for proposals. Rejects anything that could never be appended or forwarded, and anything beyond
+// `limits.uncommittedBytes` in total. A rejected proposal has no effect.
 import { entryOverheadBytes } from '../../codec/entries-field.js'
 import { messageOverheadBytes } from '../../codec/message-codec.js'
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'

@@ -1,5 +1,5 @@
-// One call to `propose` or `proposeMany`, from its place in the queue to the result of its last command. Knows at each moment what can be
-// said about its outcome: `rejected` only while none of it can ever be applied (H36).
+// A single `propose` or `proposeMany` call, from being queued until its last command's result. Tracks the outcome to
+// report if it fails, which is `rejected` only while none of its commands can ever be applied (H36).
 import type { LogIndex, ProposedType, Term } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { ProposalMeter } from './proposal-meter.js'
@@ -18,17 +18,17 @@ export interface ProposalOwner {
   readonly meter: Pick<ProposalMeter, 'failed' | 'ended'> | null
   /** Null if tracing is off. */
   readonly traces: Pick<ProposalTraces, 'begin'> | null
-  /** The call is in a log now: its bytes count there. */
+  /** Called when the call is appended to a log, whose budget counts its bytes from then on. */
   placed(call: ProposalCall): void
-  /** The call settled: its bytes and its place are free. */
+  /** Called when the call settles, to release its bytes and its pending slot. */
   released(call: ProposalCall): void
 }
 
-/** What is proposed. */
+/** The content of a proposal. */
 export interface Proposal {
   readonly entryType: ProposedType
   readonly commands: readonly Uint8Array[]
-  /** The caller gets a list of results. */
+  /** Whether the call resolves with a list of results. */
   readonly isMany: boolean
 }
 
@@ -38,13 +38,13 @@ export class ProposalCall extends PendingCall<unknown> {
   readonly options: ResolvedProposeOptions
   readonly commandCount: number
   readonly entryType: ProposedType
-  /** Empty once they are in a log, which holds them from then on. */
+  /** The encoded commands. Emptied once they are in a log, which then holds them. */
   commands: readonly Uint8Array[]
   readonly sizeBytes: number
-  /** Its stages; null when nobody records them. */
+  /** Spans of the call's stages; null if the call isn't being recorded. */
   readonly trace: ProposalTrace | null
   readonly #owner: ProposalOwner
-  /** Null for a call of one command, which settles with its only result. */
+  /** Results collected so far. Null for a single-command call, which resolves directly with its result. */
   readonly #results: Proposed<unknown>[] | null
   #stage: ProposalStage = 'waiting'
   #forwardNumber = 0
@@ -68,7 +68,7 @@ export class ProposalCall extends PendingCall<unknown> {
     return this.#stage
   }
 
-  /** Number of the forward that it is part of; 0 for none. */
+  /** Number of the forward that carries this call; 0 if none. */
   get forwardNumber(): number {
     return this.#forwardNumber
   }
@@ -77,26 +77,26 @@ export class ProposalCall extends PendingCall<unknown> {
     return this.firstIndex + this.commandCount - 1
   }
 
-  /** First of its indexes that has no result yet. */
+  /** The call's first index that has no result yet. */
   get nextIndex(): LogIndex {
     return this.firstIndex + (this.#results?.length ?? 0)
   }
 
-  /** The call is on its way to the leader, as part of that forward. */
+  /** Marks the call as sent to the leader in the given forward. */
   forwarded(number: number): void {
     this.#stage = 'forwarded'
     this.trace?.taken()
     this.#forwardNumber = number
   }
 
-  /** The leader refused the call: it waits again, and nobody else holds it. */
+  /** Returns the call to the waiting stage after the leader rejected its forward. No other node holds it. */
   takenBack(): void {
     this.#stage = 'waiting'
     this.#forwardNumber = 0
     this.trace?.queued()
   }
 
-  /** The call is in a log now. */
+  /** Marks the call as appended to a log. */
   appendedAt(firstIndex: LogIndex, term: Term): void {
     if (!this.isSettled) this.#owner.placed(this)
     this.#stage = 'appended'
@@ -107,7 +107,10 @@ export class ProposalCall extends PendingCall<unknown> {
     this.trace?.appendedAt(this.lastIndex, term)
   }
 
-  /** The entry at `index`, one of the call's, was applied here: the call's own, or one of another term that took its place. */
+  /**
+   * Handles the local apply of one of the call's indexes. The entry is either the call's own, or one from another term
+   * that overwrote it.
+   */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     if (this.isSettled) return
     if (!this.#owner.runtime.rules.isOwnEntry(this.term, term)) {
@@ -123,7 +126,7 @@ export class ProposalCall extends PendingCall<unknown> {
     if (index === this.lastIndex) this.resolve(this.#results)
   }
 
-  /** An entry of `term` was committed at `index`. */
+  /** Rejects the call if its entries were overwritten, given that an entry of `term` was committed at `index`. */
   onTerm(index: LogIndex, term: Term): void {
     if (this.isSettled || this.firstIndex <= index || this.term >= term) return
     if (!this.#owner.runtime.rules.isOwnEntry(this.term, term)) this.reject(this.#overwritten(index, term))

@@ -3,7 +3,7 @@ import type { LogIndex, Term } from '../../core/types.js'
 import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 
-/** The state was replaced by a snapshot that includes the entry. */
+/** Returns the error for a call whose entry was covered by an installed snapshot, so that its result is unknown. */
 export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_TIMEOUT',
@@ -13,7 +13,7 @@ export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
   )
 }
 
-/** The command was to be appended in another term only. */
+/** Returns the error for a call whose `ifTerm` doesn't match the current term. */
 export function fencedError(ifTerm: Term, term: Term): RaftError {
   const text = `the command was to be appended only in term ${ifTerm}, and this is term ${term}: another leader may be active`
   return new RaftError('RAFT_LEADERSHIP_LOST', `${text}; it was not appended`, { retryable: false })
@@ -23,7 +23,7 @@ export function tooLarge(message: string): RaftError {
   return new RaftError('RAFT_TOO_LARGE', `${message}: make it smaller, split it, or raise the limit`)
 }
 
-/** The command was held back while leadership was handed over, and a later call has overtaken it. */
+/** Returns the error for a call that was held back during a leadership transfer and then overtaken by a later call. */
 export function overtakenError(): RaftError {
   return new RaftError(
     'RAFT_TRANSFERRING',
@@ -44,7 +44,7 @@ export function refusalError(refusal: ProposeRefusal): RaftError {
         'RAFT_NOT_LEADER',
         'the node that was asked does not lead any more: the command was not appended, propose it again',
       )
-    // The largest commands were rejected as too large before. These are the others, which have lost their place.
+    // The oversized commands were already rejected. The remaining ones can no longer be appended in order.
     case 'tooLarge':
     case 'reordered':
       return new NotLeaderError(

@@ -1,5 +1,6 @@
-// Counts failed proposals, and times how long one takes from stage to stage. Only one call at a time is timed: timing each would cost a
-// good part of what a proposal costs. It reads the stage at the end of each turn, when the state is consistent.
+// Counts failed proposals, and measures the latency of each proposal stage. Only one call at a time is timed, because
+// timing all of them would add significantly to the cost of a proposal. The stage is sampled at the end of each turn,
+// when the state is consistent.
 import type { LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { Meter } from '../options/meter.js'
@@ -10,15 +11,15 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const TIMED_EVERY_MS = 10
 
 /**
- * In order: forwarded from here or appended, in the leader's log, on the disk of this node, committed as far as this node knows, applied
- * here.
+ * The stages in order. They end when the proposal is, respectively: forwarded or appended, in the leader's log, on this
+ * node's disk, known here to be committed, and applied here.
  */
 const STAGES = ['queue', 'append', 'write', 'commit', 'apply'] as const
 
 /** The fields of a call that are read here. */
 interface TimedCall {
   readonly stage: ProposalStage
-  /** Known from stage `appended` on. */
+  /** Index of the call's last entry; known once the stage is `appended`. */
   readonly lastIndex: LogIndex
 }
 
@@ -35,22 +36,22 @@ export class ProposalMeter {
     this.#meter = meter
   }
 
-  /** A call was accepted. */
+  /** Starts timing an accepted call, if a sample is due. */
   began(call: TimedCall): void {
-    // The time of the last step is near enough, and costs nothing.
+    // The time of the last step is accurate enough, and avoids a clock read.
     if (this.#call !== null || this.#runtime.state.now < this.#calledAt + TIMED_EVERY_MS) return
     this.#call = call
     this.#calledAt = this.#runtime.clock.now()
     this.#reachedAt = []
   }
 
-  /** A call has settled: with its result, unless `failed` was called before. */
+  /** Reports the timings of a settled call, unless `failed` was called for it first. */
   ended(call: TimedCall): void {
     if (call !== this.#call) return
     this.noteStages()
     const meter = this.#meter
     const endedAt = this.#runtime.clock.now()
-    // Applied in the turn in which it was appended: the stages in between took no measurable time.
+    // Missing stages were passed within the final turn, and took no measurable time.
     const [taken = endedAt, appended = endedAt, written = endedAt, committed = endedAt] = this.#reachedAt
     this.#call = null
     const times = [taken - this.#calledAt, appended - taken, written - appended, committed - appended]
@@ -60,13 +61,13 @@ export class ProposalMeter {
     meter.observe('raft_proposal_seconds', (endedAt - this.#calledAt) / 1_000)
   }
 
-  /** A call ended without a result, or was not even accepted. */
+  /** Counts a call that failed or wasn't admitted. */
   failed(error: unknown, call?: TimedCall): void {
     if (call !== undefined && call === this.#call) this.#call = null
     this.#meter.count('raft_proposals_failed_total', 1, { code: isRaftError(error) ? error.code : 'other' })
   }
 
-  /** The core has taken what came in this turn. */
+  /** Records the stages that the timed call has reached. Called once the core has processed the turn's events. */
   noteStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
     const { persistedIndex, commitIndex, now } = this.#runtime.state

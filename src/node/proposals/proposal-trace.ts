@@ -8,7 +8,7 @@ import type { Span, Spans } from '../options/spans.js'
 /** The parts of the core's state that are read here. */
 type TracedState = Pick<CoreView, 'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'>
 
-/** Where the last entry of the proposal is. */
+/** Log position of the proposal's last entry. */
 interface Place {
   readonly index: LogIndex
   readonly term: Term
@@ -24,14 +24,14 @@ export class ProposalTrace {
   #place: Place | null = null
   #isEnded = false
 
-  /** @param onPlaced - the proposal is in a log: `advance` is to be called from now on */
+  /** @param onPlaced - called when the proposal is in a log; the owner must call `advance` from then on */
   constructor(spans: Spans, whole: Span, onPlaced: (trace: ProposalTrace) => void) {
     this.#spans = spans
     this.#whole = whole
     this.#onPlaced = onPlaced
   }
 
-  /** For the leader, if another node leads; undefined when nobody records it. */
+  /** Trace context to send to a remote leader; undefined if the span isn't recorded. */
   get carrier(): string | undefined {
     return this.#whole.carrier
   }
@@ -40,13 +40,13 @@ export class ProposalTrace {
     return this.#isEnded
   }
 
-  /** It waits until the core takes it, for the first time or once more. */
+  /** Starts the `queue` stage, initially or on a retry. */
   queued(): void {
     this.#endStage('append')
     this.#beginStage('queue')
   }
 
-  /** It is on its way into the leader's log. */
+  /** Starts the `append` stage: the proposal is on its way to the leader's log. */
   taken(): void {
     this.#endStage('queue')
     this.#beginStage('append')
@@ -78,12 +78,12 @@ export class ProposalTrace {
     return this.#replicas.size > 0
   }
 
-  /** Those members. */
+  /** The members that have yet to confirm the entry. */
   get awaited(): Iterable<NodeId> {
     return this.#replicas.keys()
   }
 
-  /** The proposal has a result, or failed. */
+  /** Ends the trace when the proposal succeeds or fails. */
   end(error?: unknown): void {
     if (this.#isEnded) return
     this.#isEnded = true
@@ -92,7 +92,7 @@ export class ProposalTrace {
     this.#whole.end(error)
   }
 
-  /** Nobody waits any more for the members that have not answered. */
+  /** Ends the replication spans of members that haven't responded, with a timeout error. */
   giveUpReplicas(why: string): void {
     for (const [peer, span] of this.#replicas)
       span.end(new RaftError('RAFT_TIMEOUT', `'${peer}' has not answered: ${why}`))
@@ -129,7 +129,7 @@ export class ProposalTrace {
     this.#stages.set(stage, this.#spans.begin(`raft.${stage}`, attributes, this.#whole))
   }
 
-  /** Returns whether it was in progress. */
+  /** Ends a stage, and returns whether it was in progress. */
   #endStage(stage: 'queue' | 'append' | 'write' | 'commit'): boolean {
     this.#stages.get(stage)?.end()
     return this.#stages.delete(stage)

@@ -1,5 +1,6 @@
-// The proposals that are being traced. On a follower their traces travel ahead of the forward, and the leader's part of the work joins them.
-// None of this exists unless an instrument accepts spans, and an unrecorded proposal gets only its single span.
+// Manages the traces of proposals. A follower sends the trace context ahead of each forward, so that the leader's spans
+// join the same trace. This class is only created if an instrument accepts spans, and an unsampled proposal gets only
+// its root span.
 import type { Envelope, Message, ProposeRequest, ProposeResponse, TraceContext } from '../../core/messages.js'
 import type { Output } from '../../core/output.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
@@ -9,15 +10,15 @@ import { ProposalTrace } from './proposal-trace.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /**
- * Maximum number of proposals in the log whose stages are tracked at once. Further ones only get their overall span and the stages up to
- * the append.
+ * Maximum number of appended proposals whose stages are tracked concurrently. Further ones only get their overall span
+ * and the stages up to the append.
  */
 const MAX_FOLLOWED = 1_024
-/** Maximum number of traces sent with one forward. The leader does nothing for further ones. */
+/** Maximum number of trace contexts sent with one forward. The leader doesn't trace the remaining calls. */
 const MAX_SENT = 64
 /** Maximum length of a span carrier that is sent, in characters. A `traceparent` has 55. */
 const MAX_PARENT_LENGTH = 256
-/** Maximum number of forwards whose traces may be waiting for them. */
+/** Maximum number of forwards for which received trace contexts are buffered. */
 const MAX_ARRIVED = 256
 
 /** The fields of a call that are read here. */
@@ -31,18 +32,18 @@ type Sent = Pick<TraceContext, 'position' | 'parent'>
 export class ProposalTraces {
   readonly #runtime: NodeRuntime
   readonly #spans: Spans
-  /** In a log, and not over. */
+  /** Traces of proposals that are in a log and haven't finished. */
   readonly #followed = new Set<ProposalTrace>()
-  /** Finished, except for members that haven't answered. The oldest are dropped. */
+  /** Finished traces that still have open replication spans. The oldest are dropped. */
   readonly #late = new Set<ProposalTrace>()
-  /** The members that those wait for, and how far each was at the last check. */
+  /** The members that `#late` traces are waiting for, with each one's matchIndex at the last check. */
   readonly #awaited = new Map<NodeId, LogIndex>()
   #lateTerm: Term = 0
-  /** What this leader does for other nodes' proposals, by the index at which it is done. */
+  /** This leader's traces for other nodes' proposals, each with the index whose apply ends it. */
   readonly #forOthers = new Map<ProposalTrace, LogIndex>()
-  /** Traces of forwards in the Output that is about to be carried out, by their numbers. */
+  /** Trace contexts for the forwards in the Output being processed, by forward number. */
   readonly #toSend = new Map<number, readonly Sent[]>()
-  /** Traces of forwards that haven't arrived or haven't been answered yet. */
+  /** Received trace contexts whose forwards haven't arrived or been answered yet. */
   readonly #arrived = new BoundedMap<string, Sent[]>(MAX_ARRIVED)
 
   constructor(runtime: NodeRuntime, spans: Spans) {
@@ -50,17 +51,19 @@ export class ProposalTraces {
     this.#spans = spans
   }
 
-  /** A client proposes. @param parent - a span of this node; undefined for the currently active span */
+  /**
+   * Starts the trace of a client proposal. @param parent - a span of this node; undefined for the currently active span
+   */
   begin(commandCount: number, parent: Span | undefined): Span {
     const whole = this.#spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)
-    // Under load, most aren't recorded.
+    // Under load, most proposals aren't sampled.
     if (whole.carrier === undefined) return whole
     const trace = this.#follow(whole)
     trace.queued()
     return trace
   }
 
-  /** The calls are on their way to the leader, in this order. */
+  /** Collects the trace contexts of calls that are being forwarded to the leader in this order. */
   forwarded(number: number, calls: readonly TracedCall[]): void {
     const sent: Sent[] = []
     let position = -1
@@ -73,7 +76,7 @@ export class ProposalTraces {
     if (sent.length > 0) this.#toSend.set(number, sent)
   }
 
-  /** Whether the message was for this room. */
+  /** Handles `traceContext` messages. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
     if (message.type !== 'traceContext') return false
     const { position, parent } = message
@@ -85,7 +88,9 @@ export class ProposalTraces {
     return true
   }
 
-  /** What the core has just done about forwards, of this node and of others. */
+  /**
+   * Sends trace contexts ahead of outgoing forwards, and joins the traces of forwards that this leader has answered.
+   */
   onMessages({ messages, messagesAfterPersist }: Output): void {
     if (this.#toSend.size === 0 && this.#arrived.size === 0) return
     for (const envelope of messages) this.#onMessage(envelope)
@@ -107,7 +112,7 @@ export class ProposalTraces {
     if (this.#hasNewsForLate()) this.#advanceLate()
   }
 
-  /** The node is stopping. */
+  /** Ends the remaining spans when the node stops. */
   close(): void {
     for (const trace of this.#forOthers.keys()) trace.end()
     for (const trace of [...this.#followed, ...this.#late]) trace.giveUpReplicas('this node stops')
@@ -117,7 +122,7 @@ export class ProposalTraces {
     const { currentTerm, progress } = this.#runtime.state
     this.#lateTerm = currentTerm
     this.#late.add(trace)
-    // A peer that has advanced since the last check may complete earlier traces.
+    // Keep a peer's earlier matchIndex, because its progress since the last check may complete earlier traces.
     for (const peer of trace.awaited)
       if (!this.#awaited.has(peer)) this.#awaited.set(peer, progress.get(peer)?.matchIndex ?? 0)
     const [oldest] = this.#late
@@ -126,7 +131,10 @@ export class ProposalTraces {
     this.#late.delete(oldest)
   }
 
-  /** While a member is down a thousand traces may wait for it. Checking each of them on every turn would double the work for a proposal. */
+  /**
+   * Whether any `#late` trace may have progressed. While a member is down, a thousand traces may wait for it, and
+   * checking each on every turn would double the cost of a proposal.
+   */
   #hasNewsForLate(): boolean {
     if (this.#late.size === 0) return false
     const { role, currentTerm, progress } = this.#runtime.state
@@ -161,7 +169,7 @@ export class ProposalTraces {
       this.#runtime.send(to, { type: 'traceContext', term, boot, number, ...sent })
   }
 
-  /** This node, as the leader, has answered a forward: from here on it works on its commands. */
+  /** Starts this leader's part of the traces of a forward that it has just answered. */
   #join(from: NodeId, answer: ProposeResponse): void {
     const key = keyOf(from, answer)
     const arrived = this.#arrived.get(key)

@@ -1,5 +1,6 @@
-// Proposals of this node's clients: queued in call order, handed to the core in batches, one per turn, and found again when they are
-// applied. Counts what is waiting, and refuses proposals over the limits.
+// Manages the proposals of this node's clients: queues them in call order, submits them to the core in batches, one per
+// turn, and matches them to their results when they are applied. Accounts for pending proposals, and rejects those over
+// the limits.
 import { MAX_COMMANDS_PER_MESSAGE } from '../../codec/field.js'
 import type { Message, ProposeRefusal } from '../../core/messages.js'
 import type { Output, ProposeResult } from '../../core/output.js'
@@ -24,7 +25,10 @@ import { fencedError, jumpedError, tooLarge, overtakenError } from './proposal-e
 /** Settled calls that the queue may still hold before it is swept. */
 const COMPACT_AFTER = 1_024
 
-/** Refusals after which the calls can be sent again, to another leader or a moment later; after `tooLarge`, all but the largest. */
+/**
+ * Rejection reasons that allow a retry, with another leader or after a delay. After `tooLarge`, all but the largest
+ * calls are retried.
+ */
 const HOLDING_BACK: ReadonlySet<ProposeRefusal> = new Set<ProposeRefusal>(['notLeader', 'transferring', 'tooLarge'])
 
 /** Commands for one propose event. */
@@ -50,17 +54,17 @@ export class Proposals implements ProposalOwner, Component {
   readonly #forwards: Forwards
   readonly #heldBack: RetryQueue
   readonly #admission: Admission
-  /** In the order of the calls. Settled ones are skipped. */
+  /** Queued calls, in call order. Settled ones are skipped. */
   #waiting = new Queue<ProposalCall>()
   #settledWaiting = 0
   readonly #handed = new Map<number, readonly ProposalCall[]>()
   #lastBatchId = 0
   #pendingCount = 0
-  /** The core accepts nothing until its leadership transfer has ended. */
+  /** Set while the core rejects proposals because of a leadership transfer. */
   #isHeld = false
-  /** Anything forwarded to the leader now would be lost. */
+  /** Set while anything forwarded to the leader would be lost. */
   #isLeaderLost = false
-  /** Highest number of a forward that a leader accepted, or that lost its place because this node appended something itself. */
+  /** Highest forward number that a leader accepted, or that was overtaken by this node's own append. */
   #highestAccepted = 0
 
   constructor(runtime: NodeRuntime, context: ProposalsContext) {
@@ -75,12 +79,12 @@ export class Proposals implements ProposalOwner, Component {
     this.#admission = new Admission(runtime, context.budget)
   }
 
-  /** Calls that have not settled. */
+  /** Number of unsettled calls. */
   get pendingCount(): number {
     return this.#pendingCount
   }
 
-  /** Whether calls wait that the core has not seen. */
+  /** Whether any calls are waiting to be submitted to the core. */
   get hasWaiting(): boolean {
     return this.#waiting.size > 0 || !this.#heldBack.isEmpty
   }
@@ -110,7 +114,8 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /**
-   * Reserves room for a call that a session keeps until its turn comes; `isHeld` for a call that had room before.
+   * Reserves capacity for a call that is queued in a session. With `isHeld`, skips the limit check, because the call
+   * was already admitted.
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE
    */
   reserve(sizeBytes: number, isHeld: boolean): void {
@@ -119,14 +124,14 @@ export class Proposals implements ProposalOwner, Component {
     this.#pendingCount += 1
   }
 
-  /** Frees that room: the call's turn came, or nobody waits for it any more. */
+  /** Releases a reservation when the session submits the call or the caller gives up. */
   unreserve(sizeBytes: number): void {
     this.#pendingCount -= 1
     this.#context.budget.removeWaiting(sizeBytes)
     this.#onReleased()
   }
 
-  /** The next batch for the core, whose role decides how much fits; null when nothing may go now. */
+  /** Returns the next batch for the core, sized according to the node's role; null if nothing can be submitted now. */
   next(): ProposalBatch | null {
     const { state, options } = this.runtime
     const isLeader = state.role === 'leader'
@@ -145,9 +150,9 @@ export class Proposals implements ProposalOwner, Component {
     return { id: this.#lastBatchId, entryType: first.entryType, commands: commandsOf(calls) }
   }
 
-  /** Whether the message was for this room. */
+  /** Handles `traceContext` messages. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
-    // Even if tracing is off: no other room knows it.
+    // Consume the message even if tracing is off, because no other component understands it.
     return this.traces?.intercepts(from, message) ?? message.type === 'traceContext'
   }
 
@@ -162,7 +167,7 @@ export class Proposals implements ProposalOwner, Component {
   onResult(result: ProposeResult): void {
     switch (result.type) {
       case 'appended':
-        // The forwards from before this node led came earlier in the order, and have lost their place.
+        // Forwards sent before this node became leader have now been overtaken, and can't be retried in order.
         this.#onAccepted(this.runtime.state.forwardNumber)
         return this.#onAppended(this.#takeHanded(result.id), result.firstIndex, result.term)
       case 'forwarded': {
@@ -185,7 +190,10 @@ export class Proposals implements ProposalOwner, Component {
     }
   }
 
-  /** What held the proposals up has ended: a leadership transfer, whatever its result, or the creation of the cluster. */
+  /**
+   * Resumes submitting proposals after a leadership transfer has ended, successfully or not, or the bootstrap has
+   * completed.
+   */
   release(): void {
     this.#isHeld = false
     this.runtime.push(PROPOSALS_WAIT)
@@ -197,32 +205,35 @@ export class Proposals implements ProposalOwner, Component {
     this.#forwards.close()
   }
 
-  /** No proposal uses a store. */
+  /** Resolves immediately, because this component does no storage I/O. */
   async idle(): Promise<void> {}
 
   #isUnheard(): boolean {
     return isCutOff(this.runtime.state) || this.#context.peers.isTakenForStranger
   }
 
-  /** At the end of a turn: calls that waited for the leader's connection may go when the leader is heard from again. */
+  /**
+   * Updates metrics and traces, and resumes forwarding if contact with the leader is restored. Called at the end of
+   * each turn.
+   */
   endTurn(): void {
     this.meter?.noteStages()
     this.traces?.advance()
     if (this.#isLeaderLost && !this.#isUnheard()) this.runtime.push(PROPOSALS_WAIT)
   }
 
-  /** The node entered a term. */
+  /** Called when the node enters a new term. */
   onTerm(term: Term): void {
     this.#forwards.onTerm(term)
   }
 
-  /** The entry at `index` was applied here. Called once for each index, in order. */
+  /** Settles the calls waiting for the applied entry at `index`. Called once per index, in order. */
   onApplied(index: LogIndex, term: Term, result: unknown): void {
     this.#appended.onApplied(index, term, result)
     this.#forwards.onApplied(index, term, result)
   }
 
-  /** The state jumped to `index` through a snapshot: this node can't tell what happened to the calls up to there. */
+  /** Rejects the calls covered by a snapshot installed at `index`, since this node can't determine their outcome. */
   onJumped(index: LogIndex): void {
     for (const call of this.#appended.takeUpTo(index)) {
       if (!call.isSettled) call.reject(jumpedError(call.firstIndex, index))
@@ -242,15 +253,16 @@ export class Proposals implements ProposalOwner, Component {
     this.#onReleased()
   }
 
-  /** There is more room than before: for calls that wait, and for a client that waits in `writable`. */
+  /** Wakes queued calls, or a client waiting in `writable`, after capacity was freed. */
   #onReleased(): void {
     if (this.hasWaiting) this.runtime.push(PROPOSALS_WAIT)
     else if (this.#context.calls.awaitsCondition) this.runtime.wake()
   }
 
   /**
-   * All calls that may go with the first one. Commands and steps of sessions go in separate batches, each in the order of its calls: a
-   * session has an order of its own, and switching between the two at every call would cost the core an event each time.
+   * Dequeues all calls with the same entry type as the first. Plain commands and session entries go in separate
+   * batches, each in call order. Sessions maintain their own ordering, and alternating between the types would cost the
+   * core one event per call.
    */
   #takeRun(): readonly ProposalCall[] {
     const calls: ProposalCall[] = []
@@ -264,7 +276,7 @@ export class Proposals implements ProposalOwner, Component {
     return calls
   }
 
-  /** Takes all calls that wait. Those that are rejected meanwhile no longer change the queue. */
+  /** Dequeues all waiting calls. Rejecting them afterwards doesn't affect the queue. */
   #takeWaiting(): readonly ProposalCall[] {
     const waiting = this.#waiting
     this.#waiting = new Queue()
@@ -272,7 +284,7 @@ export class Proposals implements ProposalOwner, Component {
     return waiting.toArray()
   }
 
-  /** Whether the call is still wanted, in the term that it was made for. */
+  /** Whether the call should still be submitted. Rejects it if its `ifTerm` doesn't match the current term. */
   #mayGo(call: ProposalCall): boolean {
     if (call.isSettled) return false
     const { ifTerm } = call.options
@@ -311,7 +323,7 @@ export class Proposals implements ProposalOwner, Component {
     }
     this.#waiting = waiting
     this.#requeue(others)
-    // These were accepted while this node led, and are too large for one message to the leader.
+    // These calls were admitted while this node was the leader, and are too large to forward in one message.
     for (const call of unfit) {
       call.reject(
         tooLarge(`${call.commands.length} commands of ${call.sizeBytes} bytes don't fit one message to the leader`),
@@ -344,8 +356,8 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /**
-   * Puts the held-back calls first in the queue, and returns whether none remains held back. To keep the order of the calls this waits
-   * until no forward is open. When that takes too long, they are rejected.
+   * Moves the held-back calls to the front of the queue, and returns whether none remain held back. To preserve call
+   * order, this waits until no forward is open, and rejects the calls if that takes too long.
    */
   #hasBroughtBack(): boolean {
     if (this.#heldBack.isEmpty) return true

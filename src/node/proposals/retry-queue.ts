@@ -1,5 +1,5 @@
-// Proposals that were refused by a leader that is handing over, or by a node that no longer leads. No leader accepted them, so they wait
-// here, within their own deadlines, and are forwarded again. Their order is preserved when they are requeued.
+// Holds proposals that were rejected because of a leadership transfer or a deposed leader. No leader accepted them, so
+// they wait here, within their own deadlines, and are forwarded again in their original order.
 import type { Term } from '../../core/types.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { ProposalCall } from './proposal-call.js'
@@ -13,7 +13,9 @@ interface Refused {
   readonly calls: readonly ProposalCall[]
 }
 
-/** Bounded by the number of forwards that may be open: no other forward begins while these wait. */
+/**
+ * Queue of rejected forwards. It is bounded by the forward window, because no new forward starts while it is non-empty.
+ */
 export class RetryQueue {
   readonly #runtime: NodeRuntime
   #refused: Refused[] = []
@@ -30,7 +32,7 @@ export class RetryQueue {
     return this.#refused.length === 0
   }
 
-  /** The leader of `term` refused the forward `number`. */
+  /** Adds a forward that the leader of `term` rejected. */
   add(refused: Refused, term: Term): void {
     this.#refused.push(refused)
     this.#term = Math.max(this.#term, term)
@@ -38,19 +40,22 @@ export class RetryQueue {
     this.#arm()
   }
 
-  /** The answer that these calls wait for won't come. */
+  /** Whether the calls have waited too long for the response to another forward. */
   get isOverdue(): boolean {
     return this.#intervals >= PATIENCE_INTERVALS
   }
 
-  /** Removes the calls of forwards up to `number`: something later has overtaken them, so their place in the order is gone. */
+  /**
+   * Removes and returns the calls of forwards up to `number`, which were overtaken and can no longer be retried in
+   * order.
+   */
   takeOvertaken(number: number): readonly ProposalCall[] {
     const overtaken = this.#refused.filter((refused) => refused.number <= number)
     this.#refused = this.#refused.filter((refused) => refused.number > number)
     return overtaken.flatMap(({ calls }) => calls)
   }
 
-  /** Removes all calls, in their order, once they may go; [] before. */
+  /** Removes and returns all calls in order once they may be retried; [] until then. */
   take(term: Term): readonly ProposalCall[] {
     if (this.isEmpty || !(this.#intervals > 0 || term > this.#term)) return []
     const refused = this.#refused.sort((one, other) => one.number - other.number)
@@ -58,7 +63,7 @@ export class RetryQueue {
     return refused.flatMap(({ calls }) => calls)
   }
 
-  /** The same leader is asked again only after a heartbeat interval. */
+  /** Starts the retry timer. The same leader is retried only after a heartbeat interval. */
   #arm(): void {
     const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {

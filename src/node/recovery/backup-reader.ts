@@ -1,5 +1,5 @@
-// Reads a backup from a stream with chunks of any size. Checks each record before it passes it on. The digest of the whole comes last, so
-// the state can't be trusted before `chunks` has ended. Holds one record in memory (H61).
+// Reads a backup from a stream with chunks of any size, verifying each record before passing it on. The overall digest
+// comes last, so the state can't be trusted until `chunks` has ended. Holds one record in memory (H61).
 import {
   BackupDecoder,
   type BackupHeader,

@@ -44,7 +44,7 @@ export interface RecoveredCluster {
   readonly lastTerm: Term
   /** Index of the snapshot; 0 if there is none, or a damaged one that isn't needed because the log is complete. */
   readonly snapshotIndex: LogIndex
-  /** The previous members, according to these stores. */
+  /** The configuration before the recovery, according to these stores. */
   readonly previous: Configuration
 }
 
@@ -84,7 +84,10 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   }
 }
 
-/** Store errors advise leaving the node off, but here there is no majority to continue without it. */
+/**
+ * Wraps a store error, whose advice to leave the node off doesn't apply here because there is no majority to continue
+ * without it.
+ */
 function unfit(id: string, cause: RaftError): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
@@ -105,7 +108,7 @@ interface Survivor {
   readonly replacedBy: SnapshotMeta | null
 }
 
-/** Checks everything that a start checks: after the recovery no other survivor can take its place. */
+/** Runs every check that startup would, because after the recovery no other survivor can be used instead. */
 async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promise<Survivor> {
   const identity = identityOf(log, id)
   checkTerms(log)
@@ -142,7 +145,10 @@ function identityOf({ identity, hardState }: RestoredLog, id: string): StoreIden
   return identity
 }
 
-/** The latest snapshot, read to its end. Null if there is none, or if it is damaged and the log holds everything. */
+/**
+ * Returns the latest snapshot after verifying it in full. Null if there is none, or if it is damaged and the log is
+ * complete.
+ */
 async function intactSnapshot({ snapshotStore }: RaftStorage, log: RestoredLog): Promise<StoredSnapshot | null> {
   const snapshot = await snapshotStore.latest().catch(nullWhereReplayed(log))
   checkPosition(log, snapshot)
@@ -173,7 +179,7 @@ async function takeOver(
   const { found, identity, replacedBy, member, lastTimestamp: timestamp } = survivor
   const { id, address, metadata } = member
   const index = found.lastIndex + 1
-  // A new term, because the lost nodes may hold other entries of the current one.
+  // Use a new term, because the lost nodes may hold different entries from the current one.
   const term = survivor.currentTerm + 1
   const facts = metadata === undefined ? {} : { metadata }
   const only = { id, address, suffrage: 'voter', ...facts, storeId: identity.storeId, addedAt: index } as const

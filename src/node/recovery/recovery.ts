@@ -1,5 +1,6 @@
-// Turns closed stores into what a core starts with: the stored log, the identity of the node, and the state machine, restored from the
-// snapshot. The raised boot counter is durable before any other node hears of this one. Closes the stores again if it fails.
+// Startup recovery. Opens the stores and builds the core's initial state: the stored log, the node's identity, and the
+// state machine restored from the snapshot. The incremented boot count is durable before this node contacts any peer.
+// Closes the stores again on failure.
 import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
@@ -24,7 +25,7 @@ import {
 } from './stored-log.js'
 import { restore } from '../snapshots/restore-state.js'
 
-/** The limits for one read while the log is checked. */
+/** Limits for each read while the log is verified. */
 const READ = { entries: 8_192, bytes: 4 * 1024 * 1024 }
 
 export interface Recovered {
@@ -76,9 +77,10 @@ export async function recover(options: FixedOptions, internals: Internals, check
 }
 
 /**
- * The note counts only if the log holds that exact entry: it then holds all that was committed before it, too (§5.3). A log that is
- * shorter, or has another term there, may end with entries that were never committed, so no part of the note counts. Neither does one that
- * the node couldn't withdraw, as with a store wrapper that passes on only the required methods.
+ * Returns the recorded commit index, if it can be trusted. That requires the log to contain that exact entry, and
+ * therefore everything committed before it (§5.3). A log that is shorter or has another term there may end with
+ * uncommitted entries, so the record is then ignored entirely. It is also ignored if the node couldn't clear it, as
+ * with a store wrapper that forwards only the required methods.
  */
 function notedCommit(
   store: LogStore,
@@ -91,7 +93,10 @@ function notedCommit(
   return isNews && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }) ? { commitIndex: index } : {}
 }
 
-/** On opening, a store checks only the end of its log. @throws RaftError RAFT_CORRUPTION if an entry after the snapshot is damaged */
+/**
+ * Verifies all entries after the snapshot, since `open` checks only the end of the log. @throws RaftError
+ * RAFT_CORRUPTION if one is damaged
+ */
 async function readAfter(
   snapshot: SnapshotMeta | null,
   { options, opened, check }: { options: FixedOptions; opened: RestoredLog; check: () => void },

@@ -78,7 +78,7 @@ async function restore(
   const sink = await snapshotStore.create(meta)
   try {
     for await (const chunk of withoutSessions(reader.chunks())) await sink.write(chunk)
-    // Without a snapshot this has no effect: a boot count of 0 says that no node ever started here.
+    // This has no effect until the snapshot is committed: a boot count of 0 marks the stores as never started.
     await logStore.write({ identity, hardState: { currentTerm: meta.lastIncludedTerm, votedFor: null } })
     await sink.commit()
   } catch (error) {
@@ -88,7 +88,7 @@ async function restore(
   return meta
 }
 
-/** Keeps the position and the log time of the backup, and has the new member as the only one. */
+/** Builds the new cluster's initial state, with the backup's position and log time, and `member` as its only member. */
 function beginningOf(backup: BackupHeader, { member, clusterId }: Target): Beginning {
   const { lastIncludedIndex, lastIncludedTerm, lastIncludedTimestamp } = backup.meta
   const storeId = makeStoreId(systemClock.wallTime(), randomId())

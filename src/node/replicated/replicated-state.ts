@@ -31,7 +31,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   readonly apply: (command: unknown, context: ApplyContext) => unknown
   readonly #parts: ReplicatedStateParts
   readonly #sessions: SessionTable
-  /** In force at the next entry. */
+  /** The state machine version that applies to the next entry. */
   #version: number = FIRST_VERSION
 
   constructor(parts: ReplicatedStateParts) {
@@ -45,7 +45,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return this.#parts.stateMachine.version ?? FIRST_VERSION
   }
 
-  /** The version that it currently requests. */
+  /** The version that the state machine currently requests. */
   get wantedVersion(): number {
     const { wantedVersion } = this.#parts.stateMachine
     return Number.isInteger(wantedVersion)
@@ -54,8 +54,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   }
 
   /**
-   * That configuration was added to the log.
-   * @throws RaftError RAFT_VERSION when the state machine doesn't know the rules in force after it
+   * Checks a configuration that was appended to the log.
+   * @throws RaftError RAFT_VERSION if the state machine doesn't support the version that it activates
    */
   checkVersion({ index, configuration }: { readonly index: LogIndex; readonly configuration: Configuration }): void {
     this.#requireVersion(configuration.stateVersion ?? FIRST_VERSION, index)
@@ -67,7 +67,10 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return stateMachine.digest === undefined ? undefined : () => stateMachine.digest?.({ version: this.#version })
   }
 
-  /** What goes into the log for a command that is proposed here. @throws what the state machine refuses it with */
+  /**
+   * Returns the value to log for a command proposed on this node. @throws the error with which the state machine
+   * rejects it
+   */
   beforePropose(command: unknown): unknown {
     const { stateMachine } = this.#parts
     if (stateMachine.beforePropose === undefined) return command
@@ -92,7 +95,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     this.#version = version
   }
 
-  /** @throws RaftError RAFT_VERSION when the state machine doesn't know the rules in force after `index` */
+  /** @throws RaftError RAFT_VERSION if the state machine doesn't support the version that is active after `index` */
   #requireVersion(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw tooOldError({ version, newest: this.newestVersion, index })
   }
@@ -108,7 +111,10 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return isThenable(result) ? Promise.resolve(result).then(keep) : keep(result)
   }
 
-  /** The sessions as they are now, then the chunks of the state machine, of which the first is requested in this turn (H52). */
+  /**
+   * Streams the current sessions, followed by the state machine's chunks. The first of those is requested in this turn
+   * (H52).
+   */
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
     const { stateMachine, rules } = this.#parts
     const records = rules.keepsSessionsInSnapshots() ? this.#sessions.capture() : []
@@ -116,7 +122,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     return isThenable(chunks) ? chunks.then((given) => behindSessions(records, given)) : behindSessions(records, chunks)
   }
 
-  /** If this rejects, the sessions haven't changed. */
+  /** Restores the sessions and the state machine. If this rejects, the sessions are unchanged. */
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
     const before = this.#version
     this.#changeVersion(this.#parts.rules.versionOfSnapshot(meta.configuration), meta.lastIncludedIndex)
@@ -136,7 +142,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   #keep(session: LiveSession, sequence: number, { index, term }: LogEntry, result: unknown): unknown {
     const { type, data } = encodeResult(this.#parts.resultCodec, result)
     const reply = this.#sessions.answered(session, { sequence, index, term, type, data })
-    // A caller waiting on this node still gets it, as it would without a session.
+    // A caller waiting on this node still gets the unencodable result, as it would without a session.
     return type === 'unencodable' ? { ...reply, result } : reply
   }
 }
@@ -149,7 +155,9 @@ function tooOldError({ version, newest, index }: { version: number; newest: numb
   )
 }
 
-/** If a result can't be encoded, that is kept as the answer: the command has run, and must not run again. */
+/**
+ * Encodes a result. An encoding failure is stored as the result, because the command has run and must not run again.
+ */
 function encodeResult(codec: Codec<unknown>, result: unknown): Pick<SessionAnswer, 'type' | 'data'> {
   if (result === undefined) return { type: 'none', data: NOTHING }
   try {

@@ -1,12 +1,13 @@
-// The payload of log entries of the type `session` (§8). Everything that decides whether a command runs is in the entry, or is a
-// constant of this format. If it were an option, nodes with different values would run different commands.
+// The payload format of `session` log entries (§8). Everything that decides whether a command runs is either in the
+// entry or a constant of this format. If any of it were an option, nodes with different values would run different
+// commands.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
 /** Byte 0 of each payload. */
 const VERSION = 1
-/** version 1, kind 1, length of the id 1. */
+/** Header size: one byte each for the version, the kind and the id length. */
 const HEAD_BYTES = 3
 
 /** Longest id of a session, bytes of UTF-8. */
@@ -15,11 +16,11 @@ const MAX_SESSION_ID_BYTES = 128
 /** Bytes that a session's command takes in the log, on top of the command and the id. */
 export const SESSION_COMMAND_OVERHEAD_BYTES: number = HEAD_BYTES + 3 * 8
 
-/** A step of a session, as stored in the log. */
+/** A session operation, as stored in the log. */
 export type SessionEntry =
   /**
-   * Opens a session with `ttlMs`, or resumes the open one with this id. If `openedAt` isn't 0, only the session that was opened
-   * there is resumed.
+   * Opens a session with `ttlMs`, or resumes the open one with this id. A non-zero `openedAt` resumes only the session
+   * opened at that index.
    */
   | { readonly type: 'open'; readonly id: string; readonly openedAt: LogIndex; readonly ttlMs: number }
   | {
@@ -34,20 +35,23 @@ export type SessionEntry =
     }
   | { readonly type: 'close'; readonly id: string; readonly openedAt: LogIndex }
 
-// The numbers are in logs: never change or reuse one.
+// The array indexes are stored in logs, so never change or reuse one.
 const KINDS = ['open', 'command', 'close'] as const
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-/** Consecutive entries usually belong to the same session, and converting its id costs more than all their other fields. */
+/**
+ * Cache of the last encoded id. Consecutive entries usually belong to the same session, and encoding its id costs more
+ * than all other fields.
+ */
 let lastId: { readonly text: string; readonly bytes: Uint8Array } | null = null
 
-/** The bytes of an id, which must not be changed. @throws RaftError RAFT_INVALID_OPTION */
+/** Encodes a session id. The caller must not modify the returned bytes. @throws RaftError RAFT_INVALID_OPTION */
 export function encodeSessionId(id: string): Uint8Array {
   if (lastId !== null && lastId.text === id) return lastId.bytes
   const bytes = typeof id === 'string' ? encoder.encode(id) : new Uint8Array(0)
-  // A malformed string would come back as a different one.
+  // Check the round trip, because a malformed string would decode to a different id.
   if (bytes.length > 0 && bytes.length <= MAX_SESSION_ID_BYTES && decoder.decode(bytes) === id) {
     lastId = { text: id, bytes }
     return bytes
@@ -58,7 +62,10 @@ export function encodeSessionId(id: string): Uint8Array {
   )
 }
 
-/** Checks the entry: one that can't be decoded would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates and encodes the entry. An undecodable entry would stop every node that applies it. @throws RaftError
+ * RAFT_INVALID_OPTION
+ */
 export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   const id = encodeSessionId(entry.id)
   const numbers = entry.type === 'command' ? [entry.openedAt, entry.sequence, entry.acknowledged] : [entry.openedAt]

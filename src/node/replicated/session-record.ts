@@ -1,4 +1,4 @@
-// What every node knows about one session: the record that snapshots hold, the live form of it that commands change, and their sizes.
+// The replicated state of one session: the record stored in snapshots, its mutable in-memory form, and size accounting.
 import type { LogIndex, Term } from '../../core/types.js'
 
 /** The result of one command, kept until the client acknowledges it. */
@@ -17,10 +17,10 @@ export interface SessionAnswer {
 
 export interface SessionRecord {
   readonly id: string
-  /** Index of the entry that opened it. */
+  /** Index of the entry that opened the session. */
   readonly openedAt: LogIndex
   readonly ttlMs: number
-  /** Log time of its last entry. */
+  /** Log time of the session's last entry. */
   readonly activeAt: number
   /** The client no longer needs the results up to this sequence, and no command up to it runs any more. */
   readonly acknowledged: number
@@ -32,7 +32,10 @@ export interface SessionRecord {
   readonly answersBytes: number
 }
 
-/** Commands change it in place, because a copy for each of them would cost more than most commands. */
+/**
+ * The mutable form of a session. It is updated in place, because copying it per command would cost more than most
+ * commands do.
+ */
 export class LiveSession implements SessionRecord {
   readonly id: string
   readonly openedAt: LogIndex
@@ -58,7 +61,10 @@ export class LiveSession implements SessionRecord {
     this.activeAt = Math.max(this.activeAt, timestamp)
   }
 
-  /** Returns how many bytes of answers that frees. A client may acknowledge sequences that never ran: they won't any more. */
+  /**
+   * Drops the results up to `upTo`, and returns the bytes freed. A client may acknowledge sequences that never ran,
+   * which prevents them from running.
+   */
   acknowledge(upTo: number): number {
     if (upTo <= this.acknowledged) return 0
     const before = this.answersBytes
@@ -69,7 +75,7 @@ export class LiveSession implements SessionRecord {
     return before - this.answersBytes
   }
 
-  /** Returns how many bytes it takes. */
+  /** Stores a result, and returns its size in bytes. */
   keep(answer: SessionAnswer): number {
     const bytes = answerBytes(answer)
     this.answers.push(answer)
@@ -83,7 +89,7 @@ const RECORD_BYTES = 256
 /** Rough size of an answer without its data, bytes. */
 const ANSWER_BYTES = 64
 
-/** Size of a session as it counts towards the bound of the table, bytes. */
+/** Returns the size that a session counts against the table's limit, in bytes. */
 export function recordBytes(record: Pick<SessionRecord, 'answersBytes'>): number {
   return RECORD_BYTES + record.answersBytes
 }
