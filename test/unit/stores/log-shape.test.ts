@@ -23,11 +23,11 @@ const entries = (...terms: readonly number[]) => terms.map((term, i) => entry(i 
 const shape = shapeAfter(EMPTY_SHAPE, { entries: entries(1, 1, 3, 3, 4) })
 
 describe('log shape', () => {
-  test('an append of the current term shares the runs with the shape before it', () => {
+  test("an append in the current term reuses the previous shape's term runs", () => {
     expect(shapeAfter(shape, { entries: [entry(6, 4)] }).runs).toBe(shape.runs)
   })
 
-  test('termAt knows every index from the base on', () => {
+  test('termAt returns the term of every index from the base index on', () => {
     const compacted = shapeCompacted(shape, 2)
     expect([2, 3, 4, 5].map((index) => termAt(compacted, index))).toEqual([1, 3, 3, 4])
   })
@@ -47,7 +47,7 @@ describe('log shape', () => {
     ['a reset that leaves no index above it', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
     ['a reset to a broken term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
   ]
-  test.each(refused)('refuses %s', (_, batch, message) => {
+  test.each(refused)('shapeAfter rejects %s', (_, batch, message) => {
     expect(() => shapeAfter(shape, batch)).toThrow(message)
     expect(() => shapeAfter(shape, batch)).toThrow(expect.objectContaining({ code: 'RAFT_INVARIANT' }))
   })
@@ -62,7 +62,7 @@ describe('log shape', () => {
     ['a first term below that of its base', { baseTerm: 2 }, "doesn't follow term 2"],
     ['a configuration outside', { configurations: [6] }, 'a configuration is noted at 6'],
   ]
-  test.each(contradictions)('finds %s (H84)', (_, change, message) => {
+  test.each(contradictions)('shapeProblem detects %s (H84)', (_, change, message) => {
     expect(shapeProblem(shape)).toBeNull()
     expect(shapeProblem({ ...shape, ...change })).toContain(message)
   })

@@ -10,7 +10,7 @@ import { entries } from '../../support/log-entries.js'
 
 const MIB = 1024 * 1024
 
-describe('the size of a log', () => {
+describe('LogStore.sizeBytes', () => {
   let directory: string
 
   beforeEach(async () => {
@@ -23,25 +23,28 @@ describe('the size of a log', () => {
     ['walStorage', 'at once', () => walStorage({ directory, segmentBytes: MIB })],
     // LevelDB gives space back when it merges its files.
     ['levelStorage', 'later', () => levelStorage({ directory })],
-  ])('of %s grows with what is written, outlives a restart, and shrinks %s', async (_, shrinks, open) => {
-    const { logStore } = open()
-    expect(logStore.sizeBytes).toBeUndefined()
-    await logStore.open()
-    const empty = logStore.sizeBytes ?? Number.NaN
-    for (let first = 1; first <= 64; first += 4) {
-      // Random, because LevelDB compresses.
-      const random = entries(first, first + 3, { term: 1 }).map((entry) => ({ ...entry, data: randomBytes(MIB / 4) }))
-      await logStore.write({ entries: random })
-    }
-    expect(logStore.sizeBytes).toBeGreaterThan(empty + 15 * MIB)
-    await logStore.close()
-    expect(logStore.sizeBytes).toBeUndefined()
-    await logStore.open()
-    const full = logStore.sizeBytes ?? Number.NaN
-    expect(full).toBeGreaterThan(15 * MIB)
-    await logStore.compact(64)
-    if (shrinks === 'at once') expect(logStore.sizeBytes).toBeLessThan(full)
-    else expect(logStore.sizeBytes).toBeGreaterThan(0)
-    await logStore.close()
-  })
+  ])(
+    'sizeBytes of %s grows with writes, survives a restart, and shrinks %s after compaction',
+    async (_, shrinks, open) => {
+      const { logStore } = open()
+      expect(logStore.sizeBytes).toBeUndefined()
+      await logStore.open()
+      const empty = logStore.sizeBytes ?? Number.NaN
+      for (let first = 1; first <= 64; first += 4) {
+        // Random, because LevelDB compresses.
+        const random = entries(first, first + 3, { term: 1 }).map((entry) => ({ ...entry, data: randomBytes(MIB / 4) }))
+        await logStore.write({ entries: random })
+      }
+      expect(logStore.sizeBytes).toBeGreaterThan(empty + 15 * MIB)
+      await logStore.close()
+      expect(logStore.sizeBytes).toBeUndefined()
+      await logStore.open()
+      const full = logStore.sizeBytes ?? Number.NaN
+      expect(full).toBeGreaterThan(15 * MIB)
+      await logStore.compact(64)
+      if (shrinks === 'at once') expect(logStore.sizeBytes).toBeLessThan(full)
+      else expect(logStore.sizeBytes).toBeGreaterThan(0)
+      await logStore.close()
+    },
+  )
 })

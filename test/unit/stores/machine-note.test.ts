@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { MachineNote } from '../../../src/stores/files/machine.js'
 
-test.runIf(process.platform === 'linux')('a pipe in the place of a note holds up no start', async () => {
+test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineNote does not block startup', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-note-'))
   const { dev, ino } = await stat(directory)
   const path = `/dev/shm/helios-raft-${process.getuid?.()}-${dev}-${ino}`

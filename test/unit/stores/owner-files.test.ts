@@ -29,7 +29,7 @@ async function fillDisk(): Promise<() => void> {
 }
 
 test.each([false, true])(
-  'an owner is seen to live, and knows its file again, on a full disk or not (%s)',
+  "an owner's heartbeats are visible to others, and it recognizes its own file (disk full: %s)",
   async (isFull) => {
     const makeRoom = isFull ? await fillDisk() : () => undefined
     const [own, other] = [new OwnerFiles(directory), new OwnerFiles(directory)]
@@ -51,7 +51,7 @@ test.each([false, true])(
 )
 
 test.each([1970, 1980, 2000, 2010, 2026, 2037])(
-  'an owner knows its file also where the clock says %s',
+  'an owner recognizes its own file when the modification time is in %s',
   async (year) => {
     const files = new OwnerFiles(directory)
     await files.create(NAME, text(SERVES, 1))
@@ -61,7 +61,7 @@ test.each([1970, 1980, 2000, 2010, 2026, 2037])(
   },
 )
 
-test('a file that another process changed is not renewed, and a missing one is not made', async () => {
+test('OwnerFiles.renew neither overwrites a file that another process changed nor recreates a missing one', async () => {
   const files = new OwnerFiles(directory)
   await files.create(NAME, text(SERVES, 7))
   expect(await files.renew(NAME, text(SERVES, 2), (found) => found === text(SERVES, 1))).toBe(false)

@@ -18,7 +18,7 @@ function counting({ failsAt = Number.NaN } = {}) {
   return { seen, items: readAhead(source(), 3) }
 }
 
-it('stays so many items ahead of its consumer, and no more', async () => {
+it('readAhead prefetches up to its limit and no further', async () => {
   const { seen, items } = counting()
   await items.next()
   await settle()
@@ -28,13 +28,13 @@ it('stays so many items ahead of its consumer, and no more', async () => {
   expect(rest).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10])
 })
 
-it('hands out what came before an error', async () => {
+it('readAhead yields the items before an error, then throws it', async () => {
   const { items } = counting({ failsAt: 3 })
   expect([(await items.next()).value, (await items.next()).value]).toEqual([1, 2])
   await expect(items.next()).rejects.toThrow('damaged')
 })
 
-it('has ended its source when the consumer leaves, and drops an error that nobody asked for', async () => {
+it('readAhead closes its source when the consumer returns, and drops an unconsumed error', async () => {
   for (const { seen, items } of [counting(), counting({ failsAt: 3 })]) {
     await items.next()
     await items.return()

@@ -50,7 +50,7 @@ function writeFailing(times: number, reason: string): () => Promise<void> {
 }
 
 test.each(['Too many open files', 'No file descriptors available', 'Too many open files in system'])(
-  'a write that LevelDB refuses with "%s" is repeated after LevelDB was opened anew',
+  'a write that fails with "%s" is retried after LevelDB is reopened',
   async (reason) => {
     await level.write(writeFailing(2, reason))
     expect(events).toEqual(['open 1', 'write', 'close 1', 'open 2', 'write', 'close 2', 'open 3', 'write'])
@@ -60,14 +60,14 @@ test.each(['Too many open files', 'No file descriptors available', 'Too many ope
 )
 
 test.each(['No space left on device', 'Input/output error'])(
-  'a write that fails with "%s" is never repeated (H78)',
+  'a write that fails with "%s" is never retried (H78)',
   async (reason) => {
     await expect(level.write(writeFailing(1, reason))).rejects.toThrow(reason)
     expect(events).toEqual(['open 1', 'write'])
   },
 )
 
-test('an iterator under way comes to its end first, and reads that begin meanwhile see the new opening', async () => {
+test('reopening LevelDB waits for open iterators, and reads that start meanwhile use the new instance', async () => {
   const running = level.iterator(BYTES)
   const written = level.write(writeFailing(1, 'Too many open files'))
   const isShut = async () => {

@@ -14,7 +14,7 @@ test.each([
   ['ENFILE', /whole machine .*fs\.file-max/],
   ['EDQUOT', /quota/],
   ['EIO', /Check the disk/],
-])('%s is explained by %s', (code, advice) => {
+])('the advice for a store error %s matches %s', (code, advice) => {
   expect(fileFailure('A write failed', systemError(code)).message).toMatch(advice)
 })
 
@@ -23,7 +23,7 @@ test.each([
   ['inodes, and no space', { files: 3_000, ffree: 2_000, bavail: 0 }, /its free space/],
   ['neither', { files: 3_000, ffree: 0, bavail: 0 }, /its free space/],
   ['no count of inodes', { files: 0, ffree: 0, bavail: 100_000 }, /its free space/],
-])('"no space left" on a file system with %s is explained as that by both stores', (_, counts, advice) => {
+])('both stores name the exhausted resource for ENOSPC on a file system with %s', (_, counts, advice) => {
   vi.mocked(statfsSync).mockReturnValue({ ...counts, bsize: 4096 } as never)
   expect(fileFailure('A write failed', systemError('ENOSPC')).message).toMatch(advice)
   expect(statfsSync).toHaveBeenLastCalledWith('/data/wal')

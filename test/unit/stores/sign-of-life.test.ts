@@ -28,7 +28,7 @@ async function disturb(world: World, endsAt: number): Promise<void> {
 const owners = (world: World): Owner[] => world.owners.filter(({ isDead, outcome }) => !isDead && outcome === 'owner')
 
 describe('Claim', () => {
-  test('never lets two processes have a directory, and never keeps the next one out', async () => {
+  test('under random faults, Claim never admits two owners and never locks out the next one', async () => {
     let acknowledged = 0
     for (let seed = SEED; seed < SEED + RUNS; seed++) {
       const world = new World(seed)
@@ -46,7 +46,7 @@ describe('Claim', () => {
     expect(acknowledged).toBeGreaterThan(RUNS)
   })
 
-  test('lets an owner write for which every step takes long, as on a disk or a machine that is overloaded', async () => {
+  test('an owner keeps its Claim and can write when every file operation is slow, as on an overloaded disk', async () => {
     const world = new World(SEED)
     world.leastStepMs = 700
     const owner = world.start(1)
@@ -55,7 +55,7 @@ describe('Claim', () => {
     expect(owner.acknowledged).toBeGreaterThan(10)
   })
 
-  test('keeps an owner that lives, whoever comes, and whenever the directory stands still for all', async () => {
+  test('a live owner keeps its Claim despite contenders and stalls of the shared directory', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const world = new World(seed)
       const { random } = world
@@ -75,7 +75,7 @@ describe('Claim', () => {
     }
   })
 
-  test('leaves one of several that start at once on as many machines', async () => {
+  test('exactly one of several processes that start concurrently on different machines gets the Claim', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const world = new World(seed)
       for (let machine = 1; machine <= MACHINES; machine++) world.start(machine)
@@ -84,7 +84,7 @@ describe('Claim', () => {
     }
   })
 
-  test('lets the next process of a machine start without a wait, whenever the owner there was killed', async () => {
+  test('after an owner is killed, the next process on the same machine gets the Claim without waiting', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const world = new World(seed)
       const owner = world.start(1)
@@ -98,7 +98,7 @@ describe('Claim', () => {
     }
   })
 
-  test('ends an owner whose file somebody removed', async () => {
+  test('an owner loses its Claim when its owner file is deleted', async () => {
     const world = new World(SEED)
     const owner = world.start(1)
     await world.runUntil(BEAT_MS)

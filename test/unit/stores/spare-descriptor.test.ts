@@ -7,7 +7,7 @@ import { OwnerFiles } from '../../../src/stores/files/owner-files.js'
 
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), devNull: '/nowhere/null' }))
 
-test('a process that may not open the null device opens its files without a spare descriptor', async () => {
+test('OwnerFiles works without a spare descriptor when the null device cannot be opened', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-spare-'))
   try {
     const files = new OwnerFiles(directory)

@@ -80,19 +80,19 @@ async function problemsOf(wrecks: readonly Wreck[], calls: Options['calls']): Pr
   return problems.slice(0, 5)
 }
 
-describe.each([false, true])('the append-only log after a crash, new segments slow: %s', (isSlowToPrepare) => {
-  test('holds what was acknowledged and the write under way whole or not at all, and goes on', async () => {
+describe.each([false, true])('WAL crash recovery, with slow segment preallocation: %s', (isSlowToPrepare) => {
+  test('after a crash, the WAL has all acknowledged writes, all or none of the write in flight, and accepts more', async () => {
     const wrecks = await wrecksOf(new VirtualFiles(), { allowed: [NOTHING], calls: () => SCRIPT, isSlowToPrepare })
     expect(wrecks.length).toBeGreaterThan(300)
     expect(await problemsOf(wrecks, more)).toEqual([])
   })
 
-  test('does so whichever sectors and bytes of a write are left', async () => {
+  test('the WAL recovers regardless of which sectors and bytes of the last write survive', async () => {
     const options = { allowed: [NOTHING], calls: () => SHORT, isSlowToPrepare, isThorough: true }
     expect(await problemsOf(await wrecksOf(new VirtualFiles(), options), () => [])).toEqual([])
   })
 
-  test('does so after a second crash while it comes back', async () => {
+  test('the WAL recovers from a second crash during recovery', async () => {
     const options = { allowed: [NOTHING], calls: () => SHORT, isSlowToPrepare, isQuiet: true }
     const first = await wrecksOf(new VirtualFiles(), options)
     const stride = sized({ quick: 11, long: 1 })

@@ -55,8 +55,8 @@ function isInPayload(bytes: Uint8Array, position: number): boolean {
   return bytes[position] !== 0 && bytes.subarray(position - 8, position + 8).every((byte) => byte === bytes[position])
 }
 
-describe('a damaged log that was closed', () => {
-  test('names file and offset for each turned bit that it uses', async () => {
+describe('corruption in a cleanly closed WAL', () => {
+  test('a bit flip in any byte that the WAL uses fails with RAFT_CORRUPTION, the file name and the offset', async () => {
     const { files, held } = await closedLog()
     let refused = 0
     for (const name of files.names) {
@@ -77,7 +77,7 @@ describe('a damaged log that was closed', () => {
     expect(refused).toBeGreaterThan(1_000)
   })
 
-  test('is refused without any of its segments, but for a free one', async () => {
+  test('the WAL refuses to open if any segment is missing, except a free one', async () => {
     const { files, held } = await closedLog()
     const segments = segmentsOf(files)
     const refusals = await Promise.all(
@@ -95,7 +95,7 @@ describe('a damaged log that was closed', () => {
     expect(refusals).toMatchObject([...needed.map((name) => [name, missing(name)]), [segments.at(-1), null]])
   })
 
-  test('is refused when its end is gone, wherever it was cut or zeroed', async () => {
+  test('the WAL refuses to open if its tail is lost, at whichever offset', async () => {
     const { files, held } = await closedLog()
     const [name = ''] = segmentsOf(files).slice(-2)
     const bytes = files.bytesOf(name)
@@ -109,7 +109,7 @@ describe('a damaged log that was closed', () => {
     }
   })
 
-  test('is refused when all of its segments are gone, and is a new one only without anything', async () => {
+  test('a WAL without segments is corrupt if its `reached` file remains, and new otherwise', async () => {
     const { files } = await closedLog()
     for (const name of segmentsOf(files)) files.forget(name)
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -117,7 +117,7 @@ describe('a damaged log that was closed', () => {
     expect(await openStore(files).open()).toMatchObject({ lastIndex: 0 })
   })
 
-  test('is refused when another log lies in its place', async () => {
+  test('the WAL refuses to open if its segments were replaced by those of another log', async () => {
     const { files } = await closedLog()
     const other = new VirtualFiles()
     const otherFiles = other.attach(promptAccess(other), () => 7)
@@ -130,7 +130,7 @@ describe('a damaged log that was closed', () => {
   })
 })
 
-describe('damage that a crash may have left', () => {
+describe('corruption in a WAL after a crash', () => {
   const last = { write: { entries: entries(3, 6, { term: 2 }) } }
 
   async function openLog(inAWhile?: FileAccess['inAWhile']): Promise<VirtualFiles> {
@@ -143,7 +143,7 @@ describe('damage that a crash may have left', () => {
     return files
   }
 
-  test('of the last batch is cut, wherever it is', async () => {
+  test('after a crash, a corrupt last batch is truncated, whichever byte is affected', async () => {
     const files = await openLog()
     const [name = ''] = files.names
     const end = usedBytes(files.bytesOf(name))
@@ -156,7 +156,7 @@ describe('damage that a crash may have left', () => {
     }
   })
 
-  test('of a batch that was on the disk for a while is corruption', async () => {
+  test('a corrupt last batch that had been on disk for a while fails with RAFT_CORRUPTION', async () => {
     const files = await openLog((work) => void Promise.resolve().then(work))
     const [name = ''] = files.names
     files.flip(name, { position: usedBytes(files.bytesOf(name)) - 1, bits: 1 })
@@ -164,7 +164,7 @@ describe('damage that a crash may have left', () => {
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 
-  test('with a valid batch behind it is corruption, and says up to where the log is whole', async () => {
+  test('a corrupt batch followed by a valid one fails with RAFT_CORRUPTION and gives the last intact entry', async () => {
     const files = await openLog()
     const [name = ''] = files.names
     files.flip(name, { position: usedBytes(files.bytesOf(name)) - 24 - 4 * 52 - 1, bits: 1 })
@@ -172,7 +172,7 @@ describe('damage that a crash may have left', () => {
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 
-  test("of a free file is nobody's loss", async () => {
+  test('corruption in a free segment is harmless', async () => {
     const { files, held } = await closedLog([{ write: { entries: entries(1, 1, { term: 1, sizeBytes: 2500 }) } }])
     expect(segmentsOf(files)).toEqual(['0000000001.wal', '0000000002.wal'])
     files.flip('0000000002.wal', { position: 3, bits: 1 })
@@ -201,58 +201,61 @@ const RUN: readonly LogWrite[] = [
 ]
 
 describe('a disk that fails', () => {
-  test.each([true, false])('ends the store at any change, which may have been made: %s', async (isMade) => {
-    for (let at = 0; ; at++) {
-      const files = new VirtualFiles()
-      let hasFailed = false
-      const access = failingAccess(files, (change, number) => {
-        if (number !== at) return null
-        hasFailed = true
-        // What an fsync failed to do may be seen all the same, as long as there is power.
-        if (isMade) files.leave(change)
-        return failure('EIO')
-      })
-      const store = openStore(files, access)
-      let done = 0
-      const outcome = await store
-        .open()
-        .then(async () => {
-          for (const batch of RUN) {
-            await store.write(batch)
-            done += 1
-          }
+  test.each([true, false])(
+    'EIO at any file change fails the WAL until it is reopened (the change took effect: %s)',
+    async (isMade) => {
+      for (let at = 0; ; at++) {
+        const files = new VirtualFiles()
+        let hasFailed = false
+        const access = failingAccess(files, (change, number) => {
+          if (number !== at) return null
+          hasFailed = true
+          // What an fsync failed to do may be seen all the same, as long as there is power.
+          if (isMade) files.leave(change)
+          return failure('EIO')
         })
-        .catch((error: unknown) => error)
-      if (!hasFailed) return expect(at).toBeGreaterThan(9)
-      expect(outcome).toMatchObject({ code: 'RAFT_STORAGE' })
-      const refused = { code: expect.stringMatching(/RAFT_(STORAGE|STOPPED)/) }
-      await expect(store.write({ hardState: { currentTerm: 9, votedFor: null } })).rejects.toMatchObject(refused)
-      await expect(store.compact(1)).rejects.toMatchObject(refused)
-      await expect(store.read(1, 1, 1)).rejects.toMatchObject(refused)
-      await store.close()
-      expect(files.openCount).toBe(0)
-      const states = [
-        NOTHING,
-        ...heldAfter(
+        const store = openStore(files, access)
+        let done = 0
+        const outcome = await store
+          .open()
+          .then(async () => {
+            for (const batch of RUN) {
+              await store.write(batch)
+              done += 1
+            }
+          })
+          .catch((error: unknown) => error)
+        if (!hasFailed) return expect(at).toBeGreaterThan(9)
+        expect(outcome).toMatchObject({ code: 'RAFT_STORAGE' })
+        const refused = { code: expect.stringMatching(/RAFT_(STORAGE|STOPPED)/) }
+        await expect(store.write({ hardState: { currentTerm: 9, votedFor: null } })).rejects.toMatchObject(refused)
+        await expect(store.compact(1)).rejects.toMatchObject(refused)
+        await expect(store.read(1, 1, 1)).rejects.toMatchObject(refused)
+        await store.close()
+        expect(files.openCount).toBe(0)
+        const states = [
           NOTHING,
-          RUN.map((write) => ({ write })),
-        ),
-      ]
-      const held = await expectHeld(openStore(files), states.slice(done, done + 2))
-      files.cutPower(
-        (count) => count,
-        () => true,
-      )
-      await expectHeld(openStore(files), [held])
-    }
-  })
+          ...heldAfter(
+            NOTHING,
+            RUN.map((write) => ({ write })),
+          ),
+        ]
+        const held = await expectHeld(openStore(files), states.slice(done, done + 2))
+        files.cutPower(
+          (count) => count,
+          () => true,
+        )
+        await expectHeld(openStore(files), [held])
+      }
+    },
+  )
 
   test.each([
     ['is full', 'ENOSPC'],
     ['has no descriptor left', 'EMFILE'],
     ['has no memory left', 'ENOMEM'],
   ])(
-    'that %s while a new segment is made in advance ends nothing if that is over when it is needed',
+    'if the system %s during segment preallocation, the WAL fails only if that lasts until the segment is needed',
     async (_, code) => {
       const files = new VirtualFiles()
       let isFull = true

@@ -10,7 +10,7 @@ import { entries, entry } from '../../support/log-entries.js'
 const ALL = Number.MAX_SAFE_INTEGER
 
 describe('WalLogStore', () => {
-  test('refuses an entry that cannot be stored, also where it would have begun a segment, and goes on', async () => {
+  test('WalLogStore rejects an invalid entry and stays usable, even if the entry would have started a segment', async () => {
     const files = new VirtualFiles()
     const store = openStore(files)
     await store.open()
@@ -24,7 +24,7 @@ describe('WalLogStore', () => {
     expect(await next.read(1, 2, ALL)).toEqual([entry(1, 1, 3500), entry(2, 1, 30)])
   })
 
-  test('refuses a write that no start could read, before it needs memory for it', async () => {
+  test('WalLogStore rejects a write too large to read back at startup, before allocating memory for it', async () => {
     const store = openStore(new VirtualFiles())
     await store.open()
     const data = new Uint8Array(64 * 1024 * 1024)
@@ -33,7 +33,7 @@ describe('WalLogStore', () => {
     await store.write({ entries: entries(1, 1, { term: 1 }) })
   })
 
-  test('keeps the segment that a sealed one speaks of, though nothing is in it and sizes have changed', async () => {
+  test('WalLogStore keeps an empty segment that a sealed one refers to, even after segmentBytes changes', async () => {
     const files = new VirtualFiles()
     const prompt = promptAccess(files)
     let writes = 0
@@ -59,7 +59,7 @@ describe('WalLogStore', () => {
     }
   })
 
-  test('sees the log before a write or after it, in whichever moment it is read', async () => {
+  test('a concurrent WalLogStore read sees the log entirely before or after a write', async () => {
     const files = new VirtualFiles()
     const prompt = promptAccess(files)
     const reads: Promise<readonly LogEntry[]>[] = []
@@ -89,7 +89,7 @@ describe('WalLogStore', () => {
     for (const read of seen) expect(read).toEqual(read.length === 8 ? before : after)
   })
 
-  test('shares nothing with another log of the process while a write is under way', async () => {
+  test('two WalLogStores in one process share no buffer while a write is in flight', async () => {
     const logs = [new VirtualFiles(), new VirtualFiles()].map((files, number) => {
       const prompt = promptAccess(files)
       // What is written is looked at late, as by a disk that takes its time.
@@ -114,7 +114,7 @@ describe('WalLogStore', () => {
     })
   })
 
-  test('takes a long segment piece by piece, at a start and at the first read', async () => {
+  test('WalLogStore reads a large segment in chunks of at most 1 MiB, at open and at the first read', async () => {
     const files = new VirtualFiles()
     const prompt = promptAccess(files)
     const pieces: number[] = []
@@ -141,7 +141,7 @@ describe('WalLogStore', () => {
     expect(Math.max(...pieces)).toBeLessThanOrEqual(1024 * 1024)
   })
 
-  test('writes votes for ever into a few files', async () => {
+  test('WalLogStore uses a bounded number of files however many votes are written', async () => {
     const files = new VirtualFiles()
     const store = openStore(files)
     await store.open()
@@ -151,7 +151,7 @@ describe('WalLogStore', () => {
     expect(files.names.length).toBeLessThanOrEqual(3)
   })
 
-  test('leaves a segment alone while somebody reads it', async () => {
+  test('WalLogStore does not recycle a segment while it is being read', async () => {
     const files = new VirtualFiles()
     const prompt = promptAccess(files)
     let isHeld = false

@@ -24,22 +24,25 @@ function memoryFile() {
   return { handle, bytes, synced, dirty: () => dirty }
 }
 
-it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])('chunks of %d bytes are synced in small pieces', async (size) => {
-  const file = memoryFile()
-  const content = new WriteBehind(file.handle, 7)
-  const count = Math.ceil((4 * LIMIT) / size)
-  for (let at = 0; at < count; at++) await content.append(new Uint8Array(size).fill(1 + (at % 255)))
-  await content.flush()
-  expect(Math.max(...file.synced, file.dirty())).toBeLessThanOrEqual(LIMIT)
-  expect(file.synced.length).toBeGreaterThanOrEqual(3)
-  for (let at = 0; at < count; at++) {
-    const chunk = file.bytes.subarray(7 + at * size, 7 + (at + 1) * size)
-    expect(chunk.every((byte) => byte === 1 + (at % 255))).toBe(true)
-  }
-  expect(file.bytes[7 + count * size]).toBe(0)
-})
+it.each([1_000, 64 * 1024, LIMIT, 3 * LIMIT + 5])(
+  'WriteBehind syncs chunks of %d bytes in pieces of at most 512 KiB',
+  async (size) => {
+    const file = memoryFile()
+    const content = new WriteBehind(file.handle, 7)
+    const count = Math.ceil((4 * LIMIT) / size)
+    for (let at = 0; at < count; at++) await content.append(new Uint8Array(size).fill(1 + (at % 255)))
+    await content.flush()
+    expect(Math.max(...file.synced, file.dirty())).toBeLessThanOrEqual(LIMIT)
+    expect(file.synced.length).toBeGreaterThanOrEqual(3)
+    for (let at = 0; at < count; at++) {
+      const chunk = file.bytes.subarray(7 + at * size, 7 + (at + 1) * size)
+      expect(chunk.every((byte) => byte === 1 + (at % 255))).toBe(true)
+    }
+    expect(file.bytes[7 + count * size]).toBe(0)
+  },
+)
 
-it('takes a large chunk before its end is on the disk, and reports a failure of that write with the next call', async () => {
+it('WriteBehind accepts a large chunk before it is fully on disk, and reports a failed write at the next call', async () => {
   const file = memoryFile()
   let fail = (_: Error): void => {}
   const syncs = [Promise.resolve(), new Promise<void>((_, reject) => (fail = reject))]

@@ -62,10 +62,10 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-describe('addressesOf of a TcpTransport', () => {
+describe('TcpTransport.addressesOf', () => {
   const newTransport = (): TcpTransport => new TcpTransport({ listen: '127.0.0.1:0' })
 
-  it('gives what a name stands for at each call, each address once, and IPv6 in brackets', async () => {
+  it('addressesOf resolves the name on every call, removes duplicates and brackets IPv6 addresses', async () => {
     const transport = newTransport()
     names = { core: ['10.0.0.1', 'fd00::1', '10.0.0.1'] }
     expect((await transport.addressesOf('core:7100')).toSorted()).toEqual(['10.0.0.1:7100', '[fd00::1]:7100'])
@@ -73,7 +73,7 @@ describe('addressesOf of a TcpTransport', () => {
     expect(await transport.addressesOf('core:7100')).toEqual(['10.0.0.2:7100'])
   })
 
-  it.each([31, 32, 33])('gives at most 32 of %i addresses, in another order each time', async (length) => {
+  it.each([31, 32, 33])('addressesOf returns at most 32 of %i addresses, shuffled each time', async (length) => {
     const transport = newTransport()
     names = { core: Array.from({ length }, (_, at) => `10.0.0.${at}`) }
     const [one, other] = [await transport.addressesOf('core:1'), await transport.addressesOf('core:1')]
@@ -81,11 +81,14 @@ describe('addressesOf of a TcpTransport', () => {
     expect(other).not.toEqual(one)
   })
 
-  it.each(['10.0.0.1:7100', '[fd00::1]:7100', 'unknown:7100', 'no port'])('gives %s as it is', async (address) => {
-    expect(await newTransport().addressesOf(address)).toEqual([address])
-  })
+  it.each(['10.0.0.1:7100', '[fd00::1]:7100', 'unknown:7100', 'no port'])(
+    'addressesOf returns %s unchanged',
+    async (address) => {
+      expect(await newTransport().addressesOf(address)).toEqual([address])
+    },
+  )
 
-  it('waits half a second for a lookup that hangs, begins no second one, and gives what it knew', async () => {
+  it('addressesOf waits 500 ms for a hung lookup, starts no duplicate, and returns the cached addresses', async () => {
     const transport = newTransport()
     names = { known: ['10.0.0.1'] }
     await transport.addressesOf('known:1')
@@ -99,7 +102,7 @@ describe('addressesOf of a TcpTransport', () => {
   })
 })
 
-describe('the address of this machine towards the members', () => {
+describe('ownAddressTowards', () => {
   it.each([
     [['10.0.0.1:7100'], '10.0.0.9:0'],
     [['[fd00::1]:7100'], '[fd00::9]:0'],
@@ -107,18 +110,18 @@ describe('the address of this machine towards the members', () => {
     [['unknown:7100', '192.0.2.1:7100', 'local:7100', '10.0.0.1:7100'], '10.0.0.9:0'],
     [['127.0.0.1:7100', 'localhost:7100', '[::1]:7100'], null],
     [['local:7100'], null],
-  ])('is that of the route to %j: %s', async (members, own) => {
+  ])("ownAddressTowards(%j) returns the route's source address: %s", async (members, own) => {
     names = { both: ['fd00::1', '10.0.0.1'], local: ['::1', '127.0.1.1'] }
     expect(await ownAddressTowards(members, expect.unreachable)).toBe(own)
     expect(openSockets).toBe(0)
   })
 
-  it('is the only one that it has, while the name is not known', async () => {
+  it("ownAddressTowards falls back to the machine's only usable address if the name does not resolve", async () => {
     interfaces = ['fe80::1', '169.254.0.7', 'fd00::9', '10.1.2.3']
     expect(await ownAddressTowards(['core:7100'], expect.unreachable)).toBe('10.1.2.3:0')
   })
 
-  it('waits for the name where it has several, and says so once', async () => {
+  it('on a machine with several addresses, ownAddressTowards waits for the name to resolve and warns once', async () => {
     const warnings: string[] = []
     const found = ownAddressTowards(['core:7100'], (warning) => warnings.push(warning))
     await vi.advanceTimersByTimeAsync(29_900)
@@ -128,7 +131,7 @@ describe('the address of this machine towards the members', () => {
     expect(warnings).toEqual([expect.stringContaining('no way to core:7100')])
   })
 
-  it('gives up after half a minute, and says what to do', async () => {
+  it('ownAddressTowards fails after 30 s with an error that suggests a fix', async () => {
     const ended = ownAddressTowards(['core:7100'], () => {}).catch(String)
     await vi.advanceTimersByTimeAsync(30_000)
     expect(await ended).toContain('(it has 10.0.0.9, 172.17.0.1): check the name in join, or give listen')

@@ -6,7 +6,7 @@ import { clusterIdOf, problemOfName } from '../../../src/transports/tcp/security
 const naming = (subjectAltName?: string): X509Certificate => ({ subjectAltName }) as X509Certificate
 const claim = { nodeId: 'n1', clusterId: 'c' }
 
-describe('a certificate speaks for node n1 of cluster c', () => {
+describe('matching a certificate to node n1 of cluster c', () => {
   it.each([
     'URI:raft://c/n1',
     'DNS:n1',
@@ -15,7 +15,7 @@ describe('a certificate speaks for node n1 of cluster c', () => {
     'URI:raft://d/n1, URI:raft://c/n1',
     'DNS:"a, b", DNS:n1',
     'URI:spiffe://x/n1, DNS:n1',
-  ])('when it names %s', (names) => {
+  ])('a certificate that names %s is accepted for node n1 of cluster c', (names) => {
     expect(problemOfName(naming(names), claim)).toBeNull()
   })
 
@@ -43,20 +43,20 @@ describe('a certificate speaks for node n1 of cluster c', () => {
     // Not as Node prints names: then nothing is believed.
     'DNS:n1, nonsense',
     'DNS:n1,DNS:x"',
-  ])('but not when it names %s', (names) => {
+  ])('a certificate that names %s is rejected for node n1 of cluster c', (names) => {
     expect(problemOfName(naming(names), claim)).toMatch(
       names?.includes('URI:raft:') ? /^its certificate names .* and not 'raft:\/\/c\/n1'$/ : / and not 'DNS:n1'$/,
     )
   })
 
-  it('whatever its cluster, when that is not known yet', () => {
+  it('a certificate of any cluster is accepted for the node while the cluster id is unknown', () => {
     const unknown = { nodeId: 'n1', clusterId: '' }
     expect(problemOfName(naming('URI:raft://d/n1'), unknown)).toBeNull()
     expect(problemOfName(naming('URI:raft://d/n2'), unknown)).toMatch(/not 'raft:\/\/CLUSTER_ID\/n1'/)
   })
 })
 
-it('a certificate was issued for the one cluster that it names', () => {
+it("clusterIdOf returns a certificate's cluster id only if it names exactly one cluster", () => {
   expect(clusterIdOf(naming('DNS:n1, URI:raft://c/n1'))).toBe('c')
   expect(clusterIdOf(naming('URI:raft://c/n1, URI:raft://c/n2'))).toBe('c')
   for (const names of [undefined, 'DNS:n1', 'URI:raft://c/n1, URI:raft://d/n1', 'URI:raft:c']) {

@@ -56,22 +56,22 @@ function problemOf(certificate: X509Certificate, ca: string, withdrawn: readonly
 
 const UNKNOWN = /authority of its certificate is not in tls\.ca, or was withdrawn/
 
-describe('a certificate that comes with others', () => {
+describe('certificate chains', () => {
   it.each([[[BETWEEN]], [[own.cert, BETWEEN]], [[BETWEEN, BETWEEN, own.cert]]])(
-    'is believed when one of them leads to the authority, in any order (%#)',
+    'a certificate is trusted when the presented chain leads to the CA, in any order (%#)',
     (others) => {
       expect(problemOf(sent(LEAF, ...others), ROOT)).toBeNull()
       expect(problemOf(sent(LEAF, ...others), BETWEEN)).toBeNull()
     },
   )
 
-  it('is not believed for the sake of another one that is', () => {
+  it('a certificate is not trusted because an unrelated trusted certificate was sent with it', () => {
     expect(problemOf(sent(LEAF, own.cert), other.cert)).toMatch(UNKNOWN)
     expect(problemOf(sent(LEAF, BETWEEN, own.cert), other.cert)).toMatch(UNKNOWN)
     expect(problemOf(sent(LEAF), ROOT)).toMatch(UNKNOWN)
   })
 
-  it('is not believed when it or its issuer was withdrawn', () => {
+  it('a certificate is not trusted when it or its issuer is listed in tls.withdrawn', () => {
     const [leaf, between] = [LEAF, BETWEEN].map((pem) => new X509Certificate(pem).fingerprint256)
     expect(problemOf(sent(LEAF, BETWEEN), ROOT, [leaf!])).toBe('its certificate was withdrawn')
     expect(problemOf(sent(LEAF, own.cert, BETWEEN), ROOT, [between!])).toMatch(UNKNOWN)

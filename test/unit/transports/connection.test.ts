@@ -49,7 +49,7 @@ function connection(): { socket: StuckSocket; connection: Connection; endings: E
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('Connection', () => {
-  it('piles up no answers for a peer that pings and never reads (H93)', async () => {
+  it('Connection bounds its queued pongs for a peer that pings and never reads (H93)', async () => {
     const { socket, connection: each } = connection()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
     const pings = Buffer.concat(Array.from({ length: 1000 }, () => makeFrame('ping')))
@@ -62,7 +62,7 @@ describe('Connection', () => {
     expect(each.queuedBytes).toBeLessThanOrEqual(MAX_QUEUED_BEFORE_PONG_BYTES + 12)
   })
 
-  it('answers the pings that came while much waited as soon as that has left', async () => {
+  it('Connection sends the deferred pongs as soon as its send queue has drained', async () => {
     const { socket, connection: each } = connection()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
     socket.push(makeFrame('pong'))
@@ -78,7 +78,7 @@ describe('Connection', () => {
     expect(pongs).toHaveLength(3)
   })
 
-  it('gives signs of life while a long frame arrives, and ends as soon as ever when no more of it comes (H95)', async () => {
+  it('Connection sends pings while a long frame arrives, and times out as usual when the frame stalls (H95)', async () => {
     const { socket, connection: each, endings } = connection()
     socket.release()
     socket.push(makeFrame('controlHello', new Uint8Array(5)))
@@ -97,7 +97,7 @@ describe('Connection', () => {
     expect(endings).toMatchObject([{ counter: 'silentPeers' }])
   })
 
-  it('counts what it holds and what the kernel has not taken as queued', async () => {
+  it('queuedBytes includes both buffered bytes and bytes that the kernel has not accepted', async () => {
     const { connection: each } = connection()
     each.send(new Uint8Array(100))
     expect(each.queuedBytes).toBe(100)
@@ -111,10 +111,13 @@ describe('Connection', () => {
     ['EPIPE', 'reset'],
     ['ETIMEDOUT', 'closed'],
     ['EHOSTUNREACH', 'closed'],
-  ] as const)('tells an end by the peer from one by the network: %s is %s', async (code, status) => {
-    const { socket, endings } = connection()
-    socket.destroy(Object.assign(new Error(code), { code }))
-    await turn()
-    expect(endings).toEqual([{ status, counter: null, reason: code }])
-  })
+  ] as const)(
+    "Connection distinguishes a peer's reset from a network failure: %s is reported as '%s'",
+    async (code, status) => {
+      const { socket, endings } = connection()
+      socket.destroy(Object.assign(new Error(code), { code }))
+      await turn()
+      expect(endings).toEqual([{ status, counter: null, reason: code }])
+    },
+  )
 })

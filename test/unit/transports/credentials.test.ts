@@ -10,14 +10,14 @@ import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 const [FIRST, SECOND] = ['the first secret of these tests', 'the second secret of these tests']
 
 describe('a shared secret', () => {
-  it('is the same from a text, a list and the lines of a file', async () => {
+  it('sharedKeysOf derives the same keys from a list of secrets and from the lines of a file', async () => {
     const keys = await sharedKeysOf([FIRST, SECOND])
     expect(await sharedKeysOf([`${FIRST}\r\n\n  ${SECOND}\n`])).toEqual(keys)
     expect(await sharedKeysOf([FIRST, SECOND, FIRST])).toEqual(keys)
     expect(new Set(keys.map(({ id }) => id)).size).toBe(2)
   })
 
-  it('gives the same key in every release: nodes of two releases must know each other', async () => {
+  it('the key derived from a secret is pinned, so that nodes of different releases can authenticate', async () => {
     const [key] = await sharedKeysOf([FIRST])
     expect([key?.id, key?.key.toString('hex')]).toMatchInlineSnapshot(`
       [
@@ -28,7 +28,7 @@ describe('a shared secret', () => {
   })
 
   it.each([[''], ['\n \n'], ['fifteen letters'], [`${FIRST}\nshort`]])(
-    'is refused as %j, and not shown',
+    'the secret %j is rejected without being included in the error',
     async (text) => {
       const error = await sharedKeysOf([text]).catch((thrown: Error) => thrown)
       expect(error).toMatchObject({
@@ -40,12 +40,12 @@ describe('a shared secret', () => {
   )
 })
 
-describe('a certificate of this node', () => {
+describe('certificate expiry warnings', () => {
   const certificate = (validFrom: string, validTo: string): X509Certificate =>
     ({ validFrom, validTo }) as X509Certificate
   const at = (time: string): number => Date.parse(time)
 
-  it('is told of once a day from two weeks before its end', () => {
+  it("a certificate's expiry is warned about once a day, starting two weeks before", () => {
     const [year, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT'), new Expiry()]
     expect(expiry.warning(year, at('2026-12-17T23:59:59Z'))).toBeNull()
     expect(expiry.warning(year, at('2026-12-18T00:00:00Z'))).toMatch(/ends on 2027-01-01T.*give it a new one/)
@@ -55,15 +55,15 @@ describe('a certificate of this node', () => {
     expect(expiry.warning(year, at('2027-01-01T00:00:01Z'))).toMatch(/ended/)
   })
 
-  it('that lasts a day is told of in its last tenth', () => {
+  it("a one-day certificate's expiry is warned about in the last tenth of its lifetime", () => {
     const [day, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT'), new Expiry()]
     expect(expiry.warning(day, at('2026-01-01T21:35:00Z'))).toBeNull()
     expect(expiry.warning(day, at('2026-01-01T21:36:00Z'))).toMatch(/ends on/)
   })
 })
 
-describe('the way in which an address is dialled', () => {
-  it('is the best, then the next one, and the best again after it led to a connection', () => {
+describe('ModeFallback', () => {
+  it('ModeFallback tries the most secure mode first, falls back on failure, and resets after a connection', () => {
     const [ways, all] = [new ModeFallback(), ['certificate', 'secret', 'plain'] as const]
     expect(ways.next('a', all)).toBe('certificate')
     expect(ways.failed('a', 'certificate', all)).toBe(true)
@@ -83,10 +83,13 @@ describe('the way in which an address is dialled', () => {
 describe('credentials of TcpTransport', () => {
   const tls = { key: 'k', cert: 'c', ca: 'a' }
 
-  it.each([{ tls }, { secret: FIRST }, { insecure: true }])('let it listen for other machines: %j', (credentials) => {
-    const transport = new TcpTransport({ listen: '0.0.0.0:0', ...credentials })
-    expect(transport.isInsecure).toBe('insecure' in credentials)
-  })
+  it.each([{ tls }, { secret: FIRST }, { insecure: true }])(
+    'TcpTransport may listen on a non-loopback address with %j',
+    (credentials) => {
+      const transport = new TcpTransport({ listen: '0.0.0.0:0', ...credentials })
+      expect(transport.isInsecure).toBe('insecure' in credentials)
+    },
+  )
 
   it.each<[object, RegExp]>([
     [{ tls: true }, /tls is true: use an object with key, cert and ca/],
@@ -98,7 +101,7 @@ describe('credentials of TcpTransport', () => {
     [{ secret: [] }, /secret is an empty list/],
     [{ secret: 7 }, /secret is no text: use a text or/],
     [{ insecure: 'yes' }, /insecure is 'yes': use true or false/],
-  ])('are refused by their shape: %j', (credentials, reason) => {
+  ])('TcpTransport rejects the malformed credentials %j', (credentials, reason) => {
     expect(() => resolveOptions({ listen: '127.0.0.1:0', ...credentials })).toThrow(reason)
   })
 })

@@ -24,13 +24,13 @@ function parser(options: { limit?: number; isWanted?: () => boolean } = {}): { p
 const kinds: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'ping', 'pong', 'refused']
 const arbFrame = fc.record({ kind: fc.constantFrom(...kinds), payload: fc.uint8Array({ maxLength: 60 }) })
 
-describe('frame', () => {
-  it('is the golden bytes', () => {
+describe('TCP frames', () => {
+  it('makeFrame produces the golden bytes', () => {
     expect(hex(makeFrame('message', Uint8Array.from([1, 2, 3])))).toBe('485201020000000357fbfaec010203')
     expect(hex(makeFrame('ping'))).toBe('4852010300000000a7ec57da')
   })
 
-  it('is found again at every cut of the stream (H92)', () => {
+  it('FrameParser finds all frames wherever the stream is split (H92)', () => {
     const frames = [makeFrame('controlHello', new Uint8Array(20).fill(7)), makeFrame('ping'), makeFrame('message')]
     const stream = Buffer.concat(frames)
     for (let first = 0; first <= stream.length; first += 1) {
@@ -45,7 +45,7 @@ describe('frame', () => {
     }
   })
 
-  it('comes back whole from chunks of any size, single bytes too (H92)', () => {
+  it('FrameParser reassembles frames from chunks of any size, including single bytes (H92)', () => {
     fc.assert(
       fc.property(fc.array(arbFrame, { maxLength: 8 }), fc.array(fc.integer({ min: 1, max: 40 })), (frames, sizes) => {
         const stream = Buffer.concat(frames.map(({ kind, payload }) => makeFrame(kind, payload)))
@@ -64,7 +64,7 @@ describe('frame', () => {
     )
   })
 
-  it('comes back whole when it is larger than many chunks', () => {
+  it('FrameParser reassembles a large frame that spans many chunks', () => {
     const payload = new Uint8Array(900_000).map((_, place) => place % 251)
     const stream = makeFrame('message', payload)
     const { parser: each, seen } = parser()
@@ -72,7 +72,7 @@ describe('frame', () => {
     expect(seen).toEqual([{ kind: 'message', payload: hex(payload) }])
   })
 
-  it('is refused by its header alone when it claims more than is allowed (H91)', () => {
+  it('FrameParser rejects an oversized frame from its header alone (H91)', () => {
     for (const [length, isAllowed] of [
       [511, true],
       [512, true],
@@ -85,7 +85,7 @@ describe('frame', () => {
     }
   })
 
-  it('allocates by what has arrived, not by what is claimed (H91)', () => {
+  it('FrameParser allocates for the bytes received, not for the claimed length (H91)', () => {
     const header = makeFrame('message', new Uint8Array(16 * 1024 * 1024)).subarray(0, FRAME_HEADER_BYTES)
     const before = process.memoryUsage().arrayBuffers
     const held = Array.from({ length: 50 }, () => {
@@ -99,7 +99,7 @@ describe('frame', () => {
     expect(grown).toBeLessThan(50 * 1024 * 1024)
   })
 
-  it('is refused after any flip of a bit', () => {
+  it('FrameParser delivers no frame that has a flipped bit', () => {
     const frame = makeFrame('message', Uint8Array.from([1, 2, 3, 4]))
     for (let bit = 0; bit < frame.length * 8; bit += 1) {
       const flipped = frame.slice()
@@ -119,11 +119,11 @@ describe('frame', () => {
     ['another program', Buffer.from('GET / HTTP/1.1\r\n'), /it begins with 0x4745, which is not ours/],
     ['another version', Uint8Array.from([0x48, 0x52, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0]), /its version is 2, not 1/],
     ['another kind', Uint8Array.from([0x48, 0x52, 1, 9, 0, 0, 0, 0, 0, 0, 0, 0]), /its kind 9 is unknown/],
-  ])('is refused from %s', (_, bytes, reason) => {
+  ])('FrameParser rejects a header of %s', (_, bytes, reason) => {
     expect(() => parser().parser.push(bytes)).toThrow(reason)
   })
 
-  it('is not looked at after an error or when nothing more is wanted', () => {
+  it('FrameParser stops parsing after an error or when the handler returns false', () => {
     const good = makeFrame('ping')
     const broken = parser()
     expect(() => broken.parser.push(Buffer.alloc(12))).toThrow(expect.objectContaining({ code: 'RAFT_CORRUPTION' }))

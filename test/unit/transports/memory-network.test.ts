@@ -68,7 +68,7 @@ afterEach(() => {
 })
 
 describe('MemoryNetwork', () => {
-  it('delivers in the next turn, control first, each lane in order', async () => {
+  it('MemoryNetwork delivers in the next turn, control messages first, and each lane in order', async () => {
     const [, a, b] = await threeNodes()
     a.sendBulk('b', 1)
     a.send('b', 2)
@@ -80,7 +80,7 @@ describe('MemoryNetwork', () => {
     expect(a.told).toEqual(['b up'])
   })
 
-  it('lets only nodes of one group reach each other, and nobody a node in no group', async () => {
+  it('MemoryNetwork.partition connects only nodes in the same group, and isolates unlisted nodes', async () => {
     const [network, a, b, c] = await threeNodes()
     network.partition(['a', 'b'])
     a.send('b', 1)
@@ -99,11 +99,11 @@ describe('MemoryNetwork', () => {
     expect(b.numbers).toEqual([1, 6])
   })
 
-  it('refuses a node in two groups', () => {
+  it('MemoryNetwork.partition rejects a node that is in two groups', () => {
     expect(() => new MemoryNetwork().partition(['a', 'b'], ['b'])).toThrow(/lists without a node in common/)
   })
 
-  it('cuts one way, also what is under way', async () => {
+  it('MemoryNetwork.cut drops messages in one direction, including those in flight', async () => {
     const [network, a, b] = await threeNodes()
     a.send('b', 1)
     await turn()
@@ -120,7 +120,7 @@ describe('MemoryNetwork', () => {
     expect(b.numbers).toEqual([1, 5])
   })
 
-  it('loses the same messages for the same seed, about the share that was asked for', async () => {
+  it('MemoryNetwork drops about lossRatio of the messages, the same ones for the same seed', async () => {
     const run = async (seed: number): Promise<number[]> => {
       const [, a, b] = await threeNodes({ seed, lossRatio: 0.3 })
       for (let number = 0; number < 1000; number += 1) a.send('b', number)
@@ -134,7 +134,7 @@ describe('MemoryNetwork', () => {
     expect(first.length).toBeLessThan(780)
   })
 
-  it('delays by its latency and keeps the order of each lane', async () => {
+  it('MemoryNetwork delays messages by latencyMs and preserves the order within a lane', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [, a, b] = await threeNodes({ latencyMs: [10, 50] })
     for (let number = 0; number < 100; number += 1) a.send('b', number)
@@ -144,7 +144,7 @@ describe('MemoryNetwork', () => {
     expect(b.numbers).toEqual(Array.from({ length: 100 }, (_, number) => number))
   })
 
-  it('lets messages of different links overtake each other', async () => {
+  it('MemoryNetwork may reorder messages on different links', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
     const [, a, b, c] = await threeNodes({ seed: 3, latencyMs: [1, 100] })
     for (let number = 0; number < 10; number += 1) {
@@ -158,7 +158,7 @@ describe('MemoryNetwork', () => {
     expect(fromA).not.toEqual(fromA.map((_, place) => place % 2 === 0))
   })
 
-  it('drops the newest beyond 16 MiB under way to one node, and no more than that', async () => {
+  it('MemoryNetwork drops new messages while 16 MiB are in flight to a node, without affecting other nodes', async () => {
     const [, a, b, c] = await threeNodes()
     const size = 1024 * 1024
     for (let number = 1; number <= 20; number += 1) a.sendBulk('b', number, size)
@@ -171,7 +171,7 @@ describe('MemoryNetwork', () => {
     expect(b.numbers.at(-1)).toBe(22)
   })
 
-  it('tries a refused hello again only after a while', async () => {
+  it('MemoryNetwork retries a refused hello only after a delay', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     const [, a, b] = await threeNodes()
     b.isRefusing = true
@@ -187,7 +187,7 @@ describe('MemoryNetwork', () => {
     expect(b.told).toEqual(['a up', 9])
   })
 
-  it('delivers what was sent before a stop, then the end of the connection', async () => {
+  it('MemoryNetwork delivers messages sent before a stop, then reports the connection as reset', async () => {
     const [, a, b] = await threeNodes()
     a.send('b', 1)
     await turn()
@@ -197,7 +197,7 @@ describe('MemoryNetwork', () => {
     expect(b.told).toEqual(['a up', 1, 2, 'a reset'])
   })
 
-  it('tells of a run whose end could not be seen when its next run is met', async () => {
+  it('MemoryNetwork reports a reset for a peer that stopped during a partition once its restart connects', async () => {
     const [network, a, b] = await threeNodes()
     a.send('b', 1)
     await turn()
@@ -212,7 +212,7 @@ describe('MemoryNetwork', () => {
     expect(a.told).toEqual(['b up', 'b reset', 'b up'])
   })
 
-  it('refuses a second run of a running node, a used transport and that of another', async () => {
+  it("MemoryNetwork rejects a duplicate node id, a reused transport and another node's transport", async () => {
     const [network, a] = await threeNodes()
     await expect(start(network, 'a')).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
     await expect(a.transport.start(a)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
@@ -228,7 +228,7 @@ describe('MemoryNetwork', () => {
     ['latencyMs', { latencyMs: [5, 4] as const }],
     ['lossRatio', { lossRatio: 1.1 }],
     ['lossRatio', { lossRatio: Number.NaN }],
-  ])('refuses a wrong %s', (name, options) => {
+  ])('MemoryNetwork rejects an invalid %s', (name, options) => {
     expect(() => new MemoryNetwork(options)).toThrow(new RegExp(`option ${name} is`))
   })
 })

@@ -25,8 +25,8 @@ function ask(names: DnsCache, told: unknown[]): void {
   names.lookup('db-1', {}, (error, address) => void told.push(error === null ? address : error.code))
 }
 
-describe('Names', () => {
-  it('looks a name up once at a time, and tells all who asked', () => {
+describe('DnsCache', () => {
+  it('DnsCache runs one lookup per name at a time and passes the result to all callers', () => {
     const [names, told] = [new DnsCache(), [] as unknown[]]
     for (let count = 0; count < 100; count += 1) ask(names, told)
     expect(open).toHaveLength(1)
@@ -34,7 +34,7 @@ describe('Names', () => {
     expect(told).toEqual(new Array(100).fill('10.0.0.1'))
   })
 
-  it('takes a name to mean what it meant when no answer comes, and when the answer is an error', () => {
+  it('DnsCache falls back to the cached address when a lookup times out or fails', () => {
     const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     open.pop()?.(null, '10.0.0.1', 4)
@@ -49,7 +49,7 @@ describe('Names', () => {
     expect(told).toEqual(['10.0.0.1', '10.0.0.1', '10.0.0.1'])
   })
 
-  it('learns a new meaning from an answer that came too late', () => {
+  it('DnsCache caches a result that arrives after the timeout', () => {
     const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     vi.advanceTimersByTime(5000)
@@ -61,7 +61,7 @@ describe('Names', () => {
     expect(told).toEqual(['ETIMEOUT', '10.0.0.2'])
   })
 
-  it('looks up anew when a lookup has been lost', () => {
+  it('DnsCache starts a new lookup when the previous one has been pending for 30 s', () => {
     const [names, told] = [new DnsCache(), [] as unknown[]]
     ask(names, told)
     vi.advanceTimersByTime(29_999)

@@ -11,7 +11,7 @@ import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
 describe('options of TcpTransport', () => {
   it.each(['127.0.0.1:0', '127.8.9.10:7001', 'localhost:7001', '[::1]:7001', '[0:0:0:0:0:0:0:1]:7001'])(
-    'takes %s as it is: only this machine reaches it',
+    'TcpTransport accepts the loopback address %s without credentials',
     (listen) => {
       expect(resolveOptions({ listen }).isLoopback).toBe(true)
     },
@@ -25,7 +25,7 @@ describe('options of TcpTransport', () => {
     'db-1.example:7001',
     '128.0.0.1:7001',
     '[::ffff:10.0.0.1]:1',
-  ])('refuses %s unless insecure is true', (listen) => {
+  ])('TcpTransport rejects listening on %s without credentials unless insecure is true', (listen) => {
     expect(() => resolveOptions({ listen })).toThrow(/listen \(.*\) is reachable from other machines .* insecure: true/)
     expect(resolveOptions({ listen, insecure: true }).isLoopback).toBe(false)
   })
@@ -42,7 +42,7 @@ describe('options of TcpTransport', () => {
     '[::1]',
     '[zz]:1',
     'h:-1',
-  ])('refuses "%s" as no host:port', (listen) => {
+  ])('TcpTransport rejects "%s" as an invalid host:port', (listen) => {
     expect(() => resolveOptions({ listen })).toThrow(expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }))
   })
 
@@ -50,11 +50,11 @@ describe('options of TcpTransport', () => {
     ['fd00::2', '[fd00::2]:9'],
     ['::ffff:10.0.0.1', '10.0.0.1:9'],
     ['10.0.0.1', '10.0.0.1:9'],
-  ])('names the other end %s so that it could be dialled', (remoteAddress, text) => {
+  ])('formatRemote formats %s as a dialable address', (remoteAddress, text) => {
     expect(formatRemote({ remoteAddress, remotePort: 9 })).toBe(text)
   })
 
-  it('bounds maxFrameBytes and maxQueuedBytes', () => {
+  it('TcpTransport validates the ranges of maxFrameBytes and maxQueuedBytes', () => {
     const listen = '127.0.0.1:0'
     const resolve = (maxFrameBytes: number, maxQueuedBytes?: number) => () =>
       resolveOptions({ listen, maxFrameBytes, maxQueuedBytes })
@@ -66,11 +66,11 @@ describe('options of TcpTransport', () => {
     expect(resolve(8192, 8192)).not.toThrow()
   })
 
-  it('are frozen', () => {
+  it('the resolved TcpTransport options are frozen', () => {
     expect(Object.isFrozen(resolveOptions({ listen: '127.0.0.1:0' }))).toBe(true)
   })
 
-  it('give back every host:port as it was', () => {
+  it('formatHostPort and parseHostPort round-trip any host and port', () => {
     const host = fc.oneof(
       fc.ipV4(),
       fc.domain(),
@@ -85,7 +85,7 @@ describe('options of TcpTransport', () => {
 })
 
 describe('Backoff', () => {
-  it('doubles from 50 ms up to a second, jittered by half', () => {
+  it('Backoff doubles from 50 ms up to one second, with jitter of up to half', () => {
     for (const [random, share] of [
       [0, 0.5],
       [0.999, 1],
@@ -100,7 +100,7 @@ describe('Backoff', () => {
     }
   })
 
-  it('begins anew after a connection that lived, not after one that was cut at once', () => {
+  it('Backoff resets after a connection that lasted, but not after one that closed immediately', () => {
     const backoff = new Backoff(() => 0)
     backoff.failed(0, 0)
     backoff.failed(0, 999)
@@ -111,7 +111,7 @@ describe('Backoff', () => {
 })
 
 describe('HalfOpen', () => {
-  it('has a few places for one address and more in all', () => {
+  it('HalfOpen limits pending handshakes per address and in total', () => {
     const places = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) expect(places.admit('10.0.0.1', 0)).toBe(true)
     expect(places.admit('10.0.0.1', 0)).toBe(false)
@@ -124,7 +124,7 @@ describe('HalfOpen', () => {
     expect(places.admit('10.0.2.2', 0)).toBe(false)
   })
 
-  it('lets the place rest of who came to nothing at TLS, and gives it back then', () => {
+  it('HalfOpen holds the slot of a failed TLS handshake for REFUSED_REST_MS before releasing it', () => {
     const places = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
       expect(places.admit('10.0.0.1', 0)).toBe(true)
@@ -135,7 +135,7 @@ describe('HalfOpen', () => {
     expect(places.admit('10.0.0.1', REFUSED_REST_MS)).toBe(false)
   })
 
-  it('has room for who comes from where a member came from before, whatever strangers take', () => {
+  it('HalfOpen admits known member addresses even when unknown addresses fill all slots', () => {
     const places = new HalfOpen()
     for (let count = 0; count <= MAX_HALF_OPEN; count += 1) {
       places.admit(`10.0.0.${count}`, 0)
@@ -148,7 +148,7 @@ describe('HalfOpen', () => {
     expect([places.admit('10.0.0.0', 0), places.admit('10.0.1.64', 0)]).toEqual([false, false])
   })
 
-  it('takes no more than a hundred or so failures at TLS in a second, from however many addresses', () => {
+  it('HalfOpen throttles failed TLS handshakes to about 100 per second across all addresses', () => {
     const places = new HalfOpen()
     let failures = 0
     for (let now = 0; now < 10_000; now += 1) {
@@ -161,7 +161,7 @@ describe('HalfOpen', () => {
     expect(failures).toBeLessThan(1200)
   })
 
-  it('keeps nothing of an address whose places are all given back', () => {
+  it('HalfOpen keeps no state for an address whose slots are all released', () => {
     const places = new HalfOpen()
     for (let round = 0; round < 1000; round += 1) {
       expect(places.admit('__proto__', 0)).toBe(true)
@@ -170,8 +170,8 @@ describe('HalfOpen', () => {
   })
 })
 
-describe('Detour', () => {
-  it('is over when the peer has all of it, and when the connection ended first', () => {
+describe('BulkFallback', () => {
+  it('BulkFallback is over once the peer has received everything or the connection has closed', () => {
     const questions: (() => void)[] = []
     const connection = { isEstablished: true, whenReceived: (onReceived: () => void) => questions.push(onReceived) }
     const detour = new BulkFallback(
@@ -189,8 +189,8 @@ describe('Detour', () => {
   })
 })
 
-describe('Ledger', () => {
-  it('warns of a kind once in ten seconds, and says how often it kept quiet', () => {
+describe('CounterSet', () => {
+  it('CounterSet warns at most once per kind every ten seconds, and reports how many warnings it suppressed', () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     try {
       const warnings: string[] = []
@@ -209,7 +209,7 @@ describe('Ledger', () => {
     }
   })
 
-  it('warns in one line, whatever a stranger calls itself', () => {
+  it("CounterSet escapes control characters from a peer's name in its warnings", () => {
     const warnings: string[] = []
     new CounterSet((warning) => void warnings.push(warning)).note('rejectedHellos', "'n1\nforged\u001b[2J' was refused")
     expect(warnings).toEqual(["'n1\\x0aforged\\x1b[2J' was refused"])
@@ -217,7 +217,7 @@ describe('Ledger', () => {
 })
 
 describe('the platform of a TcpTransport', () => {
-  it('is the one in its options: sockets, time and chance of a simulator', async () => {
+  it('TcpTransport uses the TCP_PLATFORM from its options, as the simulator requires', async () => {
     const places: unknown[] = []
     const platform: TcpPlatform = {
       ...platformOf({}),

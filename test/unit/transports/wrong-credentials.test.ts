@@ -20,7 +20,7 @@ MEUCIHXnMJ7GWhiikTSuOL1CtcuJulUUevc2epnAlwrQfv5yAiEAxdAF/zK+SPTf
 -----END CERTIFICATE-----
 `
 
-describe('credentials that can not work', () => {
+describe('unusable TLS credentials', () => {
   it.each([
     [
       'a certificate for servers only',
@@ -39,13 +39,13 @@ describe('credentials that can not work', () => {
       { key: '-----BEGIN ENCRYPTED PRIVATE KEY-----\nMA==\n-----END ENCRYPTED PRIVATE KEY-----\n' },
       /tls\.key is encrypted by a passphrase: .* 'openssl pkey/,
     ],
-  ])('are refused with a way out: %s', (_, wrong, message) => {
+  ])('Certificates rejects %s and explains the fix', (_, wrong, message) => {
     const options = { ...OWN, ...wrong }
     expect(() => new Certificates(options, options)).toThrow(message)
   })
 })
 
-it('a certificate that leads to no authority of its node is in doubt, until what is missing stands behind it', async () => {
+it("Certificates.doubt warns when the node's own certificate does not chain to a CA in tls.ca", async () => {
   const other = await makeAuthority()
   expect(new Certificates(OWN, OWN).doubt).toBeNull()
   const foreign = { ...OWN, ca: other.cert }

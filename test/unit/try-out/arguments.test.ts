@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { argumentsOf } from '../../../src/try-out/arguments.js'
 
 describe('the command line of helios-raft', () => {
-  it('takes a program with its arguments, and ids', () => {
+  it("helios-raft try parses --ids, the program and the program's arguments", () => {
     const standard = { ids: ['a', 'b', 'c'], program: 'app.mjs', rest: ['--ids', 'x'] }
     expect(argumentsOf(['try', 'app.mjs', '--ids', 'x'])).toEqual(standard)
     expect(argumentsOf(['try', '--ids', 'web-0,web-1', 'app.mjs'])).toMatchObject({ ids: ['web-0', 'web-1'] })
@@ -16,11 +16,11 @@ describe('the command line of helios-raft', () => {
     [['try', '--ids', 'a,a', 'app.mjs'], 'different ids'],
     [['try', '--ids', '../x', 'app.mjs'], 'different ids'],
     [['try', '--ids'], 'needs a program'],
-  ])('refuses %j, and says what is missing', (given, problem) => {
+  ])('helios-raft rejects %j and explains the problem', (given, problem) => {
     expect(argumentsOf(given)).toEqual({ problem: expect.stringContaining(problem) })
   })
 
-  it.each([[[]], [['--help']], [['try', '-h']]])('helps with %j', (given) => {
+  it.each([[[]], [['--help']], [['try', '-h']]])('helios-raft shows help for %j', (given) => {
     expect(argumentsOf(given)).toEqual({ help: true })
   })
 })

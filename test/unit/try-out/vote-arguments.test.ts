@@ -4,7 +4,7 @@ import { voteArgumentsOf } from '../../../src/try-out/vote-arguments.js'
 const of = (line: string) => voteArgumentsOf(line.split(' '))
 
 describe('the command line of helios-raft vote', () => {
-  it('makes options of openCluster', () => {
+  it('helios-raft vote converts its flags into openCluster options', () => {
     expect(of('--join a:1 --join=b:1 --directory data --secret-file s')).toEqual({
       options: { id: 'vote', join: ['a:1', 'b:1'], directory: 'data', secret: { file: 's' } },
     })
@@ -26,11 +26,11 @@ describe('the command line of helios-raft vote', () => {
     ['--join a:1 --directory d --alive-ms 10s', 'a number of milliseconds'],
     ['--members a:1,b:1 --directory d', 'name each once'],
     ['--members a=a:1,a=b:1 --directory d', 'name each once'],
-  ])('refuses %s, and says what is wrong', (line, problem) => {
+  ])('helios-raft vote rejects %s and explains the problem', (line, problem) => {
     expect(of(line)).toEqual({ problem: expect.stringContaining(problem) })
   })
 
-  it.each(['--help', '-h'])('helps with %s', (line) => {
+  it.each(['--help', '-h'])('helios-raft vote shows help for %s', (line) => {
     expect(of(line)).toEqual({ help: true })
   })
 })
