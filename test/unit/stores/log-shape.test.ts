@@ -1,4 +1,4 @@
-// What a log write is checked against before anything is touched.
+// Validation of a log write before anything is modified.
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import type { LogWrite } from '../../../src/interfaces/log-store.js'

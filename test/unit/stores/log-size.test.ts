@@ -1,4 +1,4 @@
-// What a log store says of its size, for `status()`.
+// The size that a log store reports for `status()`.
 import { randomBytes } from 'node:crypto'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -21,7 +21,7 @@ describe('LogStore.sizeBytes', () => {
 
   it.each([
     ['walStorage', 'at once', () => walStorage({ directory, segmentBytes: MIB })],
-    // LevelDB gives space back when it merges its files.
+    // LevelDB reclaims space only when it compacts its files.
     ['levelStorage', 'later', () => levelStorage({ directory })],
   ])(
     'sizeBytes of %s grows with writes, survives a restart, and shrinks %s after compaction',

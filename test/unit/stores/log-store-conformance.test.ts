@@ -1,4 +1,4 @@
-// The published suite on every log store of the package, and on memory-level, which LevelLogStore takes as well.
+// Runs the published conformance suite on every log store in the package, and on LevelLogStore over memory-level.
 import { randomUUID } from 'node:crypto'
 import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -34,7 +34,7 @@ describe('LevelLogStore over LevelDB', () => {
   void testLogStore(() => directoryFactory(levelStorage), test)
 })
 
-// Each case fills segments with zeros first, which at their default size takes as long as all the other stores.
+// Each case zero-fills its segments first. At the default size that takes as long as all the other stores together.
 if (sized({ quick: false, long: true })) {
   describe('WalLogStore', () => {
     void testLogStore(() => directoryFactory(walStorage), test)
@@ -45,7 +45,7 @@ describe('WalLogStore with small segments', () => {
   void testLogStore(() => directoryFactory(({ directory }) => walStorage({ directory, segmentBytes: 4096 })), test)
 })
 
-/** A crash is the directory as it is at that moment, opened elsewhere: nothing was closed or flushed for it. */
+/** Simulates a crash by opening a copy of the live directory, for which nothing was closed or flushed. */
 function directoryFactory(storage: (options: { directory: string }) => RaftStorage): StoreFactory<LogStore> {
   let directory = ''
   let store: LogStore | null = null
@@ -73,12 +73,16 @@ function directoryFactory(storage: (options: { directory: string }) => RaftStora
   }
 }
 
-/** LevelDB moves files while they are copied: only a copy during which nothing changed is the directory of one moment. */
+/**
+ * Takes a consistent copy. LevelDB moves files in the background, so this retries until nothing changed during the
+ * copy.
+ */
 async function copyOfOneMoment(directory: string): Promise<string> {
   for (let attempt = 0; attempt < 1_000; attempt++) {
     const copy = join(directory, '..', randomUUID())
     const before = await listing(directory)
-    // Whoever has the directory isn't part of the log. In a copy it would look like an owner that just died elsewhere.
+    // The lock and owner files aren't part of the log. In a copy they would look like an owner that just crashed on
+    // another machine.
     const filter = (path: string) => !/^(lock|owner)-/.test(basename(path))
     const isWhole = await cp(directory, copy, { recursive: true, filter }).then(
       () => true,

@@ -1,4 +1,4 @@
-// The note by which a machine knows the owners that ran on it. It lies where every user may put something.
+// MachineNote is the file by which a machine recognizes the owners that ran on it. It is in a world-writable directory.
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -11,7 +11,7 @@ test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineNote 
   const { dev, ino } = await stat(directory)
   const path = `/dev/shm/helios-raft-${process.getuid?.()}-${dev}-${ino}`
   try {
-    // Inodes are used again, and a process that another test killed may have left its note under this one.
+    // Inodes are reused, so a process that another test killed may have left its file under this one.
     await rm(path, { force: true })
     execFileSync('mkfifo', [path])
     const note = await MachineNote.about(directory)

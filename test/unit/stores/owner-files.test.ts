@@ -1,4 +1,4 @@
-// The files by which owners of a directory show that they live, on a disk that has space and on one that is full.
+// The heartbeat files by which a directory's owner shows that it is alive, on a disk with free space and on a full one.
 import { mkdtemp, open, readFile, rm, utimes } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ afterEach(async () => {
   await rm(directory, { recursive: true })
 })
 
-/** From now on no write finds a free block. Returns how to make room. */
+/** Makes every write fail with ENOSPC. Returns a function that undoes this. */
 async function fillDisk(): Promise<() => void> {
   const handle = await open(join(directory, 'any'), 'w')
   const writes = vi.spyOn(Object.getPrototypeOf(handle) as typeof handle, 'write')

@@ -1,5 +1,5 @@
-// What happens to reads and writes while LevelDB is opened anew, because it lacked a descriptor. Only such a failure says that nothing of
-// a write has reached the disk (H78). The real LevelDB does this in integration/descriptors.test.ts.
+// Reads and writes while LevelDB is reopened after running out of file descriptors. Only that failure guarantees that
+// no part of the write reached the disk (H78). integration/descriptors.test.ts tests this with the real LevelDB.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +16,7 @@ let events: string[] = []
 let openings = 0
 let level: ReopeningLevel
 
-/** Its opening is the value of each key. */
+/** Opens a fake LevelDB in which every key's value is the number of this opening. */
 async function openLevel(): Promise<OpenedLevel> {
   const number = ++openings
   events.push(`open ${number}`)
@@ -40,7 +40,7 @@ beforeEach(async () => {
 })
 afterEach(() => rm(folder, { recursive: true, force: true }))
 
-/** Fails so often, then succeeds. */
+/** Returns a write that fails `times` times, then succeeds. */
 function writeFailing(times: number, reason: string): () => Promise<void> {
   let left = times
   return async () => {

@@ -1,4 +1,4 @@
-// An error of a store names what has run out.
+// A store's error names the resource that is exhausted.
 import { statfsSync } from 'node:fs'
 import { expect, test, vi } from 'vitest'
 import { fileFailure } from '../../../src/stores/files/directory.js'

@@ -1,4 +1,5 @@
-// One owner of a directory that several machines share, whatever stands still or dies between any two steps (H85).
+// A directory shared by several machines has one owner at a time, whichever process pauses or crashes between any two
+// steps (H85).
 import { describe, expect, test } from 'vitest'
 import { BEAT_MS, SILENCE_MS } from '../../../src/stores/files/directory-lock.js'
 import { type Owner, World } from './sign-world.js'
@@ -88,7 +89,7 @@ describe('Claim', () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const world = new World(seed)
       const owner = world.start(1)
-      // Around its first beat, so that some are killed between two steps of a renewal.
+      // Around the first heartbeat, so that some owners are killed between two steps of a renewal.
       await world.runUntil(BEAT_MS + world.random.integer(0, 400))
       expect(owner.outcome, `seed ${seed}`).toBe('owner')
       owner.isDead = true

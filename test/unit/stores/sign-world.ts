@@ -1,10 +1,10 @@
-// Machines that share a directory, as a model: each step of a file operation happens at a moment of its own, and a process
-// may be killed or stand still between any two of them. Time is virtual.
+// A model of machines that share a directory, in virtual time. Each step of a file operation happens at its own moment,
+// and a process may be killed or paused between any two steps.
 import { isRaftError } from '../../../src/errors.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { Claim, type LockEnvironment } from '../../../src/stores/files/directory-lock.js'
 
-/** Longest time that a step takes on a healthy directory, ms. */
+/** Maximum duration of a step on a healthy directory, ms. */
 const STEP_MS = 30
 
 interface Task {
@@ -13,19 +13,19 @@ interface Task {
   readonly run: () => void
 }
 
-/** Which clocks of a process go on while it stands still. */
+/** The kind of pause, which determines whether the process's monotonic clock keeps running. */
 export type Pause = 'stopped process' | 'sleeping machine'
 
 export class World {
   readonly random: SimulationRandom
   readonly owners: Owner[] = []
   readonly files = new Map<string, { text: string }>()
-  /** The note of each machine. */
+  /** The MachineNote of each machine. */
   readonly notes = new Map<number, string>()
   now = 0
-  /** Who took the directory last. */
+  /** The process that acquired the directory last. */
   heldBy: Owner | null = null
-  /** What each step takes at least, ms. */
+  /** Minimum duration of a step, ms. */
   leastStepMs = 0
   #standsUntil = 0
   #tasks: Task[] = []
@@ -34,7 +34,10 @@ export class World {
     this.random = new SimulationRandom(BigInt(seed))
   }
 
-  /** A process that wants the directory. One that is `brief` writes once and gives it back, as a tool does. */
+  /**
+   * Starts a process that tries to acquire the directory. With `isBrief` it writes once and releases it, as a tool
+   * does.
+   */
   start(machine: number, isBrief: boolean = false): Owner {
     const owner = new Owner(this, machine, isBrief)
     this.owners.push(owner)
@@ -45,12 +48,12 @@ export class World {
     this.#tasks.push({ dueAt, process, run })
   }
 
-  /** The server of the directory answers nobody for `ms`. */
+  /** Stalls the directory's file server for `ms`. */
   standStill(ms: number): void {
     this.#standsUntil = Math.max(this.#standsUntil, this.now + ms)
   }
 
-  /** One step of `process`: what `effect` does is seen by everybody at once, but nobody knows when. */
+  /** Runs one step of `process` after a random delay. `effect` becomes visible to all processes atomically. */
   step<T>(process: Owner, effect: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       this.at(
@@ -89,15 +92,15 @@ export class World {
   }
 }
 
-/** Writes to the log again and again while it has the directory. */
+/** A process that writes to the log repeatedly while it holds the directory. */
 export class Owner {
   readonly machine: number
   readonly id: string
   standsUntil = 0
   isDead = false
-  /** How it went: null while it tries. */
+  /** Result of the claim, or null while it is in progress. */
   outcome: 'owner' | 'refused' | 'lost' | null = null
-  /** Writes that were acknowledged although another process had taken the directory when they reached it. */
+  /** Number of writes that were acknowledged although another process held the directory when they arrived. */
   overtaken = 0
   acknowledged = 0
   readonly #claim: Claim
@@ -116,7 +119,7 @@ export class Owner {
       files: this.#files(),
       socket: {
         listen: async () => false,
-        // On another machine nobody listens at a socket.
+        // A socket is reachable only from its own machine.
         ask: (name) => world.step(this, () => (this.#sees((id) => name === `lock-${id}`) ? 'lives' : 'refused')),
         close: async () => undefined,
       },
@@ -143,7 +146,10 @@ export class Owner {
     if (kind === 'sleeping machine') this.#sleptMs += ms
   }
 
-  /** Not while it stands still: a clock that is set back by as much as the machine slept tells nothing of the sleep. */
+  /**
+   * Sets the wall clock offset. Ignored during a pause, because setting the clock back by the length of a suspend would
+   * hide the suspend.
+   */
   setClock(aheadMs: number): void {
     if (this.standsUntil <= this.#world.now) this.#wallAheadMs = aheadMs
   }
@@ -174,7 +180,7 @@ export class Owner {
     await this.stop()
   }
 
-  /** Whether a process with such an id runs on this machine. */
+  /** Returns whether a process with a matching id is running on this machine. */
   #sees(matches: (id: string) => boolean): boolean {
     return this.#world.owners.some(({ id, machine, isDead }) => matches(id) && machine === this.machine && !isDead)
   }
@@ -204,7 +210,7 @@ export class Owner {
         return file === undefined ? null : await step(() => file.text)
       },
       renew: async (name, text, isOwn) => {
-        // A file that was opened can be written even after it was removed.
+        // An open file can still be written after it was deleted.
         const file = await step(() => files.get(name))
         if (file === undefined || !isOwn(await step(() => file.text))) return false
         await step(() => {

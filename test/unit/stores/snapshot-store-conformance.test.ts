@@ -1,4 +1,4 @@
-// The published suite on both snapshot stores of the package.
+// Runs the published conformance suite on both snapshot stores in the package.
 import { randomUUID } from 'node:crypto'
 import { cp, mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -31,7 +31,7 @@ describe('FileSnapshotStore', () => {
         return await make()
       },
       reopen: make,
-      // The files as they are at that moment, used elsewhere.
+      // Simulates a crash by continuing with a copy of the live files.
       crash: async () => {
         const copy = join(root, randomUUID())
         await cp(directory, copy, { recursive: true })

@@ -1,4 +1,4 @@
-// The descriptor that an owner keeps to show that it lives, where a process may open only its own files.
+// The spare file descriptor that an owner reserves for its heartbeats, in a process that may open only its own files.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

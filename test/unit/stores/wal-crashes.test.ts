@@ -1,5 +1,5 @@
-// The append-only log after a crash at each change that it makes in its directory, in each way that a power cut may leave
-// it, and after a second crash while it comes back (H80, H81, H84, H123).
+// WAL recovery after a crash at every change to its directory, for every state that a power cut may leave, and after a
+// second crash during recovery (H80, H81, H84, H123).
 import { describe, expect, test } from 'vitest'
 import { VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
 import { type Call, type Held, NOTHING, type Play, play, type Wreck } from '../../support/crashing-log.js'
@@ -14,7 +14,7 @@ const vote = (currentTerm: number, votedFor: string | null = null): Call => ({
   write: { hardState: { currentTerm, votedFor } },
 })
 
-/** Over several segments of 4 KiB, some of them used again. */
+/** Spans several segments of 4 KiB, some of which are reused. */
 const SCRIPT: readonly Call[] = [
   { write: { identity, hardState: { currentTerm: 1, votedFor: 'a' } } },
   run(1, 4, { term: 1 }),
@@ -22,7 +22,7 @@ const SCRIPT: readonly Call[] = [
   run(9, 9, { term: 1, sizeBytes: 1200 }),
   run(10, 12, { term: 1, sizeBytes: 300 }),
   vote(2, 'b'),
-  // Over two segments, and with fewer entries than there were.
+  // Overwrites a suffix that spans two segments with fewer entries.
   { write: { hardState: { currentTerm: 3, votedFor: null }, entries: [entry(7, 3), entry(8, 3)] } },
   run(9, 10, { term: 3, sizeBytes: 900 }),
   { compact: 6 },
@@ -45,7 +45,10 @@ const SCRIPT: readonly Call[] = [
   run(25, 27, { term: 7 }),
 ]
 
-/** Short enough to look at every cut of each write: an overwritten suffix, and one write over the end of a segment. */
+/**
+ * Short enough to try every cut of each write. Includes an overwritten suffix and a write that crosses a segment
+ * boundary.
+ */
 const SHORT: readonly Call[] = [
   run(1, 3, { term: 1 }),
   run(2, 2, { term: 2, sizeBytes: 700 }),
@@ -53,7 +56,7 @@ const SHORT: readonly Call[] = [
   run(3, 5, { term: 3, sizeBytes: 100 }),
 ]
 
-/** Goes on with whatever is there, into the next segment. */
+/** Returns calls that continue the recovered log into the next segment. */
 function more({ restored: { lastIndex } }: Held): readonly Call[] {
   return [
     run(lastIndex + 1, lastIndex + 1, { term: 9, sizeBytes: 100 }),
@@ -71,7 +74,7 @@ async function wrecksOf(files: VirtualFiles, options: Options): Promise<readonly
   return wrecks
 }
 
-/** What goes wrong when the log is opened after one of the crashes, and goes on. */
+/** Reopens the log after each crash, runs `calls`, and returns the first five problems. */
 async function problemsOf(wrecks: readonly Wreck[], calls: Options['calls']): Promise<readonly string[]> {
   const problems: string[] = []
   for (const { name, files, allowed } of wrecks) {

@@ -1,5 +1,5 @@
-// The append-only log on a disk that is damaged, fails or is full: it never returns a wrong entry, never loses one
-// silently, and never goes on after a failure (H78, H81, H82, H84, H86, H88).
+// The WAL on a corrupt, failing or full disk: it never returns a wrong entry, never loses one silently, and never
+// continues after a failure (H78, H81, H82, H84, H86, H88).
 import { describe, expect, test } from 'vitest'
 import type { LogWrite } from '../../../src/interfaces/log-store.js'
 import { type FileAccess, type FileChange, VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
@@ -17,7 +17,7 @@ import {
 } from '../../support/crashing-log.js'
 import { entries, entry } from '../../support/log-entries.js'
 
-/** Three segments; in the first one entries are replaced, and those that replaced them are still in force. */
+/** Fills three segments. Entries in the first are overwritten, and their replacements are still live. */
 const SCRIPT: readonly Call[] = [
   { write: { hardState: { currentTerm: 1, votedFor: 'a' }, entries: entries(1, 6, { term: 1 }) } },
   { write: { entries: entries(3, 5, { term: 2, sizeBytes: 60 }) } },
@@ -33,7 +33,7 @@ async function closedLog(calls = SCRIPT): Promise<{ readonly files: VirtualFiles
   return { files, held: heldAfter(NOTHING, calls).at(-1) ?? NOTHING }
 }
 
-/** What the store says instead of its log; null when it holds all of it. */
+/** Opens the log and returns the error, or null if all of `held` is there. */
 async function refusalOf(files: VirtualFiles, held: Held): Promise<unknown> {
   return await expectHeld(openStore(files), [held]).then(
     () => null,
@@ -45,12 +45,14 @@ function segmentsOf(files: VirtualFiles): readonly string[] {
   return files.names.filter((name) => name.endsWith('.wal'))
 }
 
-/** Where the batches of a segment end: whatever lies behind is not used. */
+/** Returns the offset at which a segment's batches end. The bytes after it are unused. */
 function usedBytes(bytes: Uint8Array): number {
   return bytes.findLastIndex((byte) => byte !== 0) + 1
 }
 
-/** Among bytes that are all alike: it doesn't matter which of them is hit. */
+/**
+ * Returns whether `position` is inside a run of identical payload bytes, where it doesn't matter which one is flipped.
+ */
 function isInPayload(bytes: Uint8Array, position: number): boolean {
   return bytes[position] !== 0 && bytes.subarray(position - 8, position + 8).every((byte) => byte === bytes[position])
 }
@@ -99,7 +101,7 @@ describe('corruption in a cleanly closed WAL', () => {
     const { files, held } = await closedLog()
     const [name = ''] = segmentsOf(files).slice(-2)
     const bytes = files.bytesOf(name)
-    // The last batch only says that the log was closed.
+    // The last batch is only the clean-close marker.
     const end = usedBytes(bytes) - 24
     for (let position = 32; position < end; position += 20) {
       const lost = new VirtualFiles(files)
@@ -148,7 +150,7 @@ describe('corruption in a WAL after a crash', () => {
     const [name = ''] = files.names
     const end = usedBytes(files.bytesOf(name))
     const held = heldAfter(NOTHING, [{ write: { entries: entries(1, 3, { term: 1 }) } }])
-    // 24 bytes are in front of its entries, which have 52 each.
+    // The batch has a 24-byte header and entries of 52 bytes each.
     for (let position = end - 24 - 4 * 52; position < end; position++) {
       const damaged = new VirtualFiles(files)
       damaged.flip(name, { position, bits: 0x80 })
@@ -180,7 +182,7 @@ describe('corruption in a WAL after a crash', () => {
   })
 })
 
-/** Fails from one change on, for good or once. */
+/** Returns a FileAccess that fails each change for which `fails` returns an error. */
 function failingAccess(files: VirtualFiles, fails: (change: FileChange, number: number) => Error | null): FileAccess {
   let number = 0
   return {
@@ -210,7 +212,7 @@ describe('a disk that fails', () => {
         const access = failingAccess(files, (change, number) => {
           if (number !== at) return null
           hasFailed = true
-          // What an fsync failed to do may be seen all the same, as long as there is power.
+          // A change whose fsync failed may still be visible until the power is cut.
           if (isMade) files.leave(change)
           return failure('EIO')
         })

@@ -1,5 +1,5 @@
-// What only the append-only log can get wrong: its segments, and what happens between two of them. The rest is in the
-// conformance suite, crashes in wal-crashes.test.ts.
+// Tests specific to the WAL: its segments and the transitions between them. The general contract is in the conformance
+// suite, and crashes are in wal-crashes.test.ts.
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import { WalLogStore } from '../../../src/stores/wal/index.js'
@@ -70,7 +70,7 @@ describe('WalLogStore', () => {
         await prompt.change(change)
         const read = readNow
         readNow = null
-        // In each of the next turns, until long after the write has resolved.
+        // Read in each of the following microtask turns, until long after the write has resolved.
         for (let turn = Promise.resolve(), left = read === null ? 0 : 30; left > 0; left--) {
           turn = turn.then(read)
         }
@@ -92,7 +92,7 @@ describe('WalLogStore', () => {
   test('two WalLogStores in one process share no buffer while a write is in flight', async () => {
     const logs = [new VirtualFiles(), new VirtualFiles()].map((files, number) => {
       const prompt = promptAccess(files)
-      // What is written is looked at late, as by a disk that takes its time.
+      // The buffer is read late, as by a slow disk.
       const access: FileAccess = {
         ...prompt,
         change: async (change) => {

@@ -1,11 +1,11 @@
-// How the content of a snapshot gets to the disk: the log's writes wait for whatever one sync brings there.
+// How snapshot content is written to disk. Syncs are kept small, because log writes have to wait for each one.
 import type { FileHandle } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { WriteBehind } from '../../../src/stores/files/write-behind.js'
 
 const LIMIT = 512 * 1024
 
-/** A file in memory that notes how much each sync had to bring to the disk. */
+/** An in-memory file that records how many bytes each sync flushed. */
 function memoryFile() {
   const bytes = new Uint8Array(16 * LIMIT)
   const synced: number[] = []

@@ -1,5 +1,5 @@
-// The addresses of a name, and the address of this machine towards a member. Lookups, routes and interfaces are ours: nothing is asked of
-// the system.
+// Resolving a name to addresses, and finding this machine's address on the route to a member. DNS, routes and
+// interfaces are mocked.
 import dgram from 'node:dgram'
 import dns from 'node:dns'
 import { EventEmitter } from 'node:events'
@@ -8,9 +8,9 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ownAddressTowards } from '../../../src/transports/tcp/own-address.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
 
-/** A name that stands for null is never answered. */
+/** Mock DNS records. A lookup of a name that maps to null never completes. */
 let names: Record<string, readonly string[] | null> = {}
-/** By the beginning of an address: from where this machine reaches it. */
+/** This machine's source address for each destination prefix. */
 const ROUTES = { '10.': '10.0.0.9', '127.': '127.0.0.1', '::1': '::1', 'fd00:': 'fd00::9' }
 let interfaces: readonly string[] = []
 let openSockets = 0

@@ -1,4 +1,4 @@
-// For which node a certificate speaks. Names are given as Node prints them.
+// Which node a certificate identifies. Subject alternative names are given in Node's string format.
 import type { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { clusterIdOf, problemOfName } from '../../../src/transports/tcp/security/certificate-ids.js'
@@ -24,7 +24,7 @@ describe('matching a certificate to node n1 of cluster c', () => {
     '',
     'URI:raft://c/n2',
     'URI:raft://d/n1',
-    // The URI counts where there is one, also a broken one.
+    // A raft: URI takes precedence over DNS names, even if it is malformed.
     'URI:raft://c/n2, DNS:n1',
     'URI:raft://c/n1/more, DNS:n1',
     'URI:raft:n1, DNS:n1',
@@ -40,7 +40,7 @@ describe('matching a certificate to node n1 of cluster c', () => {
     'DNS:"x, DNS:n1"',
     'DNS:"x\\", DNS:n1", DNS:y',
     'URI:"raft://c/n1"',
-    // Not as Node prints names: then nothing is believed.
+    // Not in Node's format, so none of the names is trusted.
     'DNS:n1, nonsense',
     'DNS:n1,DNS:x"',
   ])('a certificate that names %s is rejected for node n1 of cluster c', (names) => {

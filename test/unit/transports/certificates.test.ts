@@ -1,4 +1,4 @@
-// Whose certificates are believed when they come with others: each step to the authority was signed, and none is withdrawn.
+// Certificate chain validation: every link up to the CA must be signed, and none may be revoked.
 import { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { issueCertificate, makeAuthority } from '../../../examples/certificates/src/certificates.js'
@@ -42,7 +42,7 @@ S0z0zxcbAiEA9JKbwJ5DerkRjzXCwFUWLMeqYRQzLSWPaC0qoBg3cN8=
 const other = await makeAuthority()
 const own = await issueCertificate(other, 'n2')
 
-/** As it comes from a connection on which the others were sent, too. */
+/** Builds a certificate as received on a connection on which `others` were sent as its chain. */
 function sent(pem: string, ...others: readonly string[]): X509Certificate {
   const [next, ...rest] = others
   const value = next === undefined ? undefined : sent(next, ...rest)
@@ -75,7 +75,7 @@ describe('certificate chains', () => {
     const [leaf, between] = [LEAF, BETWEEN].map((pem) => new X509Certificate(pem).fingerprint256)
     expect(problemOf(sent(LEAF, BETWEEN), ROOT, [leaf!])).toBe('its certificate was withdrawn')
     expect(problemOf(sent(LEAF, own.cert, BETWEEN), ROOT, [between!])).toMatch(UNKNOWN)
-    // People put the whole chain there.
+    // Users often put the whole chain in tls.ca.
     expect(problemOf(sent(LEAF, BETWEEN), ROOT + BETWEEN, [between!])).toMatch(UNKNOWN)
   })
 })

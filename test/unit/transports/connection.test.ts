@@ -1,4 +1,4 @@
-// What a Connection does that real sockets can't show at will: here the kernel never takes a byte.
+// Connection behaviour that real sockets can't reproduce on demand: here the kernel never accepts a byte.
 import { Duplex } from 'node:stream'
 import { describe, expect, it } from 'vitest'
 import { Connection, type ConnectionOwner, type Ending } from '../../../src/transports/tcp/connection.js'
@@ -6,7 +6,7 @@ import { makeFrame } from '../../../src/transports/tcp/frame.js'
 import { MAX_QUEUED_BEFORE_PONG_BYTES, MUTE_SWEEPS, SILENT_SWEEPS } from '../../../src/transports/tcp/limits.js'
 import { platformOf } from '../../../src/transports/tcp/platform.js'
 
-/** Takes what is written and doesn't say that it has left, until it is `released`. */
+/** A socket whose writes don't complete until `release` is called. */
 class StuckSocket extends Duplex {
   readonly remoteAddress = '10.0.0.1'
   readonly remotePort = 7

@@ -73,7 +73,7 @@ describe('ModeFallback', () => {
     expect(ways.failed('a', 'plain', all)).toBe(false)
     expect(ways.next('a', all)).toBe('certificate')
     ways.failed('a', 'certificate', all)
-    // What failed is not allowed any more.
+    // The mode that failed is no longer allowed.
     expect(ways.next('a', ['secret'])).toBe('secret')
     ways.reached('a')
     expect(ways.next('a', all)).toBe('certificate')

@@ -53,7 +53,7 @@ describe('TCP frames', () => {
         let offset = 0
         for (let place = 0; offset < stream.length; place += 1) {
           const size = sizes[place] ?? 1
-          // A buffer of its own, overwritten afterwards: the parser must not keep a view of what it was given (H96).
+          // Copy the chunk and overwrite it afterwards, because the parser must not keep a view of its input (H96).
           const chunk = Uint8Array.from(stream.subarray(offset, offset + size))
           whole.push(chunk)
           chunk.fill(0xee)
@@ -110,7 +110,7 @@ describe('TCP frames', () => {
       } catch (error) {
         expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
       }
-      // A shorter length than the true one fails its CRC, a longer one waits for more.
+      // A length that is too short fails the CRC. One that is too long waits for more bytes.
       expect(seen).toEqual([])
     }
   })

@@ -60,7 +60,7 @@ async function threeNodes(options?: MemoryNetworkOptions): Promise<[MemoryNetwor
   return [network, await start(network, 'a'), await start(network, 'b'), await start(network, 'c')]
 }
 
-/** The next macrotask: everything that is due at once has been delivered. */
+/** Waits one macrotask, after which all messages without latency have been delivered. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 afterEach(() => {
@@ -154,7 +154,7 @@ describe('MemoryNetwork', () => {
     }
     const fromA = c.numbers.map((number) => number < 100)
     expect(c.numbers).toHaveLength(20)
-    // Not always a first, although a always sent first.
+    // The message from 'a' doesn't always arrive first, although 'a' always sends first.
     expect(fromA).not.toEqual(fromA.map((_, place) => place % 2 === 0))
   })
 

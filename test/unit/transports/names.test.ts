@@ -1,11 +1,11 @@
-// What a name means on a day when nobody answers. The lookups are ours: each test decides when one ends.
+// DnsCache when DNS doesn't respond. Lookups are mocked, and each test decides when they complete.
 import dns from 'node:dns'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { DnsCache } from '../../../src/transports/tcp/dns-cache.js'
 
 type Answer = (error: Error | null, address: string, family: number) => void
 
-/** Lookups that have begun and not ended. */
+/** Callbacks of the pending lookups. */
 let open: Answer[] = []
 const original = dns.lookup
 
@@ -20,7 +20,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-/** What `net.connect` is told, in order. */
+/** Looks up a name as `net.connect` would, and appends the address or error code to `told`. */
 function ask(names: DnsCache, told: unknown[]): void {
   names.lookup('db-1', {}, (error, address) => void told.push(error === null ? address : error.code))
 }

@@ -144,7 +144,7 @@ describe('HalfOpen', () => {
     for (let count = 0; count < MAX_HALF_OPEN; count += 1) expect(places.admit(`10.0.1.${count}`, 0)).toBe(true)
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) expect(places.admit('10.0.0.1', 0)).toBe(true)
     expect(places.admit('10.0.0.1', 0)).toBe(false)
-    // The first one of more than a cluster can have is forgotten.
+    // With more known addresses than a cluster can have, the oldest is evicted.
     expect([places.admit('10.0.0.0', 0), places.admit('10.0.1.64', 0)]).toEqual([false, false])
   })
 

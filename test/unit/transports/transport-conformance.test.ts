@@ -1,4 +1,4 @@
-// The published suite on every transport of the package.
+// Runs the published conformance suite on every transport in the package.
 import { describe, test } from 'vitest'
 import { testTransport } from '../../../src/testing/suites/transport-suite.js'
 import { MemoryNetwork } from '../../../src/transports/memory/index.js'

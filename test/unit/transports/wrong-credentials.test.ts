@@ -1,4 +1,4 @@
-// What TcpTransport says of certificates and keys that can't work, before a peer has to.
+// TcpTransport's errors for unusable certificates and keys, raised locally before a peer has to refuse them.
 import { describe, expect, it } from 'vitest'
 import { Certificates } from '../../../src/transports/tcp/security/certificates.js'
 import { makeAuthority, tlsFor } from '../../integration/tcp-certificates.js'
@@ -6,7 +6,7 @@ import { makeAuthority, tlsFor } from '../../integration/tcp-certificates.js'
 const authority = await makeAuthority()
 const OWN = await tlsFor('n1', authority)
 
-/** As web servers get them; made by openssl. */
+/** A server-only certificate, as issued for web servers. Generated with openssl. */
 const FOR_SERVERS = `-----BEGIN CERTIFICATE-----
 MIIBkzCCATmgAwIBAgIUZ0dIhTKIGNRtBGWcCSTTo+veW0cwCgYIKoZIzj0EAwIw
 DDEKMAgGA1UEAwwBbjAgFw0yNjEyMjAxMjA2NTVaGA8yMTI2MTEyNjEyMDY1NVow
