@@ -5,7 +5,7 @@ import { AtlasCluster, cleanUp } from './atlas-process.js'
 
 afterEach(cleanUp)
 
-it('GET /watch goes on at another node behind the last id, without a gap or a repetition', {
+it('GET /watch resumes on another node from Last-Event-ID, with no gap or duplicate', {
   timeout: 180_000,
 }, async () => {
   const cluster = await AtlasCluster.start()

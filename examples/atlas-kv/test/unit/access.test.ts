@@ -31,12 +31,12 @@ const who = (access: Access, name: string | null, password: string): string | nu
 }
 
 describe('passwords', () => {
-  it('are not needed where there are none', async () => {
+  it('guests have admin rights only when no password is configured', async () => {
     expect((await accessOf({})).guest).toEqual({ name: 'default', right: 'admin' })
     expect((await accessOf({ password: 'a' })).guest).toBeNull()
   })
 
-  it('are those of a file as people save it, all of them', async () => {
+  it('every line of a password file is accepted, ignoring a BOM, CRLF and blank lines', async () => {
     const access = await accessOf({ passwordFile: file('\ufeffnew one\r\n\r\nöld\r\n') })
     expect(who(access, 'default', 'new one')).toBe('default admin')
     expect(who(access, null, 'öld')).toBe('default admin')
@@ -45,7 +45,7 @@ describe('passwords', () => {
     expect(who(access, 'ann', 'new one')).toBeNull()
   })
 
-  it('are those of users, with their rights', async () => {
+  it('a users file defines users with their passwords and rights', async () => {
     const usersFile = file('# who\nann read a b\nbob\twrite  b#\nops admin c\nops admin d')
     const access = await accessOf({ password: 'root', usersFile })
     expect(who(access, 'ann', 'a b')).toBe('ann read')
@@ -68,21 +68,21 @@ describe('passwords', () => {
     ['ann admin secret\nann read other\n', 'another right'],
     ['ann admin secret\nbob read secret\n', 'the password of another user'],
     ['x'.repeat(300_000), 'is larger than'],
-  ])('are refused where a file says %j', async (content, says) => {
+  ])('the invalid users file %j is rejected without revealing a password', async (content, says) => {
     const error: unknown = await accessOf({ usersFile: file(content) }).catch((reason: unknown) => reason)
     expect(String(error)).toContain(says)
     expect(String(error)).not.toContain('secret ')
     expect(String(error)).not.toContain(' secret')
   })
 
-  it('come with a warning from a file that everybody can read, and with an error from none', async () => {
+  it('a world-readable password file causes a warning, and an unreadable one an error', async () => {
     await accessOf({ passwordFile: file('a', 0o644) }, logger)
     expect(lines.join('')).toContain('can be read by everybody on this machine: chmod 600')
     await expect(accessOf({ passwordFile: join(directory, 'none') })).rejects.toThrow('there is no such file')
     await expect(accessOf({ passwordFile: directory })).rejects.toThrow(`cannot read --requirepass-file`)
   })
 
-  it('change with their file, and whoever came in by an old one is known', async () => {
+  it('reload picks up a changed password file, ignores an empty one, and revokes logins made with a removed password', async () => {
     const access = await accessOf({ passwordFile: file('old\n') }, logger)
     const old = access.check(null, Buffer.from('old'))
     if (old === null) throw new Error('not accepted')
@@ -102,7 +102,7 @@ describe('passwords', () => {
     expect(lines.join('')).not.toMatch(/\b(new|old)\b/)
   })
 
-  it('give the same signing key on each node, and another for each password', async () => {
+  it('the signing key is the same on every node and differs for each password', async () => {
     const [one, two] = [await accessOf({ password: 'a' }), await accessOf({ passwordFile: file('b\na\n') })]
     const own = await one.ownKey()
     const keys = await two.keysOf('default')
@@ -116,7 +116,7 @@ describe('passwords', () => {
 describe('wrong passwords', () => {
   const digest = (text: string) => Buffer.from(text)
 
-  it('of an address are heard only so many at a time, the same one as often as it comes', async () => {
+  it('an address is throttled after 16 distinct wrong passwords, and repeats of one password count once', async () => {
     const guesses = new Guesses(0)
     const over: Promise<void>[] = []
     for (let i = 0; i < 16; i++) {
@@ -130,7 +130,7 @@ describe('wrong passwords', () => {
     expect(guesses.isCrowded('10.0.0.1')).toBe(false)
   })
 
-  it('lock nobody out who came in from the same address before', async () => {
+  it('a throttled address can still log in with a password that it used successfully before', async () => {
     const access = await accessOf({ password: 'right' })
     const show = (address: string, password: string) =>
       access.logIn({ address, name: null, password: Buffer.from(password) })
@@ -142,7 +142,7 @@ describe('wrong passwords', () => {
     expect(show('10.0.0.3', 'right')).toMatchObject({ name: 'default' })
   })
 
-  it('of a network of IPv6 count together', () => {
+  it('wrong passwords from one IPv6 /64 network are counted together', () => {
     const guesses = new Guesses(0)
     for (let i = 0; i < 16; i++) void guesses.note(`2001:db8::${i}`, digest(`${i}`))
     expect(guesses.isCrowded('2001:db8:0:0:ffff::1')).toBe(true)
@@ -150,7 +150,7 @@ describe('wrong passwords', () => {
     expect(guesses.isCrowded('::1')).toBe(false)
   })
 
-  it('are told in the log once, without the name and the password', async () => {
+  it('wrong passwords are logged once, without the user name or password', async () => {
     const access = await accessOf({ password: 'right' }, logger)
     for (const name of ['hunter2', 'default']) {
       const answer = access.logIn({ address: '10.0.0.1', name, password: Buffer.from('hunter3') })

@@ -5,7 +5,7 @@ import { Administration } from '../../src/admin/administration.js'
 
 const stateless = { apply: () => null, async *snapshot() {}, async restore() {} }
 
-it('does not deny a member because the node that is asked is stopping', async () => {
+it('remove() on a stopping node fails with RAFT_STOPPED instead of reporting an unknown member', async () => {
   const network = new MemoryNetwork()
   const start = async (id: string, place: object): Promise<RaftNode> => {
     const parts = { stateMachine: stateless, transport: network.transport(id), ...memoryStorage() }

@@ -53,7 +53,7 @@ function announce(node: FakeNode): Promise<void> {
 }
 
 describe('Announcer', () => {
-  it('announces what the membership does not say, and keeps what others put there', async () => {
+  it("Announcer adds missing addresses to the member's metadata and keeps other keys", async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: { zone: 'b' } }]
     const updated = node.updated()
@@ -62,7 +62,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([{ zone: 'b', ...ADDRESSES }])
   })
 
-  it('announces a fact that changes', async () => {
+  it('Announcer announces an address that changes', async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     void announce(node)
@@ -73,7 +73,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([{ ...ADDRESSES, http: 'h:81' }])
   })
 
-  it('announces again when the node was removed and added without what it had told', async () => {
+  it('Announcer announces again after the node is removed and re-added without its metadata', async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     void announce(node)
@@ -86,7 +86,7 @@ describe('Announcer', () => {
     expect(node.announcements).toEqual([ADDRESSES])
   })
 
-  it('ends at stop, though there is nothing left to say', async () => {
+  it('Announcer.run resolves on stop() even when there is nothing to announce', async () => {
     const node = new FakeNode()
     node.members = [{ ...SELF, metadata: ADDRESSES }]
     const run = announce(node)

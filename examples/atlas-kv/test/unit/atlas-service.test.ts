@@ -13,7 +13,7 @@ import { NoticingTransport } from '../../src/server/noticing-transport.js'
 import { freePorts, poll } from '../integration/atlas-process.js'
 import { accessOf } from './access.js'
 
-it('runs alone again when the cluster that asked for it does not take it in', async () => {
+it('a server returns to standalone mode if the cluster that contacted it never adds it', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
   const [resp = 0, raft = 0] = await freePorts(2)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
@@ -67,7 +67,7 @@ it('runs alone again when the cluster that asked for it does not take it in', as
   }
 })
 
-it('waits for as long as founders wait for it, and runs alone again when they are gone', async () => {
+it('a server keeps waiting while initial members are connected, and returns to standalone mode when they leave', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
   const [resp = 0, raft = 0, other = 0] = await freePorts(3)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]

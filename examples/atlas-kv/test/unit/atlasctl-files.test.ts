@@ -35,7 +35,7 @@ const placeOf = (dataDirectory: string) => ({
 })
 
 describe('atlasctl', () => {
-  it('says that a file or directory to read is not there', async () => {
+  it('restore and recover report a missing file or directory, and create nothing', async () => {
     const place = placeOf(join(directory, 'none'))
     const file = join(directory, 'nope.backup')
     await expect(restoreFile({ command: 'restore', file, ...place })).rejects.toThrow(MISSING)
@@ -44,7 +44,7 @@ describe('atlasctl', () => {
   })
 
   it.each(['before the first byte', 'in the middle'])(
-    'leaves no file when it is ended %s, and says so',
+    'a backup interrupted %s reports the interruption and leaves no file',
     async (when) => {
       const abort = new AbortController()
       const end = (): void => abort.abort(new Error('interrupted by SIGINT'))
@@ -81,7 +81,7 @@ describe('atlasctl backup', () => {
   }
   const { signal } = new AbortController()
 
-  it('writes to standard output what it has checked, and says when that is worth nothing', async () => {
+  it('a backup to standard output is verified, and a truncated one fails with advice to discard the output', async () => {
     const { whole, node } = await backup()
     const to = new PassThrough()
     const seen = buffer(to)
@@ -96,7 +96,7 @@ describe('atlasctl backup', () => {
     )
   })
 
-  it('verify tells a whole file from a damaged one, and from none', async () => {
+  it('backup verify accepts an intact file, and rejects a corrupt or missing one', async () => {
     const { whole } = await backup()
     const file = join(directory, 'b')
     writeFileSync(file, whole)
@@ -108,13 +108,13 @@ describe('atlasctl backup', () => {
 })
 
 describe('startLine', () => {
-  it('is the command of the guides, with HTTP', () => {
+  it('startLine returns the command used in the guides, including --http', () => {
     expect(startLine(placeOf('./data/new-1'))).toBe(
       'npx helios-atlasd --data-dir ./data/new-1 --raft-node-id node-1 --raft-addr 127.0.0.1:7000 --http 127.0.0.1:8080',
     )
   })
 
-  it('names a log that lies elsewhere, quotes for the shell, and says where Raft is open to others', () => {
+  it('startLine adds --raft-data-dir for a separate log, quotes for the shell, and adds --insecure off loopback', () => {
     const place = { ...placeOf("it's here"), raftDirectory: '/log', raft: '10.0.0.1:7000' }
     expect(startLine(place)).toBe(
       "npx helios-atlasd --data-dir 'it'\\''s here' --raft-data-dir /log --raft-node-id node-1 --raft-addr 10.0.0.1:7000 --insecure --http 127.0.0.1:8080",

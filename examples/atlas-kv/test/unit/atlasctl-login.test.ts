@@ -79,7 +79,7 @@ async function run(line: string, address: string, environment: Record<string, st
 }
 
 describe('atlasctl in a cluster with a password', () => {
-  it('shows that it knows it, from a file or the environment, over TLS too', async () => {
+  it('atlasctl authenticates with a password from a file or the environment, also over TLS', async () => {
     const [plain, secured] = [await atlas(), await atlas({ tls: true })]
     const saved = 'the state of index 7 is saved'
     expect(await run('snapshot --requirepass-file @password', plain)).toBe(saved)
@@ -95,7 +95,7 @@ describe('atlasctl in a cluster with a password', () => {
     ['snapshot --user ann --requirepass-file @ann', /refused: this needs the right admin, and ann has the right read/],
     ['snapshot --tls-ca @ca.crt --requirepass-file @password', /speaks no TLS there .* omit --tls-ca/],
     ['snapshot --user ann', /--user "ann" needs a password/],
-  ])('says of "%s" what is wrong', async (line, message) => {
+  ])('atlasctl %s fails with a specific error against a server with a password', async (line, message) => {
     await expect(run(line, await atlas())).rejects.toThrow(message)
   })
 
@@ -103,12 +103,12 @@ describe('atlasctl in a cluster with a password', () => {
     ['snapshot', /takes TLS only: add --tls-ca FILE/],
     ['snapshot --tls-ca @other/ca.crt', /certificate was not issued by the authority of --tls-ca/],
     ['snapshot --tls-ca @password', /holds no certificate in PEM/],
-  ])('says of "%s" what is wrong with TLS', async (line, message) => {
+  ])('atlasctl %s fails with a specific error against a TLS server', async (line, message) => {
     await expect(run(line, await atlas({ tls: true }))).rejects.toThrow(message)
   })
 })
 
-it('tells a member that refuses the password, or takes TLS only, from one that is silent', async () => {
+it('atlasctl status distinguishes members that reject the password, require TLS or do not respond', async () => {
   const silent = await served(createHttpServer().on('connection', (socket) => socket.destroy()))
   const members = { 'node-1': await atlas(), 'node-2': await atlas({ tls: true }), 'node-3': silent }
   const nodes = Object.entries(members).map(([id, http]) => ({
@@ -127,7 +127,7 @@ it('tells a member that refuses the password, or takes TLS only, from one that i
   )
 })
 
-describe('atlasctl status, of a member without HTTP', () => {
+describe('atlasctl status for a member without HTTP', () => {
   /** What it prints when the only member of a cluster answers at `resp` alone. */
   async function printed(line: string, access: Access, name = 'node-1'): Promise<string> {
     const node = new SingleNode()
@@ -147,7 +147,7 @@ describe('atlasctl status, of a member without HTTP', () => {
     return await run(line, asked)
   }
 
-  it('asks over RESP, and shows no password there', async () => {
+  it('atlasctl status queries a member without HTTP over RESP, without sending the password', async () => {
     const row =
       /\nnode-1 +h:1 +leader +yes +3 +8 +7 +0 +0 ms +-\nhealthy: all 1 members answer, node-1 leads in term 3$/
     const secured = await accessOf({ passwordFile: file('password'), usersFile: file('users') })
@@ -156,7 +156,7 @@ describe('atlasctl status, of a member without HTTP', () => {
     expect(await printed('status --requirepass-file @password', secured)).toMatch(row)
   })
 
-  it('says why there is no answer', async () => {
+  it('atlasctl status explains why a RESP-only member gave no status', async () => {
     const secured = () => accessOf({ passwordFile: file('password'), usersFile: file('users') })
     expect(await printed('status', await secured())).toMatch(/unhealthy: node-1 refuses the password/)
     expect(await printed('status --requirepass-file @wrong', await secured())).toMatch(/node-1 refuses the password/)
@@ -165,21 +165,24 @@ describe('atlasctl status, of a member without HTTP', () => {
   })
 })
 
-describe('atlasctl on another HTTP server', () => {
-  it.each(['{}', '[]', 'null', '<html>', '{"name":"other"}'])('believes no answer like %s', async (body) => {
-    const address = await served(
-      createHttpServer((_request, response) => void response.setHeader('Connection', 'close').end(body)),
-    )
-    for (const line of ['snapshot', 'members list', 'members remove x', 'transfer-leader', 'status']) {
-      await expect(run(line, address), line).rejects.toThrow(
-        /is not an Atlas KV node: its answer lacks .* name the HTTP port of a node/,
+describe('atlasctl against an unrelated HTTP server', () => {
+  it.each(['{}', '[]', 'null', '<html>', '{"name":"other"}'])(
+    'atlasctl reports that a server responding with %s is not an Atlas KV node',
+    async (body) => {
+      const address = await served(
+        createHttpServer((_request, response) => void response.setHeader('Connection', 'close').end(body)),
       )
-    }
-  })
+      for (const line of ['snapshot', 'members list', 'members remove x', 'transfer-leader', 'status']) {
+        await expect(run(line, address), line).rejects.toThrow(
+          /is not an Atlas KV node: its answer lacks .* name the HTTP port of a node/,
+        )
+      }
+    },
+  )
 })
 
-describe('a node whose cluster changes to TLS', () => {
-  it('asks plainly where the other one has no TLS yet, if it may, and else says so', async () => {
+describe('NodeClient during a migration to TLS', () => {
+  it('NodeClient falls back to plaintext for a peer without TLS if allowed, and otherwise reports the mismatch', async () => {
     const [host = '', port] = (await atlas()).split(':')
     const target = { address: { host, port: Number(port) }, id: 'node-1' }
     const request = { method: 'GET', path: '/version', signal: AbortSignal.timeout(20_000) }
@@ -195,15 +198,15 @@ describe('a node whose cluster changes to TLS', () => {
   })
 })
 
-describe('the certificate of a server that is asked', () => {
-  it('that is not valid yet makes people look at the clocks', () => {
+describe('server certificate checks', () => {
+  it('a certificate that is not yet valid produces advice to compare the clocks', () => {
     expect(tlsReason(Object.assign(new Error(), { code: 'CERT_NOT_YET_VALID' }))).toMatch(/compare the clocks/)
   })
 
   const problem = (subjectaltname: string, id: string | null, namesNodes = true) =>
     identityProblem({ host: 'h', id, namesNodes }, { subjectaltname } as never)?.message
 
-  it('names the node, or else the host where that is enough', () => {
+  it('a server certificate must name the node, or the host where that is sufficient', () => {
     expect(problem('URI:raft://c/node-1', 'node-1')).toBeUndefined()
     expect(problem('URI:raft://c/node-2, DNS:node-1', 'node-1')).toMatch(/and not node-1$/)
     expect(problem('DNS:node-1', 'node-1')).toBeUndefined()

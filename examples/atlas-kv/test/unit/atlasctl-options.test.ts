@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { atlasctlHelp, resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import { UsageError } from '../../src/config/usage-error.js'
 
-describe('the command line of atlasctl', () => {
-  it('takes the file and the flags in any order', () => {
+describe('resolveAtlasctlOptions', () => {
+  it('backup and restore accept the file and flags in any order', () => {
     const backup = { command: 'backup', file: 'f', node: { host: 'h', port: 1 }, force: true }
     expect(resolveAtlasctlOptions(['backup', 'f', '--addr', 'h:1', '--force'])).toEqual(backup)
     expect(resolveAtlasctlOptions(['backup', '--force', '-addr=h:1', 'f'])).toEqual(backup)
@@ -23,7 +23,7 @@ describe('the command line of atlasctl', () => {
     })
   })
 
-  it('takes the words that look after a cluster', () => {
+  it('the status, doctor, members, transfer-leader and snapshot commands are parsed', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const status = { command: 'status', node, output: 'table', watch: false }
     const resp = { ...node, port: 6379 }
@@ -51,7 +51,7 @@ describe('the command line of atlasctl', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it('takes keys and values, behind -- whatever they begin with', () => {
+  it('get, put, del and bench are parsed, and arguments after -- may start with a dash', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const put = { command: 'put', node, key: 'k', ttl: null }
     const bench = { command: 'bench', node: { host: '127.0.0.1', port: 6379 }, output: 'table' }
@@ -67,7 +67,7 @@ describe('the command line of atlasctl', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it('takes files of backups, and - for standard output', () => {
+  it('backup and drill accept a file, and backup accepts - for standard output', () => {
     const node = { host: '127.0.0.1', port: 8080 }
     const cases: readonly (readonly [string, object])[] = [
       ['backup -', { command: 'backup', file: null, node, force: false }],
@@ -79,7 +79,7 @@ describe('the command line of atlasctl', () => {
     for (const [line, expected] of cases) expect(resolveAtlasctlOptions(line.split(' ')), line).toEqual(expected)
   })
 
-  it('takes the survivor that a lost quorum leaves', () => {
+  it("recover is parsed with the survivor's directory, id and address", () => {
     const line = 'recover --data-dir d --members n1=10.0.0.1:7000'
     const recover = {
       command: 'recover',
@@ -106,13 +106,13 @@ describe('the command line of atlasctl', () => {
     ['recover --data-dir d --members n/1=h:1', /--members/],
     ['recover d --members n1=h:1', /unexpected argument "d"/],
     ['recover --data-dir d --members n1=h:1 --addr h:1', /unknown flag --addr/],
-  ])('refuses %s', (line, message) => {
+  ])("the invalid command line '%s' throws a UsageError", (line, message) => {
     const refused = () => resolveAtlasctlOptions(line.split(' '))
     expect(refused).toThrow(UsageError)
     expect(refused).toThrow(message)
   })
 
-  it('takes a directory of which to read the log, and the range', () => {
+  it('log verify and log dump are parsed with a directory and an index range', () => {
     const of = (line: string) => resolveAtlasctlOptions(line.split(' '))
     expect(of('log verify d')).toEqual({ command: 'log verify', directory: 'd' })
     expect(of('log dump d')).toEqual({ command: 'log dump', directory: 'd', from: null, to: null, values: false })
@@ -137,12 +137,12 @@ describe('the command line of atlasctl', () => {
     ['log dump d --from 0', /^--from is "0", but the index of an entry is needed, 1 or more/],
     ['log dump d --to 1e3', /^--to is "1e3"/],
     ['log dump d --from 4 --to 3', /^--from 4 is greater than --to 3/],
-  ])('refuses %s', (line, message) => {
+  ])("the invalid log command '%s' throws a UsageError", (line, message) => {
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(UsageError)
     expect(() => resolveAtlasctlOptions(line.split(' '))).toThrow(message)
   })
 
-  it('explains itself, also beside a command', () => {
+  it('--help and -h work alone or after a command, and the help lists the commands and flags', () => {
     for (const argv of [['--help'], ['-h'], ['backup', '--help'], ['backup', '-h']])
       expect(resolveAtlasctlOptions(argv)).toBe('help')
     expect(resolveAtlasctlOptions(['--version'])).toBe('version')
@@ -192,7 +192,7 @@ describe('the command line of atlasctl', () => {
     [['members', 'remove', 'n4', '--learner'], '--learner belongs to members add'],
     [['transfer-leader', 'a', 'b'], 'unexpected argument "b": atlasctl transfer-leader [ID]'],
     [['restore', 'f'], 'restore needs --data-dir DIR: an empty directory for the new node'],
-  ])('refuses %j', (argv, message) => {
+  ])('the arguments %j throw a specific UsageError', (argv, message) => {
     expect(() => resolveAtlasctlOptions(argv)).toThrow(new UsageError(message))
   })
 })

@@ -60,7 +60,7 @@ async function speakTls(port: number): Promise<void> {
   await once(socket, 'error')
 }
 
-it('HTTP, TLS and nonsense on the port for Redis clients', async () => {
+it('HTTP, TLS and garbage on the RESP port are each counted and logged', async () => {
   expect(await say(resp.port, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n')).toBe(
     '-ERR Protocol error: this port speaks RESP, not HTTP\r\n',
   )
@@ -74,7 +74,7 @@ it('HTTP, TLS and nonsense on the port for Redis clients', async () => {
   ])
 })
 
-it('atlasctl and a joining node, which try HTTP first on either port, are no fault', async () => {
+it('the HTTP probes that atlasctl and joining nodes send to the RESP port are not counted as client faults', async () => {
   const client = await AdminClient.open({ node: { host: '127.0.0.1', port: resp.port } })
   await expect(askForNodes(client)).rejects.toMatchObject({ cause: { code: expect.stringMatching(/^HPE_/) } })
   for (const request of ['GET /version', 'POST /admin/nodes'])
@@ -82,7 +82,7 @@ it('atlasctl and a joining node, which try HTTP first on either port, are no fau
   expect([lines, resp.host.counters.protocolErrors]).toEqual([[], 0])
 })
 
-it('RESP, TLS and nonsense on the port for HTTP', async () => {
+it('RESP, TLS and garbage on the HTTP port are each counted and logged', async () => {
   expect(await say(http.port, '*1\r\n$4\r\nPING\r\n')).toMatch(/^-ERR this port speaks HTTP, not RESP/)
   await speakTls(http.port)
   expect(await say(http.port, 'what is this?\r\n\r\n')).toMatch(/^HTTP\/1\.1 400 Bad Request\r\nConnection: close/)
@@ -95,7 +95,7 @@ it('RESP, TLS and nonsense on the port for HTTP', async () => {
   ])
 })
 
-it('a mistake that is made again and again is one line in ten minutes, and never more than twenty lines', () => {
+it('a repeated client fault is logged once per address every ten minutes, and at most twenty lines in total', () => {
   for (let client = 0; client < 1_000; client++) faults.add('badTls', `10.0.0.${client % 30}`)
   expect(faults.count('badTls')).toBe(1_000)
   expect(lines).toHaveLength(20)

@@ -6,7 +6,7 @@ describe('ClientMemory', () => {
   const evicted: string[] = []
   const client = (name: string, waitingMs: number): MemoryHolder => ({ waitingMs, evict: () => evicted.push(name) })
 
-  it('closes the largest of those that wait for their client, then the largest, until the rest fits', () => {
+  it('ClientMemory evicts the largest stalled clients first, then the largest others, until the total fits', () => {
     const memory = new ClientMemory(100)
     memory.hold(client('fast', 0), 60)
     memory.hold(client('slow', 2_000), 10)

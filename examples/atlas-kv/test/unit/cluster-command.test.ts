@@ -25,7 +25,7 @@ const slots = async (runner: CommandRunner): Promise<string[]> =>
   )
 
 describe('CLUSTER', () => {
-  it('gives all slots to the leader, on every node, under the same ids', async () => {
+  it('every node assigns all slots to the leader and reports the same node ids', async () => {
     expect(await slots(seen(LEADER))).toEqual(['10.0.0.1 6379', 'fd00::2 6379', 'three 6380'])
     expect(await slots(seen(FOLLOWER))).toEqual(['fd00::2 6379', '10.0.0.1 6379', 'three 6380'])
     expect(seen(LEADER).send('CLUSTER', 'SLOTS')).toMatch(/^\*1\r\n\*5\r\n:0\r\n:16383\r\n/)
@@ -35,7 +35,7 @@ describe('CLUSTER', () => {
     expect(await ids(seen(LEADER))).toContain(seen(LEADER).send('CLUSTER', 'MYID').split('\r\n')[1])
   })
 
-  it('answers for a leader that is silent, or has no address yet, and leaves out members without one', async () => {
+  it('a node claims the slots itself if the leader is unreachable or has no address, and omits members without one', async () => {
     expect((await slots(seen({ ...FOLLOWER, quorumOk: false })))[0]).toBe('three 6380')
     expect((await slots(seen({ ...FOLLOWER, leader: null })))[0]).toBe('three 6380')
     const [one = MEMBERS[0], , three = MEMBERS[0]] = MEMBERS
@@ -47,21 +47,21 @@ describe('CLUSTER', () => {
     expect(await slots(seen(LEADER, [member('node-1', 7001, '')] as never))).toEqual(['127.0.0.1 6379'])
   })
 
-  it('waits in a new cluster until the others have told their addresses', async () => {
+  it('CLUSTER SLOTS in a new cluster waits until the other members have announced their addresses', async () => {
     const status = { ...STATUS, ...LEADER, configuration: { members: [member('node-1', 7001)], votersOutgoing: [] } }
     const answer = new CommandRunner(status).ask('CLUSTER', 'SLOTS')
     status.configuration = { members: MEMBERS, votersOutgoing: [] }
     expect(await answer).toMatch(/^\*1\r\n\*5\r\n/)
   })
 
-  it('leaves out of SLOTS whom the leader has not heard, and marks them elsewhere', async () => {
+  it('members that the leader has not heard from are omitted from SLOTS and marked as failed in NODES and SHARDS', async () => {
     const runner = seen({ ...LEADER, peers: [peer('node-2', null), peer('node-3', 60_000)] })
     expect(await slots(runner)).toEqual(['10.0.0.1 6379'])
     expect(runner.send('CLUSTER', 'NODES')).toMatch(/ three:6380@7003 slave,fail [0-9a-f]{40} 0 0 3 disconnected\n/)
     expect(runner.send('CLUSTER', 'SHARDS').match(/failed/g)).toHaveLength(2)
   })
 
-  it('asks the leader who is up, and does without an answer', async () => {
+  it('a follower asks the leader which members are up, and lists them all if it gets no response', async () => {
     const status = { ...STATUS, configuration: { members: MEMBERS, votersOutgoing: [] }, ...FOLLOWER }
     const asked = { ...STATUS, id: 'node-2', configuration: status.configuration, leader: MEMBERS[1] }
     const view = clusterView({ ...asked, peers: [peer('node-1', 60_000), peer('node-3', 5)] } as never)
@@ -71,13 +71,13 @@ describe('CLUSTER', () => {
     expect(await slotsBy(() => new Promise(() => {}))).toEqual(['fd00::2 6379', '10.0.0.1 6379', 'three 6380'])
   })
 
-  it('is down for a node that is in no cluster, or hears no leader', () => {
+  it('CLUSTER reports the cluster as down on a node without a membership or a quorum', () => {
     expect(seen({}, []).send('CLUSTER', 'SLOTS')).toMatch(/^-CLUSTERDOWN /)
     expect(seen(LEADER).send('CLUSTER', 'INFO')).toContain('cluster_state:ok\r\n')
     expect(seen({ quorumOk: false }).send('CLUSTER', 'INFO')).toContain('cluster_state:fail\r\n')
   })
 
-  it('finds keys by their slot', () => {
+  it('CLUSTER KEYSLOT, COUNTKEYSINSLOT and GETKEYSINSLOT find keys by slot', () => {
     const runner = new CommandRunner()
     runner.send('MSET', 'foo', '1', '{foo}b', '2', 'bar', '3')
     expect(runner.send('CLUSTER', 'KEYSLOT', 'foo')).toBe(':12182\r\n')

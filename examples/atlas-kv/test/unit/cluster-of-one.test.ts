@@ -7,7 +7,7 @@ const warning = (line: string, address = '127.0.0.1:8080'): readonly string[] =>
   clusterOfOneWarning(resolveAtlasOptions(line.split(' '), {}) as never, address)
 
 describe('clusterOfOneWarning', () => {
-  it('names what speaks of a cluster, and the flags that would make one', () => {
+  it('the single-node warning names the flags that suggest a cluster, and the flags that would create one', () => {
     const [what, way] = warning('--raft-node-id node-2 --raft-addr 127.0.0.1:7001')
     expect(what).toMatch(
       /^CLUSTER OF ONE: no peers configured: .* though --raft-node-id, --raft-addr speak of a cluster/,
@@ -17,19 +17,19 @@ describe('clusterOfOneWarning', () => {
     )
   })
 
-  it('writes the peers for nodes that are numbered, and else says how they are written', () => {
+  it('the single-node warning suggests peers for numbered node ids, and otherwise shows the format', () => {
     const of = (line: string) => /--raft-peers (\S+)\./.exec(warning(line)[1] ?? '')?.[1]
     expect(of('--raft-node-id node-1')).toBe('node-2:127.0.0.1:7001,node-3:127.0.0.1:7002')
     expect(of('--raft-node-id n3 --raft-addr 10.0.0.3:7000 --insecure')).toBe('n1:HOST:7000,n2:HOST:7000')
     expect(of('--raft-node-id here')).toBe('ID:HOST:PORT,ID:HOST:PORT')
   })
 
-  it('is silent where nothing speaks of a cluster, or one node is asked for', () => {
+  it('there is no single-node warning if no flag suggests a cluster, or with --raft=false', () => {
     expect(warning('--listen 127.0.0.1:6380')).toEqual([])
     expect(warning('--raft=false --raft-node-id node-2')).toEqual([])
   })
 
-  it('says which directory keeps the node alone, though it is to join or has peers', () => {
+  it('the single-node warning names the directory whose existing cluster overrides --raft-join or --raft-peers', () => {
     const [joining, way] = warning('--data-dir d --raft-node-id a --raft-join h:1', '')
     expect(joining).toMatch(/^CLUSTER OF ONE: --raft-join changes nothing, because "d" already holds a cluster/)
     expect(way).toMatch(/move "d" away .* --raft-join HOST:PORT\.$/)

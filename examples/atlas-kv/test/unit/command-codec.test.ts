@@ -6,7 +6,7 @@ import { commandSize, kvCommandCodec } from '../../src/state-machine/command-cod
 import { arbCommand, set } from './commands.js'
 
 describe('kvCommandCodec', () => {
-  it('gives every command back as it was, in the size that was computed', () => {
+  it('every command round-trips, and its encoding has the size that commandSize predicts', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
@@ -16,7 +16,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('names version 1 only for commands that its release can read', () => {
+  it('versionOf returns 1 only for commands that the version 1 release can decode', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         expect(versionOf(command) === 1).toBe((kvCommandCodec.encode(command)[0] ?? 0) <= 9)
@@ -24,7 +24,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('refuses every cut, and every byte too many', () => {
+  it('decoding a command rejects every truncation and a trailing byte', () => {
     fc.assert(
       fc.property(arbCommand, (command) => {
         const encoded = kvCommandCodec.encode(command)
@@ -36,7 +36,7 @@ describe('kvCommandCodec', () => {
     )
   })
 
-  it('throws nothing but RAFT_CORRUPTION for any bytes, and allocates no announced length (H91)', () => {
+  it('decoding arbitrary bytes throws only RAFT_CORRUPTION, and never allocates a declared length (H91)', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), (data) => {
         try {
@@ -51,11 +51,11 @@ describe('kvCommandCodec', () => {
     expect(() => kvCommandCodec.decode(Uint8Array.of(2, 128, 128, 128, 128, 128, 128, 1))).toThrow(/can't hold/)
   })
 
-  it('refuses a number that is not in its shortest form', () => {
+  it('decoding rejects a number that is not in its shortest encoding', () => {
     expect(() => kvCommandCodec.decode(Uint8Array.of(5, 0x81, 0x00, 97))).toThrow(/shortest form/)
   })
 
-  it('does not copy values: the state does, where it keeps them (H96)', () => {
+  it('decoding does not copy values; the state machine copies those it keeps (H96)', () => {
     const encoded = Uint8Array.from(kvCommandCodec.encode(set('key', 'value')))
     const decoded = kvCommandCodec.decode(encoded)
     expect(decoded.type === 'set' ? decoded.value.buffer : null).toBe(encoded.buffer)

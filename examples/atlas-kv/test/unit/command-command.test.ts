@@ -21,19 +21,22 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
   afterAll(() => server.stop())
 
   // Each release has changed some flags and hints.
-  it.runIf(isRelease70)('describes each command and subcommand with the same ten fields', async () => {
-    const [own, theirs] = (await both('COMMAND', 'LIST')).map(namesIn)
-    const shared = own?.filter((name) => theirs?.includes(name)) ?? []
-    expect(shared.length).toBeGreaterThan(80)
-    for (const name of shared) {
-      const [actual, expected] = await both('COMMAND', 'INFO', name)
-      // Redis has more subcommands. Those of both are compared by themselves.
-      const withoutSubcommands = (reply: string): string => reply.replace(/\*\d+\r\n\*10\r\n\$\d+\r\n\w+\|.*/s, '')
-      expect(withoutSubcommands(actual), name).toBe(withoutSubcommands(expected))
-    }
-  })
+  it.runIf(isRelease70)(
+    'COMMAND INFO returns the same ten fields as Redis for each shared command and subcommand',
+    async () => {
+      const [own, theirs] = (await both('COMMAND', 'LIST')).map(namesIn)
+      const shared = own?.filter((name) => theirs?.includes(name)) ?? []
+      expect(shared.length).toBeGreaterThan(80)
+      for (const name of shared) {
+        const [actual, expected] = await both('COMMAND', 'INFO', name)
+        // Redis has more subcommands. Those of both are compared by themselves.
+        const withoutSubcommands = (reply: string): string => reply.replace(/\*\d+\r\n\*10\r\n\$\d+\r\n\w+\|.*/s, '')
+        expect(withoutSubcommands(actual), name).toBe(withoutSubcommands(expected))
+      }
+    },
+  )
 
-  it('finds the keys of a command, and refuses others, with the same bytes', async () => {
+  it('COMMAND GETKEYS and GETKEYSANDFLAGS return the same keys and errors as Redis', async () => {
     for (const line of [
       ...['get a', 'get a b', 'mset a 1 b 2', 'mget a b c', 'rename a b', 'copy a b', 'set a 1 NX', 'del a b'],
       ...['ping x y', 'nope a b', 'client id', 'watch a b'],
@@ -47,7 +50,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
     }
   })
 
-  it('lists commands by category and pattern', async () => {
+  it('COMMAND LIST filters by category and pattern as Redis does', async () => {
     for (const filter of [
       ['ACLCAT', 'transaction'],
       ['ACLCAT', 'nope'],
@@ -62,7 +65,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
 })
 
 describe('HELP', () => {
-  it('shows every subcommand that there is', () => {
+  it('HELP lists every subcommand of CLIENT, CLUSTER, COMMAND and CONFIG', () => {
     const runner = new CommandRunner()
     for (const name of ['CLIENT', 'CLUSTER', 'COMMAND', 'CONFIG']) {
       const help = runner.send(name, 'HELP')

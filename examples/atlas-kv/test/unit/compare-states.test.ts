@@ -20,12 +20,12 @@ it.each([
   ['an expiry', stateOf([0, 'a', entry('1', 9_000)], [3, 'b', entry('2')]), ['a']],
   ['a missing key', stateOf([0, 'a', entry('1')]), ['b']],
   ['a key too many', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')], [0, 'c', entry('')]), ['c']],
-])('notices %s', (_what, other, differing) => {
+])('compareStates reports the differing keys when %s', (_what, other, differing) => {
   const one = stateOf([0, 'a', entry('1')], [3, 'b', entry('2')])
   expect(compareStates(one, other).differing).toEqual(differing)
 })
 
-it('takes no key that has expired meanwhile for a difference', () => {
+it('compareStates ignores a key that has expired in the meantime', () => {
   const [one, other] = [stateOf([0, 'a', entry('1', 2_000)]), stateOf()]
   expect(compareStates(one, other)).toEqual({ keys: 1, differing: ['a'] })
   other.advance(2_000)

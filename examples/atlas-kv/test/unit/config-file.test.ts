@@ -24,7 +24,7 @@ function meaning(content: string | Uint8Array, args: readonly string[] = []) {
 }
 
 describe('a configuration file', () => {
-  it('of the shape with atlas sets what its keys say', () => {
+  it('a config file with an atlas section sets the matching options', () => {
     expect(resolve(sample('cluster-node2.yaml'))).toMatchObject({
       dataDirectory: './data/node2',
       raftDirectory: './data/node2/raft',
@@ -43,7 +43,7 @@ describe('a configuration file', () => {
     })
   })
 
-  it('gives nodes on one machine a port for clients each, when it names none', () => {
+  it('nodes on one machine get distinct client ports if the config file sets none', () => {
     for (const at of [1, 2, 3]) {
       const content = sample(`cluster-node${at}.yaml`).replace(/ {2}listen: .*637.*\n/, '')
       expect(resolve(content).resp).toEqual({ host: '127.0.0.1', port: 6378 + at })
@@ -54,7 +54,7 @@ describe('a configuration file', () => {
     expect(resolve(apart).resp.port).toBe(6379)
   })
 
-  it('of the shape with cluster serves all nodes, each with its directories and ports', () => {
+  it('a config file with a cluster section serves all nodes, each with its own directories and ports', () => {
     const content = sample('raft.yaml')
     expect(resolve(content, ['--raft-node-id', 'node1'])).toMatchObject({
       dataDirectory: 'data/node1',
@@ -78,12 +78,12 @@ describe('a configuration file', () => {
     expect(() => resolve(content, ['--raft-node-id=nod2'])).toThrow("doesn't list: did you mean node2?")
   })
 
-  it('takes its directories as they are when it names its node', () => {
+  it('a shared config file that sets node_id uses its directories as written', () => {
     const content = sample('raft.yaml').replace('raft:\n', 'raft:\n  node_id: node2\n')
     expect(resolve(content)).toMatchObject({ dataDirectory: './data', http: { port: 8080 }, resp: { port: 6380 } })
   })
 
-  it('loses to the environment, and that to a flag', () => {
+  it('the environment overrides the config file, and a flag overrides both', () => {
     const content = 'atlas: {listen: ":1", http: ":2"}\nobservability: {log_level: debug}'
     const environment = { ATLAS_LISTEN: ':3', ATLAS_HTTP: ':4' }
     expect(resolve(content, ['--listen', ':5'], environment)).toMatchObject({
@@ -100,14 +100,14 @@ describe('a configuration file', () => {
     expect(text).toMatch(/^log-level +debug +observability\.log_level \(f\.yaml:2:28\)$/m)
   })
 
-  it('takes the limit for snapshots that is reached first', () => {
+  it('the lowest of several snapshot thresholds or intervals applies', () => {
     const content = 'atlas: {snapshot_interval_cmds: 500, raft: {snapshot_threshold: 9000, snapshot_interval: 5m}}'
     expect(resolve(content).snapshot).toMatchObject({ everyEntries: 500, everyMs: 300_000 })
     expect(resolve(content.replace('500', '90000')).snapshot.everyEntries).toBe(9_000)
     expect(resolve(`${content}\nraft: {snapshot_interval: 1m}`).snapshot.everyMs).toBe(60_000)
   })
 
-  it('has passwords, certificates and the secret of the nodes in both shapes, and shows none', () => {
+  it('both config layouts accept passwords, certificates and the Raft secret, and --print-config hides the secrets', () => {
     const security = 'security: {requirepass: geheim, tls_cert: c, tls_key: k, tls_ca: a, raft_secret: "geheim  2"}'
     for (const shape of ['atlas: {data_dir: d}', 'storage: {data_dir: d}']) {
       const content = `${shape}\n${security}`
@@ -125,7 +125,7 @@ describe('a configuration file', () => {
     }
   })
 
-  it('warns of keys that change nothing', () => {
+  it('config keys that have no effect produce warnings', () => {
     const content = 'api: {grpc_port: 8090}\nstorage: {sync_writes: no}\natlas: {aof_fsync: everysec}'
     expect(resolve(content).warnings).toEqual([
       'api.grpc_port (f.yaml:1:18): there is no gRPC: clients use RESP or HTTP',
@@ -157,8 +157,8 @@ const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => stri
   ['with capitals', (text) => text.replace('"info"', 'INFO').replace('"every"', 'Every')],
 ]
 
-describe('each sample file means the same', () => {
-  it.each(SAVED_AGAIN)('%s', (_, save) => {
+describe('sample config files in other encodings and styles', () => {
+  it.each(SAVED_AGAIN)('each sample config parses to the same settings when saved %s', (_, save) => {
     for (const name of readdirSync(CONFIGS)) {
       const args = name === 'raft.yaml' ? ['--raft-node-id=node2'] : []
       expect(meaning(save(sample(name)), args), name).toEqual(meaning(sample(name), args))
@@ -166,20 +166,20 @@ describe('each sample file means the same', () => {
   })
 })
 
-describe('a configuration file means the same', () => {
-  it('with sizes as people write them', () => {
+describe('equivalent config notations', () => {
+  it('a config file accepts sizes in all common notations', () => {
     for (const size of ['512mb', '512 MB', '"512MiB"', '536870912', '536_870_912', '0.5gb'])
       expect(resolve(`atlas: {maxmemory: ${size}}`).maxMemoryBytes).toBe(512 * 1024 ** 2)
     expect(() => resolve('atlas: {maxmemory: 512 megabytes}')).toThrow('a size like 512kb, 100mb or 2gb is needed')
   })
 
-  it('as JSON', () => {
+  it('a config file can be JSON', () => {
     const json =
       '{\n\t"atlas": {"data_dir": "d", "raft": {"node_id": "a", "peers": [{"id": "b", "address": "h:1"}]}}\n}'
     expect(resolve(json)).toMatchObject({ dataDirectory: 'd', nodeId: 'a', peers: [{ id: 'b', address: 'h:1' }] })
   })
 
-  it('through an anchor', () => {
+  it('a config file can use YAML anchors', () => {
     expect(
       resolve(
         'raft: {heartbeat_interval: &beat 20ms, election_timeout: 1s}\natlas: {raft: {heartbeat_timeout: *beat}}',
@@ -189,7 +189,7 @@ describe('a configuration file means the same', () => {
     })
   })
 
-  it('through a merge key, beside which other values win', () => {
+  it('a config file can use YAML merge keys, and the merged keys are validated', () => {
     const merged = 'atlas: &all {data_dir: d, listen: ":1"}\nstorage: {<<: *all}'
     expect(() => resolve(merged)).toThrow(
       'f.yaml:1:27: there is no setting "storage.listen": did you mean atlas.listen?',
@@ -201,7 +201,7 @@ describe('a configuration file means the same', () => {
   })
 })
 
-describe('a configuration file is refused', () => {
+describe('invalid config files', () => {
   it.each<[string | Uint8Array, string]>([
     ['', 'f.yaml is empty: write settings into it, or drop --config'],
     ['\n  \n', 'f.yaml is empty'],
@@ -255,15 +255,15 @@ describe('a configuration file is refused', () => {
       'atlas: {aof_fsync: never}',
       'atlas.aof_fsync (f.yaml:1:20) is "never", but it must be one of every, everysec, no',
     ],
-  ])('when it is %j', (content, message) => {
+  ])('the config file %j is rejected with a specific error', (content, message) => {
     expect(() => resolve(content)).toThrow(message)
   })
 
-  it('when it is nested too deeply', () => {
+  it('a config file that is nested too deeply is rejected', () => {
     expect(() => resolve(`atlas: ${'['.repeat(5_000)}`)).toThrow('is nested too deeply')
   })
 
-  it('with all its problems at once', () => {
+  it('all problems in a config file are reported together', () => {
     const content = 'atlas:\n  lisen: ":1"\n  http: 8080\nraft:\n  enabled: maybe'
     expect(() => resolve(content)).toThrow(
       /^f\.yaml:2:3: .*listen\?\nraft\.enabled .*\natlas\.http \(f\.yaml:3:9\) is "8080"/,
@@ -271,18 +271,21 @@ describe('a configuration file is refused', () => {
   })
 })
 
-describe('the folder configs', () => {
+describe('the configs folder', () => {
   const commands = readdirSync(CONFIGS).flatMap((name) => {
     return [...sample(name).matchAll(/bin\/helios-atlasd (--config configs\/(\S+\.yaml).*)/g)]
   })
 
-  it('shows a command line for each file', () => {
+  it('the sample configs show a command line for every file', () => {
     expect(new Set(commands.map(([, , name]) => name))).toEqual(new Set(readdirSync(CONFIGS)))
   })
 
-  it.each(commands.map(([, flags = '', name = '']) => [flags, name] as const))('is good for %s', (flags, name) => {
-    const file = parseConfigFile(readFileSync(new URL(name, CONFIGS)), name)
-    const answer = resolveAtlasOptions([...flags.split(' '), '--check-config'], {}, file)
-    expect(answer).toEqual({ text: 'The settings are good.\n' })
-  })
+  it.each(commands.map(([, flags = '', name = '']) => [flags, name] as const))(
+    'the sample command line %s passes --check-config',
+    (flags, name) => {
+      const file = parseConfigFile(readFileSync(new URL(name, CONFIGS)), name)
+      const answer = resolveAtlasOptions([...flags.split(' '), '--check-config'], {}, file)
+      expect(answer).toEqual({ text: 'The settings are good.\n' })
+    },
+  )
 })
