@@ -1,4 +1,5 @@
-// Somebody follows the changes of a cluster while the node that is asked dies, again and again: each change comes once, in order.
+// A client watches a cluster's changes while the node it is connected to is repeatedly killed. Each change arrives
+// once, in order.
 import { afterEach, expect, it } from 'vitest'
 import { EventReader } from '../unit/event-reader.js'
 import { AtlasCluster, cleanUp } from './atlas-process.js'
@@ -14,7 +15,8 @@ it('GET /watch resumes on another node from Last-Event-ID, with no gap or duplic
   let written = 0
   let isWriting = true
   const writing = (async () => {
-    // Through the same node, which stays: what it answers is what must be told, and an unknown outcome can't be.
+    // Write through the one node that is never killed, so that no outcome is unknown and the acknowledged writes are
+    // exactly the expected events.
     while (isWriting) {
       const answer = await client.call('SET', 'k', String(written + 1))
       if (answer instanceof Error) throw answer
@@ -34,7 +36,7 @@ it('GET /watch resumes on another node from Last-Event-ID, with no gap or duplic
         for (const { value } of event.data.changes) seen.push(Number(value))
       }
     } catch {
-      // The node was killed in the middle.
+      // The node was killed mid-stream.
     }
     lastId = events.lastId
     await events.end().catch(() => {})

@@ -19,7 +19,7 @@ it.each([[{}], [{ ATLAS_REQUIREPASS: 'a password for tests' }]])(
     }
     const healthy = { isHealthy: true, text: expect.stringMatching(/node-1 .*healthy: all 1 members/s) }
     expect(await status(port, env)).toEqual(healthy)
-    // As without --addr, but on ports of this test.
+    // The default behaviour without --addr, but on this test's ports.
     expect(await status(nobody, env, { resp: { host: '127.0.0.1', port } })).toEqual(healthy)
     const nowhere = status(nobody, env, { resp: { host: '127.0.0.1', port: nobody } })
     await expect(nowhere).rejects.toThrow(`no answer from 127.0.0.1:${nobody}`)

@@ -1,4 +1,4 @@
-// Who gets in: passwords and users from flags and files, changed while the server runs, and the delay after wrong ones.
+// Authentication: passwords and users from flags and files, reloading at runtime, and throttling after wrong passwords.
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// The operator's calls on real nodes.
+// Tests the admin operations on real nodes.
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { expect, it, onTestFinished } from 'vitest'
 import { Administration } from '../../src/admin/administration.js'
@@ -16,7 +16,7 @@ it('remove() on a stopping node fails with RAFT_STOPPED instead of reporting an 
     return node
   }
   await start('a', { bootstrap: [{ id: 'a', address: 'a' }] })
-  // It has no bootstrap list, so its status names no members once it stops.
+  // This node has no bootstrap list, so its status lists no members once it stops.
   const joined = await start('b', { join: 'a' })
   const removing = new Administration({ node: joined as never }).remove('a').catch((error: unknown) => error)
   await joined.stop()

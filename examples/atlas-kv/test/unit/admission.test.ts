@@ -1,5 +1,5 @@
-// Which writes are proposed, wait or are refused when clients ask for more than the cluster can do: on a cluster that does one thing after
-// the other, in a time of the test's own.
+// Admission control: which writes are proposed, queued or rejected under overload. Uses a fake cluster that commits
+// sequentially, and fake timers.
 import { isRaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Admission, PATIENCE_MS } from '../../src/node/admission.js'
@@ -29,7 +29,7 @@ beforeEach(
 afterEach(() => void vi.useRealTimers())
 
 describe('Admission', () => {
-  /** Clients that each write `count` commands again and again, for 30 s. Answers how it went for the last 20 s. */
+  /** Runs clients that repeatedly write `count` commands each for 30 s, and returns the results of the last 20 s. */
   async function load(
     clients: number,
     count: number,
@@ -130,7 +130,7 @@ describe('Backlog', () => {
     expect(backlog.lateBytes(550)).toBe(450)
     expect(backlog.beginBatch(110)).toBe(true)
     expect(backlog.beginBatch(100)).toBe(false)
-    // From here on it has the usual time again.
+    // From here on, the normal time limit applies again.
     await send(backlog, 1_500)
     expect(backlog.beginBatch(250)).toBe(false)
   })
@@ -143,7 +143,7 @@ describe('Backlog', () => {
     await send(one, 9_000)
     one.beginBatch(900)
     expect([burst.ageMs, one.ageMs]).toEqual([0, 0])
-    // What was held up counts from when it was sent.
+    // The age of held-back data counts from when it was sent.
     burst.resume()
     burst.add(1_000_000)
     expect(burst.ageMs).toBe(0)

@@ -1,4 +1,4 @@
-// A node tells the others where its clients reach it, and does so again when the membership has forgotten it.
+// A node announces its client addresses to the cluster, and does so again if its membership record loses them.
 import type { Member } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Announcer } from '../../src/server/announcer.js'
@@ -33,7 +33,7 @@ class FakeNode {
     this.#onUpdate()
   }
 
-  /** A committed change. */
+  /** Simulates a committed membership change. */
   set(members: readonly Member[]): void {
     this.members = members
     for (const listener of this.#listeners) listener()
@@ -44,7 +44,7 @@ class FakeNode {
   }
 }
 
-/** The announcer has looked at the membership by then. */
+/** Resolves after the announcer has checked the membership. */
 const nextTurn = () => new Promise((resolve) => setImmediate(resolve))
 
 function announce(node: FakeNode): Promise<void> {

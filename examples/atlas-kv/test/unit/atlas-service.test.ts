@@ -1,4 +1,4 @@
-// A node that another cluster asks for and then forgets must not wait for it forever.
+// A node that another cluster starts to add and then abandons must not wait forever.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -34,7 +34,7 @@ it('a server returns to standalone mode if the cluster that contacted it never a
   })
   const warn = (_: object, line: string): void => {
     lines.push(line)
-    // The one who has asked goes away.
+    // The cluster that asked for it disappears.
     if (line.startsWith('Leaves its cluster of one')) void transport.stop()
     if (line.startsWith('The other cluster has not taken')) isAloneAgain()
   }
@@ -54,7 +54,7 @@ it('a server returns to standalone mode if the cluster that contacted it never a
     await again
     await other.stop({ transferMs: 0 })
     await added
-    // The port opens again in a moment.
+    // The port reopens shortly.
     for (let answer: unknown = null; answer !== 'OK'; ) {
       const client = await RespClient.connect(resp).catch(() => null)
       answer = await client?.call('SET', 'k', 'v').catch(() => null)
@@ -76,7 +76,7 @@ it('a server keeps waiting while initial members are connected, and returns to s
   const note = (_: object, line: string): void => void lines.push(line)
   const logger = { debug() {}, info: note, warn: note, error: note }
   const said = (text: string) => poll(async () => lines.some((line) => line.includes(text)))
-  // Told from all others by its length, so that the test says when the time is up.
+  // A unique duration identifies this timer, so that the test can fire it manually.
   const waitingMs = 3_600_001
   const timers = vi.spyOn(globalThis, 'setTimeout')
   const ports = vi.spyOn(NoticingTransport.prototype, 'start')
@@ -101,7 +101,7 @@ it('a server keeps waiting while initial members are connected, and returns to s
     await caller.start()
     await said('it was started without the bootstrap list')
     await said('Waits to be taken in')
-    // The end that was dialled knows last that the connection is up.
+    // The accepting side is the last to learn that the connection is up.
     await poll(async () => (ports.mock.contexts.at(-1) as NoticingTransport).hasPeers)
     const isAlone = (): boolean => lines.some((line) => line.includes('runs alone again'))
     const timeIsUp = async (): Promise<void> => {

@@ -1,4 +1,5 @@
-// atlasctl with files and directories: what it says when they are missing, when it is interrupted, and what to do next.
+// atlasctl with files and directories: its errors when they are missing or it is interrupted, and the next step that it
+// suggests.
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -64,7 +65,7 @@ describe('atlasctl', () => {
 })
 
 describe('atlasctl backup', () => {
-  /** The backup of a small node, and a server that streams as much of it. */
+  /** Backs up a small node, and starts a server that streams the given fraction of the backup. */
   async function backup(part = 1): Promise<{ whole: Buffer; node: { host: string; port: number } }> {
     const machine = { apply: (n: number) => n, async *snapshot() {}, async restore() {} }
     const members = { id: 'a', bootstrap: [{ id: 'a', address: 'a' }], stateMachine: machine }

@@ -1,4 +1,4 @@
-// atlasctl and who answers it: clusters with TLS and passwords, and servers that are no Atlas.
+// atlasctl against different servers: clusters with TLS and passwords, and servers that are not Atlas KV.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -65,7 +65,7 @@ async function atlas({ tls = false } = {}): Promise<string> {
   return `127.0.0.1:${server.port}`
 }
 
-/** Its address, until the test ends. */
+/** Starts the server until the test ends, and returns its address. */
 async function served(server: Server): Promise<string> {
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   ends.push(() => new Promise((resolve) => server.close(resolve)))
@@ -128,7 +128,7 @@ it('atlasctl status distinguishes members that reject the password, require TLS 
 })
 
 describe('atlasctl status for a member without HTTP', () => {
-  /** What it prints when the only member of a cluster answers at `resp` alone. */
+  /** Returns the output when the cluster's only member is reachable only over RESP. */
   async function printed(line: string, access: Access, name = 'node-1'): Promise<string> {
     const node = new SingleNode()
     node.members = node.members.slice(0, 1)

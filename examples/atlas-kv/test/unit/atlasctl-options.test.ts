@@ -1,4 +1,4 @@
-// The command line of atlasctl: how it reads words and flags, and what it says when they are wrong.
+// atlasctl's command line: parsing of arguments and flags, and the errors for invalid ones.
 import { describe, expect, it } from 'vitest'
 import { atlasctlHelp, resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import { UsageError } from '../../src/config/usage-error.js'

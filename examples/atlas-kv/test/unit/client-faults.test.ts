@@ -1,4 +1,4 @@
-// Clients on the wrong port: each is told, counted, and named in the log once, on real sockets.
+// Clients that use the wrong protocol for a port get an error, are counted, and are logged once. Uses real sockets.
 import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
@@ -43,7 +43,7 @@ afterEach(async () => {
   await Promise.all([resp.close(), http.close()])
 })
 
-/** All that comes back, until the server ends the connection. */
+/** Sends the text, and returns everything received until the server closes the connection. */
 async function say(port: number, text: string): Promise<string> {
   const socket = connect(port, '127.0.0.1')
   sockets.push(socket)

@@ -1,4 +1,4 @@
-// Who is closed when all connections together hold too much.
+// Which clients are evicted when the connections together use too much memory.
 import { describe, expect, it } from 'vitest'
 import { ClientMemory, type MemoryHolder } from '../../src/resp/client-memory.js'
 

@@ -1,4 +1,4 @@
-// What clients of a Redis Cluster are told of the members, seen from the leader, a follower, and a node without a leader.
+// The topology that Redis Cluster clients get from the leader, a follower and a node without a leader.
 import { describe, expect, it } from 'vitest'
 import { clusterView } from '../../src/admin/node-view.js'
 import { CommandRunner, STATUS } from './resp-commands.js'
@@ -43,7 +43,7 @@ describe('CLUSTER', () => {
       'three 6380',
       '10.0.0.1 6379',
     ])
-    // Its own address, too, may not be known yet: then it is the one that the client has used.
+    // If its own address isn't known yet, it reports the one that the client connected to.
     expect(await slots(seen(LEADER, [member('node-1', 7001, '')] as never))).toEqual(['127.0.0.1 6379'])
   })
 

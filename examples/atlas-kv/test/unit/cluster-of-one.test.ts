@@ -1,4 +1,4 @@
-// Nobody gets three clusters of one, where one of three was meant, without being told.
+// Users who intend one three-node cluster but start three single-node clusters get a warning.
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { clusterOfOneWarning } from '../../src/server/cluster-of-one.js'

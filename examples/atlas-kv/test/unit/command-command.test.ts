@@ -1,4 +1,4 @@
-// COMMAND, field by field as Redis describes the commands that both have.
+// Compares the COMMAND reply with Redis's, field by field, for the commands that both support.
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { hasRedis, isRelease70, type RedisConnection, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
@@ -20,7 +20,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
   })
   afterAll(() => server.stop())
 
-  // Each release has changed some flags and hints.
+  // Some flags and hints change in every Redis release.
   it.runIf(isRelease70)(
     'COMMAND INFO returns the same ten fields as Redis for each shared command and subcommand',
     async () => {
@@ -29,7 +29,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
       expect(shared.length).toBeGreaterThan(80)
       for (const name of shared) {
         const [actual, expected] = await both('COMMAND', 'INFO', name)
-        // Redis has more subcommands. Those of both are compared by themselves.
+        // Redis has more subcommands. The shared ones are compared separately.
         const withoutSubcommands = (reply: string): string => reply.replace(/\*\d+\r\n\*10\r\n\$\d+\r\n\w+\|.*/s, '')
         expect(withoutSubcommands(actual), name).toBe(withoutSubcommands(expected))
       }
@@ -42,7 +42,7 @@ describe.skipIf(!hasRedis)('COMMAND against redis-server', () => {
       ...['ping x y', 'nope a b', 'client id', 'watch a b'],
     ]) {
       for (const subcommand of ['GETKEYS', 'GETKEYSANDFLAGS']) {
-        // A SET without GET says less of its key there.
+        // Redis reports fewer key flags for a SET without GET.
         if (subcommand === 'GETKEYSANDFLAGS' && line.startsWith('set')) continue
         const [actual, expected] = await both('COMMAND', subcommand, ...line.split(' '))
         expect(actual, `${subcommand} ${line}`).toBe(expected)

@@ -1,4 +1,4 @@
-// What a restore drill calls the same: keys, values, expiries and databases, at one log time.
+// What a restore drill compares: keys, values, expiries and databases, at the same log time.
 import { expect, it } from 'vitest'
 import { KvState } from '../../src/state-machine/kv-state.js'
 import { NEVER } from '../../src/state-machine/stored-value.js'

@@ -1,4 +1,5 @@
-// Configuration files of both shapes, as people save them: they mean the same, or are refused by line, column and cause.
+// Config files of both layouts, as people really save them: each either parses to the same settings or is rejected with
+// line, column and cause.
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/config-file.js'
@@ -17,7 +18,7 @@ function sample(name: string): string {
   return readFileSync(new URL(name, CONFIGS), 'utf8')
 }
 
-/** Without what names lines and columns. */
+/** Returns the options without the fields that contain line and column numbers. */
 function meaning(content: string | Uint8Array, args: readonly string[] = []) {
   const { clusterSettings: _, given: __, ...options } = resolve(content, args)
   return options
