@@ -14,12 +14,12 @@ function stateOf(...keys: readonly (readonly [number, string, ReturnType<typeof 
 }
 
 it.each([
-  ['nothing', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')]), []],
-  ['a value', stateOf([0, 'a', entry('2')], [3, 'b', entry('2')]), ['a']],
-  ['the database', stateOf([0, 'a', entry('1')], [4, 'b', entry('2')]), ['b', 'b']],
-  ['an expiry', stateOf([0, 'a', entry('1', 9_000)], [3, 'b', entry('2')]), ['a']],
-  ['a missing key', stateOf([0, 'a', entry('1')]), ['b']],
-  ['a key too many', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')], [0, 'c', entry('')]), ['c']],
+  ['the states are equal', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')]), []],
+  ['a value differs', stateOf([0, 'a', entry('2')], [3, 'b', entry('2')]), ['a']],
+  ['a key is in another database', stateOf([0, 'a', entry('1')], [4, 'b', entry('2')]), ['b', 'b']],
+  ['an expiry differs', stateOf([0, 'a', entry('1', 9_000)], [3, 'b', entry('2')]), ['a']],
+  ['a key is missing', stateOf([0, 'a', entry('1')]), ['b']],
+  ['there is an extra key', stateOf([0, 'a', entry('1')], [3, 'b', entry('2')], [0, 'c', entry('')]), ['c']],
 ])('compareStates reports the differing keys when %s', (_what, other, differing) => {
   const one = stateOf([0, 'a', entry('1')], [3, 'b', entry('2')])
   expect(compareStates(one, other).differing).toEqual(differing)

@@ -140,11 +140,11 @@ describe('a configuration file', () => {
 const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => string | Uint8Array])[] = [
   ['with a byte order mark', (text) => `\uFEFF${text}`],
   ['in UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le')],
-  ['in UTF-16 without a mark', (text) => Buffer.from(text, 'utf16le')],
-  ['in UTF-16 with the other order', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
-  ['with the line ends of Windows', (text) => text.replaceAll('\n', '\r\n')],
-  ['with the line ends of old Macs', (text) => text.replaceAll('\n', '\r')],
-  ['with spaces and tabs at the ends', (text) => text.replaceAll('\n', '  \t\n')],
+  ['in UTF-16 without a byte order mark', (text) => Buffer.from(text, 'utf16le')],
+  ['in big-endian UTF-16', (text) => Buffer.from(`\uFEFF${text}`, 'utf16le').swap16()],
+  ['with CRLF line endings', (text) => text.replaceAll('\n', '\r\n')],
+  ['with CR line endings', (text) => text.replaceAll('\n', '\r')],
+  ['with trailing spaces and tabs', (text) => text.replaceAll('\n', '  \t\n')],
   ['without quotes', (text) => text.replaceAll('"', '')],
   ['with quotes around numbers', (text) => text.replace(/: (\d+)$/gm, ": '$1'")],
   ['with Windows-1252 in a comment', (text) => Buffer.from(`# f\xFCr alle\n${text}`, 'latin1')],
@@ -152,10 +152,10 @@ const SAVED_AGAIN: readonly (readonly [how: string, save: (text: string) => stri
   ['with on and off', (text) => text.replace(/: true\b/g, ': on').replace(/: false\b/g, ': OFF')],
   ['with grouped digits', (text) => text.replace(/10000\b/g, '10_000')],
   ['with spaces in durations', (text) => text.replace(/"(\d+)(ms|m)"/g, '"$1 $2"')],
-  ['with units in words', (text) => text.replace(/"(\d+)m"/g, '$1min').replace(/"(\d+)ms"/g, '$1 milliseconds')],
-  ['with names like those of flags', (text) => text.replace(/\b([a-z]+)_([a-z]+)(?=:)/g, '$1-$2')],
-  ['between document marks', (text) => `---\n${text}...\n`],
-  ['with capitals', (text) => text.replace('"info"', 'INFO').replace('"every"', 'Every')],
+  ['with spelled-out units', (text) => text.replace(/"(\d+)m"/g, '$1min').replace(/"(\d+)ms"/g, '$1 milliseconds')],
+  ['with hyphenated keys', (text) => text.replace(/\b([a-z]+)_([a-z]+)(?=:)/g, '$1-$2')],
+  ['with YAML document markers', (text) => `---\n${text}...\n`],
+  ['with capitalized values', (text) => text.replace('"info"', 'INFO').replace('"every"', 'Every')],
 ]
 
 describe('sample config files in other encodings and styles', () => {
