@@ -41,8 +41,8 @@ function hashOf(leader: number, voter: number): number[] {
   return [...canonical.words]
 }
 
-describe('a clone of a state', () => {
-  it('shares nothing that a step changes', () => {
+describe('cloneCore', () => {
+  it('cloneCore shares no mutable state with the original', () => {
     const [{ core }] = elected(0, 1)
     const before = structuredClone(core)
     const clone = cloneCore(core)
@@ -64,13 +64,13 @@ describe('a clone of a state', () => {
   })
 })
 
-describe('the hash of a cluster', () => {
-  it('is the same whatever the nodes are called', () => {
+describe('canonical cluster hash', () => {
+  it('the canonical hash is invariant under renaming nodes', () => {
     const hashes = [hashOf(0, 1), hashOf(0, 2), hashOf(1, 0), hashOf(1, 2), hashOf(2, 0), hashOf(2, 1)]
     for (const hash of hashes) expect(hash).toEqual(hashes[0])
   })
 
-  it('tells clusters apart that differ in one packet or one vote', () => {
+  it('the canonical hash distinguishes clusters that differ in one packet or one vote', () => {
     const tables = new Tables(environment)
     const canonical = new Canonical(tables)
     const [state, sent] = elected(0, 1)
@@ -91,7 +91,7 @@ describe('the hash of a cluster', () => {
     expect(hash({ nodes, packets: packets.toReversed() })).toBe(hashes[0])
   })
 
-  it('is the same when the part that was there before is made once', () => {
+  it('the incrementally computed hash equals the hash computed from scratch', () => {
     const tables = new Tables(environment)
     const canonical = new Canonical(tables)
     const [state, sent] = elected(0, 1)
@@ -106,8 +106,8 @@ describe('the hash of a cluster', () => {
   })
 })
 
-describe('the text of a node', () => {
-  it('does not depend on times', () => {
+describe('nodeText', () => {
+  it('nodeText ignores timers and the PRNG state', () => {
     const [state] = elected(0, 1)
     const later = { ...state, core: cloneCore(state.core) }
     later.core.electionDeadline += 17
@@ -118,7 +118,7 @@ describe('the text of a node', () => {
   })
 
   it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { lastRepair: 1 }])(
-    'depends on %o',
+    'nodeText changes with the core field %o',
     (change) => {
       const [state] = elected(0, 1)
       expect(nodeText({ ...state, core: { ...state.core, ...change } }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
@@ -130,37 +130,37 @@ describe('the text of a node', () => {
     { deniedIndex: 1 },
     { lostEntries: { firstIndex: 1, lastIndex: 1, isRepaired: false } },
     { peerSentMs: 0 },
-  ])('depends on %o of a peer', (change) => {
+  ])('nodeText changes with the peer progress field %o', (change) => {
     const [state] = elected(0, 1)
     const core = cloneCore(state.core)
     Object.assign(core.progress.get('b')!, change)
     expect(nodeText({ ...state, core }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
   })
 
-  it('of renamed nodes is that of the node at the other place', () => {
+  it('nodeText under a permutation equals the text of the correspondingly renamed node', () => {
     expect(nodeText(elected(0, 1)[0], [2, 0, 1])).toBe(nodeText(elected(2, 0)[0], [0, 1, 2]))
   })
 })
 
-describe('the symmetries of a model', () => {
+describe('symmetriesOf', () => {
   const symmetries = (model: Partial<Model>) => symmetriesOf({ ...SMALL, ...model }).map((one) => one.join(''))
 
-  it('are all renamings where nodes differ in nothing', () => {
+  it('symmetriesOf returns all permutations if the nodes are interchangeable', () => {
     expect(symmetries({}).length).toBe(6)
   })
 
-  it('keep voters, learners, what may be asked for and who may campaign', () => {
+  it('symmetriesOf preserves voters, learners, allowed membership changes and candidates', () => {
     expect(symmetries({ voters: 2, learners: 2 })).toEqual(['0123', '0132', '1023', '1032'])
     expect(symmetries({ changes: [[0]] })).toEqual(['012', '021'])
     expect(symmetries({ changes: [[0], [1]] })).toEqual(['012', '102'])
     expect(symmetries({ candidates: [1] })).toEqual(['012', '210'])
   })
 
-  it('keep whose disk may go back', () => {
+  it('symmetriesOf preserves the set of nodes whose disk may be rolled back', () => {
     expect(symmetries({ oldDisks: [1] })).toEqual(['012', '210'])
   })
 
-  it('tell configurations apart by their members, whatever they are called', () => {
+  it('the search treats membership changes as equal only if renaming nodes maps one to the other', () => {
     const model = { ...SMALL, start: { type: 'led' }, changes: [[0], [1]], maxChanges: 1 } as const
     const { states } = new Search(model).run()
     // The first node leads: that it may go or stay is not the same as that of the others one may.
@@ -169,15 +169,15 @@ describe('the symmetries of a model', () => {
   })
 })
 
-describe('permutations', () => {
-  it('are all there are, the identity first', () => {
+describe('permutationsOf', () => {
+  it('permutationsOf returns every permutation, starting with the identity', () => {
     expect(permutationsOf(3)[0]).toEqual([0, 1, 2])
     expect(new Set(permutationsOf(4).map((one) => one.join())).size).toBe(24)
   })
 })
 
-describe('the tables of numbers', () => {
-  it('keep what was added while they grow', () => {
+describe('VisitedSet and PairMap', () => {
+  it('VisitedSet and PairMap keep their entries when they grow', () => {
     const visited = new VisitedSet(16)
     const pairs = new PairMap(16)
     for (let number = 0; number < 5_000; number++) {

@@ -30,20 +30,20 @@ const configuration = (index: number, term: number): LogEntry => ({
 })
 const append = (epoch: number, ...entries: LogEntry[]) => ({ append: { entries, epoch } })
 
-describe('the disk of a modelled node', () => {
-  it('lets an answer go at once when nothing is written and nothing was', () => {
+describe('model checker disk', () => {
+  it('the model disk releases a response immediately if no write is needed or in flight', () => {
     const { released } = submit(EMPTY_DISK, handed({ messagesAfterPersist: [answer('b')] }))
     expect(released).toEqual([answer('b')])
   })
 
-  it('holds an answer that writes nothing behind the write under way', () => {
+  it('the model disk holds a response until the in-flight write completes, even if it writes nothing', () => {
     const writing = submit(EMPTY_DISK, handed({ hardState: { currentTerm: 1, votedFor: 'b' } })).disk
     const { disk, released } = submit(writing, handed({ messagesAfterPersist: [answer('b')] }))
     expect(released).toEqual([])
     expect(complete(disk).write.waiting).toEqual([answer('b')])
   })
 
-  it('holds an answer behind the write that waits for the one under way', () => {
+  it('the model disk holds a response until a queued write completes, not just the in-flight one', () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1))))
     disk = submit(disk, handed(append(0, entry(2, 1)))).disk
     disk = submit(disk, handed({ messagesAfterPersist: [answer('c')] })).disk
@@ -55,7 +55,7 @@ describe('the disk of a modelled node', () => {
     expect(second.disk.terms).toEqual([1, 1])
   })
 
-  it('merges what is handed out during a write, and a truncation replaces what it overlaps', () => {
+  it('the model disk merges writes submitted during a write, and a truncation replaces overlapping entries', () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1), entry(2, 1))))
     disk = submit(disk, handed(append(0, entry(3, 1)))).disk
     disk = submit(disk, handed({ ...append(1, entry(2, 2)), hardState: { currentTerm: 2, votedFor: null } })).disk
@@ -63,7 +63,7 @@ describe('the disk of a modelled node', () => {
     expect(after).toEqual({ ...EMPTY_DISK, hardState: { currentTerm: 2, votedFor: null }, terms: [1, 2] })
   })
 
-  it('knows which entries are configurations, and forgets those that are truncated', () => {
+  it('the model disk tracks configuration entries, and drops those that are truncated', () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1), configuration(2, 1))))
     disk = submit(disk, handed(append(0, configuration(3, 1)))).disk
     disk = complete(disk).disk
@@ -75,7 +75,7 @@ describe('the disk of a modelled node', () => {
     expect(afterCrash(disk, false)).toEqual(EMPTY_DISK)
   })
 
-  it('loses in a crash what is not durable', () => {
+  it('the model disk loses non-durable writes in a crash', () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1))))
     disk = submit(disk, handed(append(0, entry(2, 1)))).disk
     expect(afterCrash(disk, false)).toEqual(EMPTY_DISK)

@@ -4,17 +4,17 @@ import { DEEP_MODELS, MODELS } from '../../../tools/src/models/models.js'
 
 const namesOf = (...argv: string[]) => parseModelArguments(argv).models.map(({ name }) => name)
 
-describe('the command line of modelcheck', () => {
-  it('takes every model of a push without arguments, and the others with --deep', () => {
+describe('parseModelArguments', () => {
+  it('modelcheck selects the standard models by default, and adds the deep ones with --deep', () => {
     expect(namesOf()).toEqual(MODELS.map(({ name }) => name))
     expect(namesOf('--deep')).toEqual([...MODELS, ...DEEP_MODELS].map(({ name }) => name))
   })
 
-  it('takes the models that are named, also of the deep tier', () => {
+  it('--model selects the named models, including deep ones', () => {
     expect(namesOf('--model', 'one-voter', '--model', 'replication-slow')).toEqual(['one-voter', 'replication-slow'])
   })
 
-  it('takes the model that finds the removed guard, unless one is named', () => {
+  it('--bug selects the model that detects the removed guard, unless --model is given', () => {
     expect(namesOf('--bug', 'commit-old-term')).toEqual(['figure-8'])
     expect(namesOf('--bug', 'commit-old-term', '--model', 'elections')).toEqual(['elections'])
   })
@@ -25,7 +25,7 @@ describe('the command line of modelcheck', () => {
     [['--deep', '--model', 'elections'], /--deep and --model/],
     [['--seeds', '3'], /--seeds/],
     [['elections'], /elections/],
-  ])('refuses %o', (argv, message) => {
+  ])('parseModelArguments rejects %o', (argv, message) => {
     expect(() => parseModelArguments(argv)).toThrow(message)
   })
 })

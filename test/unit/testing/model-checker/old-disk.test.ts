@@ -24,8 +24,8 @@ function nodeStates(model: Model) {
   return { states, nodes: search.tables.nodes.map(({ state }) => state) }
 }
 
-describe('a disk that goes back', () => {
-  it('may hold what it held at any earlier moment', () => {
+describe('a rolled-back disk', () => {
+  it('a modelled disk can be rolled back to any of its earlier states', () => {
     const model = { ...ELECTED, candidates: [0], oldDisks: [1] }
     const holder = nodeStates(model).nodes.find(({ node, disk }) => node === 1 && disk.terms.length === 1)!
     const environment = new Environment(model)
@@ -37,7 +37,7 @@ describe('a disk that goes back', () => {
     ])
   })
 
-  it('is not held against the core when its forgotten acknowledgement commits only after the next election', () => {
+  it('no violation is reported if a rolled-back acknowledgement commits only after the next election', () => {
     const model: Model = { ...ELECTED, maxTerm: 2, candidates: [2], oldDisks: [1], sendsEagerly: true }
     const { complete, violation } = new Search(model).run()
     expect(violation?.script).toBeUndefined()
@@ -45,24 +45,24 @@ describe('a disk that goes back', () => {
   })
 })
 
-describe('a second failure that is left out', () => {
+describe('excluded second failures', () => {
   it.each<[SecondFailure, Invariant]>([
     ['nobody was told', 'leader completeness'],
     ['only the index was told', 'leader completeness'],
     ['vote given again', 'election safety'],
     ['later term forgotten', 'leader completeness'],
-  ])('does harm when it is let in: %s', (failure, invariant) => {
+  ])('a second failure that the search excludes violates an invariant when admitted: %s', (failure, invariant) => {
     expect(violationWith(failure, findModel('old-disk')!)?.invariant).toBe(invariant)
   })
 
-  it('lets a leader that forgot its term lead it again, even with pre-votes', () => {
+  it('a leader whose rolled-back disk lost its term can lead that term again, even with pre-vote', () => {
     const model: Model = { ...SMALL, preVote: 'real', candidates: [0], oldDisks: [0] }
     expect(violationWith('vote given again', model)?.script).toContain('a led term 1 twice')
   })
 })
 
-describe('sending eagerly', () => {
-  it('reaches all the states of the nodes, in fewer clusters', () => {
+describe('sendsEagerly', () => {
+  it('sendsEagerly reaches the same node states with fewer cluster states', () => {
     const model: Model = { ...ELECTED, heartbeats: 'any', resends: false, candidates: [], voters: 2, oldDisks: [1] }
     const lazy = nodeStates(model)
     const eager = nodeStates({ ...model, sendsEagerly: true })

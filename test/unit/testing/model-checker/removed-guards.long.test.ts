@@ -4,8 +4,8 @@ import { findModel } from '../../../tools/src/models/models.js'
 import { REMOVED_GUARDS, removedGuardNames } from '../../../../src/testing/model-checker/removed-guards.js'
 import { Search } from '../../../../src/testing/model-checker/search.js'
 
-describe('a removed guard', () => {
-  it.each(removedGuardNames())('is found: %s', (name) => {
+describe('removed guards', () => {
+  it.each(removedGuardNames())('the model checker finds the violation caused by the removed guard %s', (name) => {
     const guard = REMOVED_GUARDS[name]!
     const model = findModel(guard.model!)!
     // Found long before the model is exhausted; this is where it would be given up.

@@ -41,18 +41,21 @@ const COUNTED: readonly [name: string, model: Model, states: number, depth: numb
   ['a transfer', { ...SMALL, start: { type: 'led' }, maxTerm: 2, transfers: true, lastTermReplicates: false }, 239, 8],
 ]
 
-describe('the search', () => {
-  it.each(COUNTED)('exhausts a small model: %s', (_name, model, states, depth) => {
-    const result = new Search(model).run()
-    expect(result.violation?.script).toBeUndefined()
-    expect({ states: result.states, depth: result.depth, complete: result.complete }).toEqual({
-      states,
-      depth,
-      complete: true,
-    })
-  })
+describe('Search', () => {
+  it.each(COUNTED)(
+    'Search exhausts a small model with the expected state count and depth: %s',
+    (_name, model, states, depth) => {
+      const result = new Search(model).run()
+      expect(result.violation?.script).toBeUndefined()
+      expect({ states: result.states, depth: result.depth, complete: result.complete }).toEqual({
+        states,
+        depth,
+        complete: true,
+      })
+    },
+  )
 
-  it('gives up at its bound, and says so', () => {
+  it('Search stops at maxStates and reports that it is incomplete', () => {
     const { states, complete } = new Search({ ...SMALL, maxTerm: 2, maxStates: 1_000 }).run()
     expect(complete).toBe(false)
     // The step under way may add a few.
@@ -61,7 +64,7 @@ describe('the search', () => {
   })
 })
 
-describe('a rule that only brings a change or a transfer to its end', () => {
+describe('rules needed only for the liveness of a membership change or transfer', () => {
   const led = { ...SMALL, maxTerm: 2, start: { type: 'led' }, lastTermReplicates: false } as const
   const changes = { ...led, changes: [[0], [1, 2]], maxChanges: 1 }
   const transfers = { ...led, transfers: true, maxEntries: 2 }
@@ -72,7 +75,7 @@ describe('a rule that only brings a change or a transfer to its end', () => {
     ['isTransferOver', transfers, { isTransferOver: () => false }],
     ['isFastEnough', changes, { isFastEnough: () => false }],
     ['mustDepart', changes, { mustDepart: () => false }],
-  ])('breaks nothing when it is taken away: %s', (_name, model, rules) => {
+  ])('disabling the liveness-only rule %s violates no invariant', (_name, model, rules) => {
     const guard: RemovedGuard = { description: 'less alive', hazard: 'none', model: null, breaks: null, rules }
     const { complete, violation } = new Search(model, { guard }).run()
     expect(violation?.script).toBeUndefined()
@@ -80,8 +83,8 @@ describe('a rule that only brings a change or a transfer to its end', () => {
   })
 })
 
-describe('the counterexample', () => {
-  it('says every step and what it made of the nodes', () => {
+describe('counterexamples', () => {
+  it('a counterexample lists every step and the resulting node states', () => {
     const { violation } = modelCheck({ voters: 3, maxTerm: 1, maxEntries: 0, crashes: 1, bug: 'answers-leave-first' })
     expect(violation?.script.split('\n')).toEqual([
       '# modelCheck, while votes and acknowledgements leave before they are durable',
@@ -120,13 +123,13 @@ describe('the counterexample', () => {
 })
 
 describe('modelCheck', () => {
-  it('answers as its contract says', () => {
+  it('modelCheck returns states, depth, complete and no violation for a correct core', () => {
     const result = modelCheck({ voters: 3, maxTerm: 1, maxEntries: 1 })
     expect(result).toEqual({ states: expect.any(Number), depth: expect.any(Number), complete: true, violation: null })
   })
 
   it.each(['membership', 'snapshot', 'transfer', 'lease', 'versions'] as const)(
-    'looks at more with %s, all of it sound',
+    'the %s feature makes modelCheck explore more states, without a violation',
     (feature) => {
       const bounds = { voters: 3, maxTerm: 1, maxEntries: 0 }
       const { complete, states, violation } = modelCheck({ ...bounds, features: [feature] })
@@ -135,18 +138,18 @@ describe('modelCheck', () => {
     },
   )
 
-  it('finds two voters at once by the feature membership', () => {
+  it('modelCheck finds the two-voters-at-once bug with the membership feature', () => {
     const bounds = { voters: 3, maxTerm: 2, maxEntries: 0, features: ['membership'] } as const
     expect(modelCheck({ ...bounds, bug: 'two-voters-at-once' }).violation?.invariant).toBe('leader completeness')
   })
 
-  it('finds an answer of an earlier program by the feature versions', () => {
+  it('modelCheck finds the earlier-program-answers bug with the versions feature', () => {
     const bounds = { voters: 2, maxTerm: 1, maxEntries: 0, crashes: 1, features: ['versions'] } as const
     const { violation } = modelCheck({ ...bounds, bug: 'earlier-program-answers' })
     expect(violation?.invariant).toBe('all members can apply the next version')
   })
 
-  it('takes a seeded bug of the simulator that is a replaced rule', () => {
+  it('modelCheck accepts a seeded simulator bug that overrides a rule', () => {
     const bounds = { voters: 3, maxTerm: 1, maxEntries: 0, crashes: 1 }
     expect(modelCheck({ ...bounds, bug: 'two-votes-a-term' }).violation).not.toBeNull()
   })
@@ -160,7 +163,7 @@ describe('modelCheck', () => {
     [{ maxStates: 0 }, /maxStates is 0/],
     [{ features: ['none-such' as 'lease'] }, /unknown feature 'none-such': use preVote/],
     [{ bug: 'none-such' }, /unknown bug 'none-such': use vote-twice/],
-  ])('refuses %o', (wrong, message) => {
+  ])('modelCheck rejects %o', (wrong, message) => {
     expect(() => modelCheck({ voters: 3, maxTerm: 1, maxEntries: 0, ...wrong })).toThrow(message)
   })
 })

@@ -18,21 +18,21 @@ const snapshot: Snapshot = {
 }
 
 describe('recovery from a snapshot and a log', () => {
-  it('keeps a log that holds the last entry of the snapshot, with what lies behind it', () => {
+  it("recovery keeps a log that contains the snapshot's last entry, including later entries", () => {
     const disk = { ...EMPTY_DISK, snapshot, terms: [1, 3, 3] }
     expect(recovered(disk)).toEqual(disk)
     expect(recovered({ ...disk, baseIndex: 2 })).toEqual({ ...disk, baseIndex: 2 })
   })
 
-  it.each([[[]], [[1]], [[1, 2, 2]]])('resets the log %o, which does not', (terms) => {
+  it.each([[[]], [[1]], [[1, 2, 2]]])("recovery resets the log %o, which lacks the snapshot's last entry", (terms) => {
     const disk = { ...EMPTY_DISK, snapshot, terms, configurations: [{ index: 1, configuration }] }
     const after = { baseIndex: 2, terms: [1, 3], configurations: [{ index: 1, configuration }] }
     expect(recovered(disk)).toEqual({ ...disk, ...after })
   })
 })
 
-describe('the message that a snapshot travels in', () => {
-  it('holds all of it', () => {
+describe('the modelled InstallSnapshot message', () => {
+  it('installMessage carries the whole snapshot', () => {
     const message = installMessage({ to: 'c', term: 4, addedAt: 0, transfer: 1 }, snapshot)
     expect(receivedSnapshot(message)).toEqual(snapshot)
     expect(messageText(message)).toBe('sends snapshot 2:3 of [1 3] with 1{a}, transfer 1, term 4')

@@ -4,8 +4,8 @@ import { literalOf } from '../../../../src/testing/base/literal.js'
 
 const evaluate = (text: string): unknown => (new Function(`return (${text})`) as () => unknown)()
 
-describe('a value as a literal', () => {
-  it('is the same value when it is evaluated', () => {
+describe('literalOf', () => {
+  it('evaluating the output of literalOf gives back an equal value', () => {
     const withAll = { withBigInt: true, withDate: true, withMap: true, withSet: true, withUint8Array: true } as const
     const value = fc.anything({ ...withAll, withTypedArray: false, withNullPrototype: false, maxDepth: 4 })
     fc.assert(
@@ -18,7 +18,7 @@ describe('a value as a literal', () => {
     )
   })
 
-  it('leaves a comment where there is code', () => {
+  it('literalOf replaces a function with undefined and a comment', () => {
     expect(literalOf({ run: () => 1 })).toBe('{ run: undefined /* a function */ }')
   })
 })

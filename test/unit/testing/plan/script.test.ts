@@ -105,7 +105,7 @@ const arbPlan: fc.Arbitrary<SimulationPlan> = fc.record({
 })
 
 describe('simulation scripts', () => {
-  it('say the same plan after they were printed and read', () => {
+  it('a plan round-trips through printScript and parseScript', () => {
     fc.assert(
       fc.property(arbPlan, (plan) => {
         const text = printScript(plan, ['A title.', '', 'More of it.'])
@@ -115,7 +115,7 @@ describe('simulation scripts', () => {
     )
   })
 
-  it('say only what differs from the defaults', () => {
+  it('printScript omits settings that equal the defaults', () => {
     const plan = { seed: 7n, settings: PLAN_DEFAULTS, faults: [], calls: [] }
     expect(printScript(plan)).toBe('seed 7\n')
     expect(parseScript('seed 7')).toEqual({ ...plan, found: undefined })
@@ -145,7 +145,7 @@ describe('simulation scripts', () => {
       /^line 2: expected read=linearizable, read=lease or read=local, not 'fast'/,
     ],
     ['seed 1\nfound liveness by bug', /^line 2: expected found CHECK, or found CHECK with BUG/],
-  ])('refuse %j, naming the line and what is expected', (text, message) => {
+  ])('parseScript rejects %j, naming the line and what it expected', (text, message) => {
     expect(() => parseScript(text)).toThrow(ScriptError)
     expect(() => parseScript(text)).toThrow(message)
   })

@@ -17,8 +17,8 @@ async function firstFailure(bug: string, lastSeed: bigint): Promise<{ plan: Simu
   throw new Error(`no seed up to ${lastSeed} fails with ${bug}`)
 }
 
-describe('the plan of a run', () => {
-  it('of a seeded bug shrinks to a script that fails with the bug and passes without', async () => {
+describe('shrinking a recorded plan', () => {
+  it("a seeded bug's failing plan shrinks to a script that fails with the bug and passes without it", async () => {
     const bug = 'truncate-always'
     const { plan, check } = await firstFailure(bug, 20n)
     const shrunk = await shrinkPlan(plan, { check, maxRuns: 120, run: (smaller) => runPlan(smaller, bug) })

@@ -36,8 +36,8 @@ async function needsThree({ faults, calls }: SimulationPlan): Promise<PlanOutcom
   return { check: fails ? 'liveness' : null, simulatedMs: 200 }
 }
 
-describe('shrinking a plan', () => {
-  it('leaves out all that the failure does not need, and what comes behind it', async () => {
+describe('shrinkPlan', () => {
+  it('shrinkPlan removes everything that the failure does not need, including the time after it', async () => {
     const shrunk = await shrinkPlan(LONG, { check: 'liveness', maxRuns: 400, run: needsThree })
     expect(shrunk?.plan.faults.map(({ atMs }) => atMs)).toEqual([30, 150])
     expect(shrunk?.plan.calls.map(({ atMs }) => atMs)).toEqual([100])
@@ -45,7 +45,7 @@ describe('shrinking a plan', () => {
     expect(shrunk?.plan.settings).toMatchObject({ durationMs: 200, shape: { voters: 1 } })
   })
 
-  it.each([1, 7, 50])('runs %d times at most', async (maxRuns) => {
+  it.each([1, 7, 50])('shrinkPlan runs at most maxRuns = %d times', async (maxRuns) => {
     let runs = 0
     const run = (plan: SimulationPlan): Promise<PlanOutcome> => {
       runs += 1
@@ -56,7 +56,7 @@ describe('shrinking a plan', () => {
     expect(shrunk?.runs).toBe(maxRuns)
   })
 
-  it('takes no other failure for the one that it has', async () => {
+  it('shrinkPlan does not accept a smaller plan that fails a different check', async () => {
     const run = async (plan: SimulationPlan): Promise<PlanOutcome> => {
       const isWhole = plan.faults.length + plan.calls.length === 200
       return { check: isWhole ? 'liveness' : 'agreement', simulatedMs: 5_000 }
@@ -67,8 +67,8 @@ describe('shrinking a plan', () => {
   })
 })
 
-describe('the plan of a run', () => {
-  it('is the same run, to the end', async () => {
+describe('PlanRecorder', () => {
+  it('running a recorded plan reproduces the original run exactly', async () => {
     for (const [seed, bug] of [
       [2n, undefined],
       [3n, undefined],

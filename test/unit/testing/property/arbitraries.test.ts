@@ -23,8 +23,8 @@ function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): unknown {
   return fc.check(never, { seed }).counterexample?.[0]
 }
 
-describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
-  it('give what simulate takes, and a counter survives it', async () => {
+describe('simulation arbitraries', { timeout: 360_000 }, () => {
+  it('simulate accepts every generated cluster, fault plan and workload, and a correct counter passes', async () => {
     const workload = arbWorkload({ command, query: fc.constant('sum' as const), maxSteps: 10 })
     const nodes = ['n1', 'n2', 'n3', 'n4', 'n5']
     const property = fc.asyncProperty(arbCluster(), arbFaultPlan({ nodes }), workload, fc.nat(), async (...drawn) => {
@@ -35,13 +35,16 @@ describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
     await fc.assert(property, { ...SEED, numRuns: sized({ quick: 5, long: 25 }) })
   })
 
-  it.each([1, 2, 3])('shrink to one voter with default options, no faults, no steps (seed %i)', (seed) => {
-    expect(smallest(arbCluster(), seed)).toEqual({ voters: 1, learners: 0, options: {} })
-    expect(smallest(arbFaultPlan(), seed)).toEqual({ faults: [] })
-    expect(smallest(arbWorkload({ command }), seed)).toEqual([])
-  })
+  it.each([1, 2, 3])(
+    'the arbitraries shrink to one voter with default options, no faults and no steps (seed %i)',
+    (seed) => {
+      expect(smallest(arbCluster(), seed)).toEqual({ voters: 1, learners: 0, options: {} })
+      expect(smallest(arbFaultPlan(), seed)).toEqual({ faults: [] })
+      expect(smallest(arbWorkload({ command }), seed)).toEqual([])
+    },
+  )
 
-  it('shrink to the smallest range that is allowed', () => {
+  it('arbCluster shrinks to the lower bounds of its ranges', () => {
     expect(smallest(arbCluster({ voters: [3, 7], learners: [0, 2] }), 1)).toEqual({
       voters: 3,
       learners: 0,
@@ -49,7 +52,7 @@ describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
     })
   })
 
-  it('shrink a plan that must cut something to a cut both ways, at the beginning, without an end', () => {
+  it('a fault plan that must cut a link shrinks to one permanent two-way partition at time 0', () => {
     const cuts = ({ faults }: FaultPlan): boolean => {
       return faults.some((fault) => {
         return fault.type === 'cut' || (fault.type === 'partition' && fault.groups.length > 1)
@@ -66,7 +69,7 @@ describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
     }
   })
 
-  it('print values that can be pasted back', () => {
+  it('generated values print as code that can be pasted back into a test', () => {
     const revive = (text: string): unknown => new Function(`return ${text}`)()
     const print = (values: readonly unknown[]): unknown[] => values.map((value) => revive(fc.stringify(value)))
     const plans: FaultPlan[] = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 200 })
@@ -82,7 +85,7 @@ describe('the arbitraries of simulations', { timeout: 360_000 }, () => {
 describe('arbFaultPlan', () => {
   const plans = fc.sample(arbFaultPlan(), { ...SEED, numRuns: 1_000 })
 
-  it('has every type of fault, in order, in whole ms, and within its bounds', () => {
+  it('arbFaultPlan generates every fault type, sorted by time, in whole ms and within bounds', () => {
     const faults = plans.flatMap((plan) => plan.faults)
     expect(new Set(faults.map(({ type }) => type))).toEqual(new Set(FAULT_TYPES))
     for (const plan of plans) {
@@ -94,7 +97,7 @@ describe('arbFaultPlan', () => {
     for (const fault of faults) if (fault.type === 'pause') expect(Number.isInteger(fault.forMs)).toBe(true)
   })
 
-  it('names only nodes of the cluster, each once in a partition', () => {
+  it("arbFaultPlan uses only the cluster's nodes, and each exactly once in a partition", () => {
     const known = ['n1', 'n2', 'n3']
     for (const fault of plans.flatMap((plan) => plan.faults)) {
       if ('node' in fault) expect([...known, 'leader']).toContain(fault.node)
@@ -105,7 +108,7 @@ describe('arbFaultPlan', () => {
     }
   })
 
-  it('lets most crashes be followed by a restart of the same node', () => {
+  it('arbFaultPlan often follows a crash with a restart of the same node', () => {
     const crashes = plans.flatMap(({ faults }) => {
       return faults.flatMap((fault, at) => (fault.type === 'crash' ? [{ fault, later: faults.slice(at + 1) }] : []))
     })
@@ -116,7 +119,7 @@ describe('arbFaultPlan', () => {
     expect(ended.length / known.length).toBeGreaterThan(0.3)
   })
 
-  it('keeps to the types, the duration and the number that it is given', () => {
+  it('arbFaultPlan respects types, durationMs and maxFaults', () => {
     const some = fc.sample(arbFaultPlan({ types: ['crash', 'heal'], durationMs: 10, maxFaults: 2 }), 300)
     expect(new Set(some.flatMap(({ faults }) => faults.map(({ type }) => type)))).toEqual(new Set(['crash', 'heal']))
     expect(Math.max(...some.flatMap(({ faults }) => faults.map(({ atMs }) => atMs)))).toBeLessThanOrEqual(10)
@@ -134,14 +137,14 @@ describe('arbFaultPlan', () => {
     [{ maxFaults: Number.NaN }, /maxFaults is NaN/],
     [{ nodes: [] }, /nodes is \[\]/],
     [{ nodes: ['n1', 'n1'] }, /nodes is \[n1, n1\]/],
-  ])('refuses %o', (constraints, message) => {
+  ])('arbFaultPlan rejects %o', (constraints, message) => {
     expect(() => arbFaultPlan(constraints as object)).toThrow(message)
     expect(() => arbFaultPlan(constraints as object)).toThrow(expect.objectContaining({ code: 'RAFT_INVALID_OPTION' }))
   })
 })
 
 describe('arbWorkload', () => {
-  it('keeps to its clients, steps and duration, and reads only where there is a query', () => {
+  it('arbWorkload respects clients, maxSteps and durationMs, and generates reads only if given a query', () => {
     const writes = fc.sample(arbWorkload({ command, clients: 2, maxSteps: 4, durationMs: 50 }), 300)
     expect(new Set(writes.flat().map(({ client }) => client))).toEqual(new Set([0, 1]))
     expect(new Set(writes.flat().map(({ action }) => action.type))).toEqual(new Set(['propose']))
@@ -151,14 +154,14 @@ describe('arbWorkload', () => {
     expect(new Set(both.flat().map(({ action }) => action.type))).toEqual(new Set(['propose', 'read']))
   })
 
-  it('refuses wrong numbers', () => {
+  it('arbWorkload rejects zero clients and a negative maxSteps', () => {
     expect(() => arbWorkload({ command, clients: 0 })).toThrow(/clients is 0/)
     expect(() => arbWorkload({ command, maxSteps: -1 })).toThrow(/maxSteps is -1/)
   })
 })
 
 describe('arbCluster', () => {
-  it('keeps to its range', () => {
+  it('arbCluster keeps the number of voters within the given range', () => {
     const shapes = fc.sample(arbCluster({ voters: [2, 4] }), 300)
     expect(new Set(shapes.map(({ voters }) => voters))).toEqual(new Set([2, 3, 4]))
   })
@@ -168,7 +171,7 @@ describe('arbCluster', () => {
     [{ voters: [3, 8] }, /voters\[1\] is 8/],
     [{ voters: [3, 2] }, /voters\[1\] is 2/],
     [{ voters: [3, 7], learners: [1, 2] }, /at most 7 nodes/],
-  ])('refuses %o', (constraints, message) => {
+  ])('arbCluster rejects %o', (constraints, message) => {
     expect(() => arbCluster(constraints as object)).toThrow(message)
   })
 })

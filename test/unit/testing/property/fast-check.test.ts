@@ -5,8 +5,8 @@ import { describe, expect, it } from 'vitest'
 import { type FastCheck, fastCheckFor } from '../../../../src/testing/base/fast-check.js'
 import { arbFaultPlan } from '../../../../src/testing/property/arb-fault-plan.js'
 
-describe('fast-check as an optional peer', () => {
-  it('names what is missing, who needs it, and the command that installs it', () => {
+describe('fast-check as an optional peer dependency', () => {
+  it('if fast-check is missing, the error names the package, the caller and the install command', () => {
     const require = createRequire('/')
     const load = (name: string): unknown => require(name)
     expect(() => fastCheckFor('arbCluster', load)).toThrow(
@@ -18,7 +18,7 @@ describe('fast-check as an optional peer', () => {
     )
   })
 
-  it('mixes arbitraries of the copy that `require` gives with those of an import', () => {
+  it('arbitraries from the CommonJS and ESM copies of fast-check can be combined', () => {
     const other = fastCheckFor('this test')
     expect(other.array).not.toBe(fc.array)
     const nested = fc.array(other.integer()).chain((numbers) => other.constant(numbers))
@@ -33,7 +33,7 @@ describe('fast-check as an optional peer', () => {
     ])
   })
 
-  it('honours the preconditions of either copy', () => {
+  it('preconditions from either copy of fast-check are honoured', () => {
     const other: FastCheck = fastCheckFor('this test')
     const skipsOdd = fc.property(other.nat(), (number) => {
       other.pre(number % 2 === 0)

@@ -18,7 +18,7 @@ const holds = (text: string) => (model: Model) => {
 }
 
 describe('ModelLedger', () => {
-  it('changes the model of the user in place while every outcome is known', () => {
+  it("ModelLedger mutates the user's model in place while every outcome is known", () => {
     const model = { items: [] }
     const ledger = ledgerOf(model)
     ledger.acknowledged('a', 'a')
@@ -28,13 +28,13 @@ describe('ModelLedger', () => {
     expect(ledger.candidateCount).toBe(1)
   })
 
-  it('refuses a result that the model does not give', () => {
+  it("ModelLedger rejects a result that differs from the model's", () => {
     const ledger = ledgerOf()
     expect(() => ledger.acknowledged('a', 'b')).toThrow('propose(a) returned b, but the model gives a')
     expect(ledger.hasFailed).toBe(true)
   })
 
-  it('takes a command of unknown outcome as applied, as not applied, and as applied later', () => {
+  it('ModelLedger allows a command with an unknown outcome to be applied, not applied, or applied later', () => {
     for (const seen of ['b', 'ab']) {
       const ledger = ledgerOf()
       ledger.unknown('a')
@@ -50,7 +50,7 @@ describe('ModelLedger', () => {
     expect(late.candidateCount).toBe(1)
   })
 
-  it('does not let it be applied twice, nor be taken back', () => {
+  it('ModelLedger does not allow a command with an unknown outcome to be applied twice or undone', () => {
     const twice = ledgerOf()
     twice.unknown('a')
     twice.acknowledged('b', 'ab')
@@ -61,7 +61,7 @@ describe('ModelLedger', () => {
     expect(() => taken.observed('a look', holds(''))).toThrow('a look, but it holds , the model a')
   })
 
-  it('lets several be applied in any order', () => {
+  it('ModelLedger allows several commands with unknown outcomes to be applied in any order', () => {
     for (const seen of ['c', 'ac', 'bc', 'abc', 'bac']) {
       const ledger = ledgerOf()
       ledger.unknown('a')
@@ -71,7 +71,7 @@ describe('ModelLedger', () => {
     }
   })
 
-  it('has no room for more than it can follow', () => {
+  it('hasRoom is false at MAX_UNKNOWN unknown outcomes, until one is resolved', () => {
     const ledger = ledgerOf()
     for (let count = 0; count < MAX_UNKNOWN; count++) {
       expect(ledger.hasRoom).toBe(true)
@@ -82,7 +82,7 @@ describe('ModelLedger', () => {
     expect(ledger.hasRoom).toBe(true)
   })
 
-  it('keeps the model of the user as the possibility without the unknown ones, until that is ruled out', () => {
+  it("the user's model tracks the candidate without unknown commands, until that candidate is ruled out", () => {
     const model: Model = { items: [] }
     const ledger = ledgerOf(model)
     ledger.unknown('a')
@@ -93,7 +93,7 @@ describe('ModelLedger', () => {
     expect(model.items).toEqual(['b', 'c'])
   })
 
-  it('says what to do where results and looks tell too little', () => {
+  it('ModelLedger throws if results and observations leave more than 1000 candidate states', () => {
     // A text, because the ledger compares its states with each other, and half a million lists take seconds.
     const apply = (model: { text: string }, letter: string): string => {
       model.text += letter
@@ -109,7 +109,7 @@ describe('ModelLedger', () => {
 })
 
 describe('cloneModel', () => {
-  it('copies Maps, Sets and objects, and keeps the prototype of the model', () => {
+  it("cloneModel deep-copies Maps and objects, and keeps the model's prototype", () => {
     class Model {
       readonly map = new Map([['a', [1]]])
       get size(): number {
@@ -123,7 +123,7 @@ describe('cloneModel', () => {
     expect(cloneModel(map)).toEqual(map)
   })
 
-  it('says that it needs `clone` for what it can not copy', () => {
+  it('cloneModel asks for a `clone` option if it cannot copy the model', () => {
     expect(() => cloneModel({ run: () => {} })).toThrow(/give `clone`/)
   })
 })

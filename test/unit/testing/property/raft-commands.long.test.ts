@@ -4,13 +4,13 @@ import { type Add, Counter, WrongCounter } from './machines.js'
 import { apply, check, command, type Model, run } from './sums.js'
 
 describe('raftCommands', { timeout: 360_000 }, () => {
-  it('lets a right state machine pass, with crashes, partitions, pauses and bad links', async () => {
+  it('raftCommands passes a correct state machine under crashes, partitions, pauses and lossy links', async () => {
     const { failed, errorInstance } = await run(() => new Counter())
     expect(errorInstance).toBeNull()
     expect(failed).toBe(false)
   })
 
-  it('lets it pass with every fault that there is', async () => {
+  it('raftCommands passes a correct state machine under an explicit list of node, link and disk faults', async () => {
     const faults = ['crash', 'restart', 'stop', 'cut', 'reset', 'heal', 'failWrite', 'hangDisk', 'slowDisk'] as const
     const commands = raftCommands<Add, number, Model>({ command, apply, check, faults })
     const { failed, errorInstance } = await run(() => new Counter(), { commands, seed: 2 })
@@ -18,7 +18,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     expect(failed).toBe(false)
   })
 
-  it('finds a state machine that is wrong alike on every node, and shrinks to what is needed', async () => {
+  it('raftCommands finds a state machine that is identically wrong on every node, and shrinks the failure', async () => {
     const { counterexample, errorInstance } = await run(() => new WrongCounter())
     const commands = [...(counterexample?.[0] ?? [])].map(String)
     expect(commands).toHaveLength(5)

@@ -6,13 +6,13 @@ import { type Add, Counter } from './machines.js'
 import { apply, arbitraries, check, command, type Model, run } from './sums.js'
 
 describe('raftCommands', { timeout: 360_000 }, () => {
-  it('lets a right state machine pass, with crashes, partitions, pauses and bad links', async () => {
+  it('raftCommands passes a correct state machine under crashes, partitions, pauses and lossy links', async () => {
     const { failed, errorInstance } = await run(() => new Counter(), { numRuns: 8 })
     expect(errorInstance).toBeNull()
     expect(failed).toBe(false)
   })
 
-  it('finds by `check` at the end what no result shows', async () => {
+  it('the final `check` finds a wrong state that no command result reveals', async () => {
     class Secretive extends Counter {
       override readonly apply = ({ add }: Add): number => {
         this.sum += add === 7 ? 8 : add
@@ -32,7 +32,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     )
   })
 
-  it('prints each command as the call that it makes', () => {
+  it('each generated command prints as the call that it makes', () => {
     const texts = fc.sample(fc.commands(arbitraries(), { size: 'max', maxCommands: 40 }), { seed: 1, numRuns: 20 })
     const shapes = new Set(texts.flatMap((commands) => [...commands].map((one) => /^\w+\(/.exec(String(one))?.[0])))
     expect(shapes).toEqual(new Set(['propose(', 'read(', 'advance(', 'compare(', 'inject(']))
@@ -40,7 +40,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     for (const text of injected) expect(JSON.parse(text.slice('inject('.length, -1))).toHaveProperty('type')
   })
 
-  it('refuses faults that there are not', () => {
+  it('raftCommands rejects an unknown fault type', () => {
     const faults = ['melt'] as unknown as ['crash']
     expect(() => raftCommands({ command, apply, check, faults })).toThrow(/unknown fault 'melt' in faults: use crash/)
   })

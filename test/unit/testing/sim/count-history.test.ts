@@ -20,26 +20,29 @@ function verdictOf(...records: readonly CallRecord[]): string {
   return checkLinearizability(countModel(history), history).verdict
 }
 
-describe('the history of a simulated run', () => {
-  it('lets a read come before or between the commands of one call, but not miss them afterwards', () => {
+describe('countHistory', () => {
+  it('a read may fall before or between the commands of one call, but must see them all once it has returned', () => {
     expect(verdictOf(write(2, 'ok', [1, 2]), read(0, 0), read(1, 2))).toBe('ok')
     expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6))).toBe('illegal')
   })
 
-  it('lets a local read be stale', () => {
+  it('countHistory allows a local read to be stale', () => {
     expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6, true))).toBe('ok')
   })
 
-  it.each(['unknown', 'open'] as const)('lets some commands of an %s call take effect late, each once', (outcome) => {
-    expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(1, 6), read(3, 9))).toBe('ok')
-    expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(5, 9))).toBe('illegal')
-  })
+  it.each(['unknown', 'open'] as const)(
+    'any commands of an %s call may take effect late, each at most once',
+    (outcome) => {
+      expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(1, 6), read(3, 9))).toBe('ok')
+      expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(5, 9))).toBe('illegal')
+    },
+  )
 
-  it('lets no rejected command take effect', () => {
+  it('a history in which a rejected command takes effect is illegal', () => {
     expect(verdictOf(write(1, 'rejected'), read(1, 6))).toBe('illegal')
   })
 
-  it('is linearizable for a real run, and asking for it changes nothing', async () => {
+  it('the history of a simulated run is linearizable, and recording it does not change the run', async () => {
     const { history = [], traceHash } = await runSeed(12n, { wantsHistory: true })
     expect(new Set(history.map(({ input }) => input.op))).toEqual(new Set(['get', 'add']))
     expect(checkLinearizability(countModel(history), history).verdict).toBe('ok')

@@ -16,13 +16,16 @@ describe('SeedThread', () => {
     [1n, /took its thread down: .*out of luck/],
     [2n, /exit code 7/],
     [3n, /did not end within 600 s/],
-  ])('blames seed %s for a run without a result, and goes on', async (seed, violation) => {
-    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
-    const thread = new SeedThread(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`))
-    const broken = thread.run({ seed, profile: 'default' })
-    if (seed === 3n) vi.advanceTimersByTime(600_000)
-    expect(await broken).toMatchObject({ seed, violation: expect.stringMatching(violation) })
-    expect(await thread.run({ seed: 4n, profile: 'default' })).toEqual({ seed: 4n, violation: null })
-    await thread.close()
-  })
+  ])(
+    'SeedThread reports seed %s as a failure if its run produces no result, and runs the next seed',
+    async (seed, violation) => {
+      vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+      const thread = new SeedThread(new URL(`data:text/javascript,${encodeURIComponent(PROGRAM)}`))
+      const broken = thread.run({ seed, profile: 'default' })
+      if (seed === 3n) vi.advanceTimersByTime(600_000)
+      expect(await broken).toMatchObject({ seed, violation: expect.stringMatching(violation) })
+      expect(await thread.run({ seed: 4n, profile: 'default' })).toEqual({ seed: 4n, violation: null })
+      await thread.close()
+    },
+  )
 })

@@ -3,7 +3,7 @@ import { UsageError } from '../../../tools/src/base/command-line.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 
 describe('parseSimArguments', () => {
-  it('runs seeds S to S+N-1, a hundred from 1 on unless told otherwise', () => {
+  it('parseSimArguments selects N consecutive seeds from S, by default 100 starting at 1', () => {
     expect(parseSimArguments([])).toMatchObject({ firstSeed: 1n, seedCount: 100, profile: 'default' })
     expect(parseSimArguments(['--seeds', '5', '--seed', '7'])).toMatchObject({ firstSeed: 7n, seedCount: 5 })
     expect(parseSimArguments(['--trace', 'f'])).toMatchObject({ seedCount: 1, traceFile: 'f' })
@@ -27,7 +27,7 @@ describe('parseSimArguments', () => {
     [['--histories', 'd', '--shrink'], /--histories is for the runs of seeds/],
     [['--speed', '9'], /--speed/],
     [['everything'], /everything/],
-  ])('refuses %j and names it', (argv, message) => {
+  ])('parseSimArguments rejects %j with an explanation', (argv, message) => {
     expect(() => parseSimArguments(argv)).toThrow(UsageError)
     expect(() => parseSimArguments(argv)).toThrow(message)
   })

@@ -35,8 +35,8 @@ function runBatch(part: Part, more: (order: SeedOrder) => Partial<SeedResult> = 
   return orders
 }
 
-describe('a part of the long search', () => {
-  it('takes each seed of its range once, and the profiles in turn', () => {
+describe('a part of the soak run', () => {
+  it('a soak part uses each seed of its range once, and rotates through the profiles', () => {
     const part = fresh()
     const orders = [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]
     expect(orders.map(({ seed }) => seed)).toEqual(orders.map((_, at) => 3_000_000_000n + BigInt(at)))
@@ -44,7 +44,7 @@ describe('a part of the long search', () => {
     expect(unguided.map(({ profile }) => profile)).toEqual(unguided.map((_, at) => PROFILES[at % PROFILES.length]))
   })
 
-  it('spends 32 runs on a new bucket, 8 on a count of twice the record, and none on less', () => {
+  it('a new coverage bucket earns 32 follow-up runs, twice the record count earns 8, and less earns none', () => {
     const part = fresh()
     const followUpsAfter = (count: number): number => {
       const first = runBatch(part, ({ profile }) => ({ coverage: profile === 'lease' ? { rare: count } : {} }))
@@ -55,7 +55,7 @@ describe('a part of the long search', () => {
     expect([4, 7, 8].map(followUpsAfter)).toEqual([32, 0, 8])
   })
 
-  it('prints for each run a command that is the same run', () => {
+  it('replayOf prints a command line that reproduces each run', () => {
     const part = fresh()
     for (const order of [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]) {
       const { firstSeed, profile, like, bug } = parseSimArguments(replayOf(order).split(' ').slice(4))
@@ -63,7 +63,7 @@ describe('a part of the long search', () => {
     }
   })
 
-  it('follows a lead with its settings and other faults', async () => {
+  it("a follow-up run reuses the original seed's settings with different faults", async () => {
     const [lead, followUp] = [new PlanRecorder(), new PlanRecorder()]
     await runSeed(2n, { recorder: lead })
     await runSeed(5n, { like: 2n, recorder: followUp })
@@ -71,7 +71,7 @@ describe('a part of the long search', () => {
     expect(followUp.plan?.faults).not.toEqual(lead.plan?.faults)
   })
 
-  it('counts every violation, and bounds what it keeps', () => {
+  it('a soak part counts every violation, but keeps a bounded number of findings and leads', () => {
     const part = fresh()
     for (let batch = 0; batch < 2; batch++) runBatch(part, allNew)
     expect(part.leads).toHaveLength(MAX_LEADS)
@@ -79,7 +79,7 @@ describe('a part of the long search', () => {
     expect([part.sums.violations, part.findings.length]).toEqual([128, MAX_FINDINGS])
   })
 
-  it('goes on from its file as if it had never stopped', () => {
+  it('a soak part resumed from its file continues as if it had never stopped', () => {
     const part = fresh()
     runBatch(part, allNew)
     const file = fileOf(directory, part)
@@ -89,7 +89,7 @@ describe('a part of the long search', () => {
     expect(resumed).toEqual(part)
   })
 
-  it('refuses a file that was changed, and keeps a part with a seeded bug off the page', () => {
+  it('loadPart rejects an edited file, and partsIn excludes a part that ran with a seeded bug', () => {
     const part = newPart({ number: 9, commit: 'abc', bug: 'any-log-may-lead' })
     const file = fileOf(directory, part)
     savePart(file, part)
@@ -99,14 +99,14 @@ describe('a part of the long search', () => {
   })
 })
 
-describe('the page of years', () => {
+describe('years.md', () => {
   const EMPTY = 'above\n<!-- begin: npm run years -->\n<!-- end: npm run years -->\nbelow\n'
   const after = (batches: number, part: Part): Part => {
     for (let batch = 0; batch < batches; batch++) runBatch(part)
     return part
   }
 
-  it('keeps the lines of other machines, and counts a part once however often it is written', () => {
+  it('withParts keeps the rows of other machines, and counts a part once however often it is written', () => {
     const first = withParts(EMPTY, [after(1, fresh(2, 'def')), after(1, fresh(1))])
     const page = withParts(first, [after(2, fresh(1))])
     expect(page.split('\n').slice(4)).toEqual([
@@ -122,7 +122,7 @@ describe('the page of years', () => {
     expect(withParts(page, [after(1, fresh(1))])).toBe(page)
   })
 
-  it('refuses runs that it has counted, and a line that it cannot read', () => {
+  it('updating years.md rejects runs that are already counted, and a row that cannot be parsed', () => {
     const page = withParts(EMPTY, [after(1, fresh(1))])
     checkContinues(page, after(1, fresh(1)))
     expect(() => checkContinues(page, fresh(1))).toThrow(/has 64 runs of part 1, and this machine 0/)
@@ -131,7 +131,7 @@ describe('the page of years', () => {
     expect(() => withParts('', [])).toThrow(/no lines/)
   })
 
-  it('is in the docs as the command writes it', () => {
+  it('years.md is formatted exactly as npm run years writes it', () => {
     const page = readFileSync(new URL('../../../../docs/internals/years.md', import.meta.url), 'utf8')
     expect(withParts(page, [])).toBe(page)
   })
@@ -143,6 +143,6 @@ it.each([
   [['--part', '1', '--hours', '8h'], /--hours is '8h'/],
   [['--part', '1', '--bug', '../x'], /unknown --bug/],
   [['--sum', '--hours', '1'], /leave --hours out/],
-])('npm run years refuses %j', (argv, message) => {
+])('npm run years rejects %j', (argv, message) => {
   expect(() => parseYearsArguments(argv)).toThrow(message)
 })

@@ -9,8 +9,8 @@ const failure = new SimulationFailure({
   script: 'await simulate({ ...yours })\n'.repeat(100),
 })
 
-describe('a SimulationFailure', () => {
-  it('prints as a sentence, where it happened, and the call that shows it again', () => {
+describe('SimulationFailure', () => {
+  it('a SimulationFailure prints only its message, stack, seed and replay command', () => {
     // Node prints an uncaught error so.
     const lines = inspect(failure, { customInspect: false }).split('\n')
     expect(lines[0]).toMatch(/^SimulationFailure: n1: 5 bolts \(replay: simulate\(.*seed: 7n/)
@@ -24,7 +24,7 @@ describe('a SimulationFailure', () => {
     expect(JSON.parse(JSON.stringify(failure))).toEqual({ seed: '7', command: failure.command })
   })
 
-  it('keeps its trace and its script for those that ask', () => {
+  it('a SimulationFailure still exposes its full trace and script as properties', () => {
     const { violation, trace, script } = failure
     expect([violation, trace.length, script.length]).toEqual(['n1: 5 bolts', 160_000, 2_900])
   })

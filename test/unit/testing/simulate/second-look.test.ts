@@ -23,7 +23,7 @@ class Hidden extends Counter {
 }
 
 describe('simulate', () => {
-  it('restarts a node from a snapshot and installs one on another, and says so', async () => {
+  it('simulate restarts one node from a snapshot, installs one on another, and reports both', async () => {
     const { restored, doubts } = await simulate({ stateMachine: () => new Counter(), workload, seed: 1 })
     expect({ restored, doubts }).toEqual({ restored: { restarts: 1, installs: 1 }, doubts: [] })
   })
@@ -34,12 +34,12 @@ describe('simulate', () => {
       Hidden,
       /^after `restore` the state differs: `count` was 3 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
     ],
-  ])('finds %o', async (Machine, violation) => {
+  ])('simulate detects the state that restore loses in %o', async (Machine, violation) => {
     const run = simulate({ stateMachine: () => new Machine(), workload, seed: 1, shrink: false })
     await expect(run).rejects.toMatchObject({ violation: expect.stringMatching(violation) })
   })
 
-  it('takes the time of the last command for no state', async () => {
+  it('simulate does not treat a stored timestamp of the last command as state', async () => {
     class Timed extends Counter {
       now = 0
       override readonly apply = ({ add }: Add, { timestamp }: ApplyContext): number => {
@@ -52,7 +52,7 @@ describe('simulate', () => {
     expect(restored).toEqual({ restarts: 1, installs: 1 })
   })
 
-  it('says that an answer goes on changing, if nodes differ for that', async () => {
+  it('simulate reports an apply result that later commands mutate, if it makes nodes differ', async () => {
     class Live extends Counter {
       readonly #total = { sum: 0 }
       override readonly apply = ({ add }: Add): number => {
@@ -71,7 +71,7 @@ describe('simulate', () => {
     await expect(run).rejects.toMatchObject({ violation })
   })
 
-  it('compares what the user says', async () => {
+  it('simulate compares states by the digest option if it is given', async () => {
     const digest = ({ sum }: Counter): number => sum
     await expect(simulate({ stateMachine: () => new Hidden(), workload, seed: 1, digest })).resolves.toBeDefined()
   })
@@ -83,13 +83,13 @@ describe('simulate', () => {
       { cluster: { voters: 1, options: { snapshot: { everyEntries: Infinity } } } },
       /^`restore` was not tried, because .* turns snapshots off$/,
     ],
-  ])('says that it tried nothing when %s', async (_, options, doubt) => {
+  ])('simulate reports that restore was not tested when %s', async (_, options, doubt) => {
     const report = await simulate({ stateMachine: () => new Forgetful(), workload, seed: 1, ...options })
     expect(report.doubts).toEqual([expect.stringMatching(doubt)])
     expect(report.restored).toEqual({ restarts: 0, installs: 0 })
   })
 
-  it('takes a function that makes no more state machines for no fault of them', async () => {
+  it('a stateMachine factory that returns no further instance is reported as a doubt, not a failure', async () => {
     const made = [new Counter()]
     const options = { workload, seed: 1, liveness: false, cluster: { voters: 1, options: {} } }
     const report = await simulate({ stateMachine: () => made.pop() as Counter, ...options })
@@ -107,7 +107,7 @@ describe('SimulatedCluster', () => {
     return cluster
   }
 
-  it('tries the same at its end', async () => {
+  it('SimulatedCluster also tests snapshot and restore when it is disposed', async () => {
     await (await used(() => new Counter()))[Symbol.asyncDispose]()
     const end = (await used(() => new Forgetful()))[Symbol.asyncDispose]()
     await expect(end).rejects.toThrow(

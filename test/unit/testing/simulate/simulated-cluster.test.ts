@@ -15,7 +15,7 @@ async function elected(cluster: SimulatedCluster<Add, number, Counter>) {
 }
 
 describe('SimulatedCluster', () => {
-  it('lets time stand still but for advance and settle', async () => {
+  it('SimulatedCluster time passes only in advance and settle', async () => {
     await using cluster = start()
     expect([...cluster.nodes.keys()]).toEqual(['n1', 'n2', 'n3'])
     expect(cluster.leader).toBeNull()
@@ -37,7 +37,7 @@ describe('SimulatedCluster', () => {
     expect((await cluster.settle(read ?? Promise.reject()))?.value).toBe(2)
   })
 
-  it('does the same for the same seed and calls, and something else for another seed', async () => {
+  it('SimulatedCluster is deterministic for the same seed and calls, and differs for another seed', async () => {
     const play = async (seed: number) => {
       await using cluster = start(seed)
       await elected(cluster)
@@ -51,7 +51,7 @@ describe('SimulatedCluster', () => {
     expect(await play(6)).not.toBe(first)
   })
 
-  it('passes rejections on', async () => {
+  it("settle rejects with the promise's error", async () => {
     await using cluster = start()
     await elected(cluster)
     await cluster.inject({ type: 'partition', groups: [['n1'], ['n2'], ['n3']] })
@@ -60,7 +60,7 @@ describe('SimulatedCluster', () => {
     expect(isRaftError(error)).toBe(true)
   })
 
-  it('has no node of a crashed process until it is restarted, and its promises never settle', async () => {
+  it('a crashed node is missing from nodes until it restarts, and its pending promises never settle', async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const lost = leader.propose({ add: 1 })
@@ -76,7 +76,7 @@ describe('SimulatedCluster', () => {
     expect(cluster.nodes.get(leader.id)).not.toBe(leader)
   })
 
-  it('runs calls that overlap one after the other', async () => {
+  it('overlapping advance and settle calls run sequentially', async () => {
     await using cluster = start()
     const leader = await elected(cluster)
     const [one, two] = [leader.propose({ add: 1 }), leader.propose({ add: 2 })]
@@ -84,7 +84,7 @@ describe('SimulatedCluster', () => {
     expect([results[0].result, results[2].result]).toEqual([3, 1])
   })
 
-  it('rejects with a SimulationFailure as soon as replicas differ, and ends without saying it again', async () => {
+  it('advance rejects with a SimulationFailure as soon as replicas differ, and dispose does not repeat it', async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++
@@ -103,7 +103,7 @@ describe('SimulatedCluster', () => {
     await cluster[Symbol.asyncDispose]()
   })
 
-  it('says at its end what was violated in its last moments', async () => {
+  it('disposing a SimulatedCluster reports a violation that occurs during shutdown', async () => {
     let instances = 0
     class Forgetful extends Counter {
       readonly #number = instances++
@@ -118,7 +118,7 @@ describe('SimulatedCluster', () => {
   })
 
   it.each(['pause', 'hangDisk', 'failWrite', 'crash', 'stop'] as const)(
-    'stops all nodes after %s too',
+    'disposing a SimulatedCluster stops all nodes, even after a %s fault',
     async (type) => {
       const cluster = start()
       const leader = await elected(cluster)
@@ -134,7 +134,7 @@ describe('SimulatedCluster', () => {
     },
   )
 
-  it('refuses times, seeds and clusters that make no sense', async () => {
+  it('SimulatedCluster rejects invalid durations, seeds and cluster sizes', async () => {
     await using cluster = start()
     await expect(cluster.advance(-1)).rejects.toThrow(/advance\(-1\)/)
     await expect(cluster.advance(Number.POSITIVE_INFINITY)).rejects.toThrow(/advance\(Infinity\)/)
