@@ -1,4 +1,4 @@
-// When two clusters are the same: renamed nodes, other times, copies of a state.
+// When the model checker treats two cluster states as equal: renamed nodes, different times, and cloned states.
 import { describe, expect, it } from 'vitest'
 import type { Progress } from '../../../../src/core/progress.js'
 import type { CoreState } from '../../../../src/core/state.js'
@@ -17,7 +17,7 @@ import { SMALL } from './support.js'
 
 const environment = new Environment({ ...SMALL, disks: 'slow', heartbeats: 'any', reads: 1 })
 
-/** Node `leader` was elected by `voter`, and has its write under way. */
+/** Returns the state and sent packets of `leader` after `voter` elected it, with its write still in flight. */
 function elected(leader: number, voter: number): readonly [NodeState, ReturnType<Environment['step']>['sent']] {
   const local = { type: 'local', parameter: 0 } as const
   const campaign = environment.step(environment.initial(leader), { ...local, action: 'electionTimeout' })
@@ -163,7 +163,7 @@ describe('symmetriesOf', () => {
   it('the search treats membership changes as equal only if renaming nodes maps one to the other', () => {
     const model = { ...SMALL, start: { type: 'led' }, changes: [[0], [1]], maxChanges: 1 } as const
     const { states } = new Search(model).run()
-    // The first node leads: that it may go or stay is not the same as that of the others one may.
+    // Node 0 is the leader, so a change that involves it differs from one that involves only the followers.
     expect(new Search({ ...model, changes: [[1], [2]] }).run().states).not.toBe(states)
     expect(new Search({ ...model, changes: [[0], [2]] }).run().states).toBe(states)
   })

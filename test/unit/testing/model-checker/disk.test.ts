@@ -1,4 +1,5 @@
-// The rules of the LogWriter as the checker has them: answers wait for every earlier write, and a crash loses the rest.
+// The model checker's version of the LogWriter rules: responses wait for all earlier writes, and a crash loses whatever
+// is not durable.
 import type { Envelope, LogEntry, Output } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'

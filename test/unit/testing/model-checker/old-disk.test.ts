@@ -1,4 +1,4 @@
-// A disk that goes back in time: which runs are searched, and that those which are left out really do harm.
+// Disk rollback in the model checker: which runs are searched, and proof that the excluded ones really violate safety.
 import { describe, expect, it } from 'vitest'
 import { localActionOf } from '../../../../src/testing/model-checker/action.js'
 import { Environment } from '../../../../src/testing/model-checker/environment.js'

@@ -1,4 +1,4 @@
-// Each removed guard, with the invariant that it breaks.
+// Checks that removing each guard violates the expected invariant.
 import { describe, expect, it } from 'vitest'
 import { findModel } from '../../../tools/src/models/models.js'
 import { REMOVED_GUARDS, removedGuardNames } from '../../../../src/testing/model-checker/removed-guards.js'
@@ -8,7 +8,7 @@ describe('removed guards', () => {
   it.each(removedGuardNames())('the model checker finds the violation caused by the removed guard %s', (name) => {
     const guard = REMOVED_GUARDS[name]!
     const model = findModel(guard.model!)!
-    // Found long before the model is exhausted; this is where it would be given up.
+    // The violation is found long before the model is exhausted; `maxStates` is only a cutoff.
     const { violation } = new Search({ ...model, maxStates: 1_000_000 }, { guard }).run()
     expect(violation?.invariant).toBe(guard.breaks)
     expect(violation?.script).toContain(`violated: ${guard.breaks}`)

@@ -1,4 +1,4 @@
-// Small models, exhausted.
+// Exhaustive searches of small models.
 import type { Rules } from '../../../../src/core/rules.js'
 import { modelCheck } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
@@ -7,8 +7,8 @@ import type { RemovedGuard } from '../../../../src/testing/model-checker/removed
 import { Search } from '../../../../src/testing/model-checker/search.js'
 import { SMALL } from './support.js'
 
-// A count changes when the core sends, remembers or decides something else, or when the checker takes other states for
-// the same. Look at which of them it was before writing the new number down.
+// A count changes when the core sends, stores or decides something differently, or when the checker's state equivalence
+// changes. Find out which it was before updating the number.
 const COUNTED: readonly [name: string, model: Model, states: number, depth: number][] = [
   ['one term', SMALL, 55, 8],
   ['one term on slow disks', { ...SMALL, disks: 'slow' }, 714, 15],
@@ -58,7 +58,7 @@ describe('Search', () => {
   it('Search stops at maxStates and reports that it is incomplete', () => {
     const { states, complete } = new Search({ ...SMALL, maxTerm: 2, maxStates: 1_000 }).run()
     expect(complete).toBe(false)
-    // The step under way may add a few.
+    // The last step may add a few more states.
     expect(states).toBeGreaterThanOrEqual(1_000)
     expect(states).toBeLessThan(1_100)
   })

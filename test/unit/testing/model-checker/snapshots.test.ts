@@ -1,4 +1,4 @@
-// What recovery makes of a snapshot and a log, and that a snapshot says what it holds.
+// The model checker's recovery from a snapshot and a log, and its snapshot message.
 import { describe, expect, it } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { messageText } from '../../../../src/testing/model-checker/packet.js'

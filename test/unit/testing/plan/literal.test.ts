@@ -23,7 +23,7 @@ describe('literalOf', () => {
   })
 })
 
-/** An `undefined` field is left out, and so is no field. */
+/** Returns whether the value has an `undefined` field, which `literalOf` omits. */
 function hasFieldWithoutValue(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Date) return false
   if (value instanceof Map || value instanceof Set) return [...value].flat().some(hasFieldWithoutValue)

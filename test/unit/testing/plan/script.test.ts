@@ -14,7 +14,7 @@ const range = fc.tuple(ms, ms)
 const nodes = fc.uniqueArray(node, { minLength: 1 })
 const asked = { via: fc.option(node, { nil: undefined }), timeoutMs: fc.option(ms, { nil: undefined }) }
 
-/** Fields of each type, drawn. */
+/** Arbitraries for the fields of each fault type. */
 const FIELDS: Readonly<Record<FaultKind['type'], object>> = {
   crash: { node, afterEffects: fc.option(fc.nat(9), { nil: undefined }) },
   restart: { node },

@@ -7,7 +7,7 @@ import { parseScript, printScript } from '../../../tools/src/plan/script.js'
 import { shrinkPlan } from '../../../tools/src/plan/shrink.js'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 
-/** The plan of the first seed that the bug fails, and how. */
+/** Returns the plan of the first seed that fails with `bug`, and the check that failed. */
 async function firstFailure(bug: string, lastSeed: bigint): Promise<{ plan: SimulationPlan; check: Check }> {
   for (let seed = 1n; seed <= lastSeed; seed++) {
     const recorder = new PlanRecorder()

@@ -19,7 +19,7 @@ const call = (atMs: number): PlannedCall => {
 
 const fault = (atMs: number): Fault => ({ atMs, type: 'crash', node: `n${1 + (atMs % 5)}` })
 
-/** A plan of a hundred faults and as many calls on five nodes. */
+/** A plan with 100 faults and 100 calls on five nodes. */
 const LONG: SimulationPlan = {
   seed: 1n,
   settings: { ...PLAN_DEFAULTS, shape: { ...PLAN_DEFAULTS.shape, voters: 5 }, durationMs: 1_000 },
@@ -27,7 +27,7 @@ const LONG: SimulationPlan = {
   calls: Array.from({ length: 100 }, (_, at) => call(at * 3 + 1)),
 }
 
-/** Fails while these two faults and that call are there. */
+/** A fake run that fails as long as the plan contains two specific faults and one specific call. */
 async function needsThree({ faults, calls }: SimulationPlan): Promise<PlanOutcome> {
   const has = (items: readonly { readonly atMs: number }[], atMs: number): boolean => {
     return items.some((item) => Math.round(item.atMs) === atMs)

@@ -1,4 +1,4 @@
-// The arbitraries: what they give is always valid for `simulate`, is plain data, and shrinks to nothing.
+// The simulation arbitraries generate plain data that is always valid for `simulate` and shrinks to an empty case.
 import fc from 'fast-check'
 import {
   arbCluster,
@@ -17,7 +17,7 @@ import { type Add, Counter } from './machines.js'
 const command = fc.record({ add: fc.nat(9) })
 const SEED = { seed: 1 }
 
-/** What a property that never holds shrinks to. */
+/** Returns the value that an always-failing property shrinks to. */
 function smallest(arbitrary: fc.Arbitrary<unknown>, seed: number): unknown {
   const never = fc.property(arbitrary, () => false)
   return fc.check(never, { seed }).counterexample?.[0]

@@ -1,4 +1,5 @@
-// fast-check is an optional peer: who doesn't use it doesn't need it, and who has another copy of it may mix the two.
+// fast-check is an optional peer dependency: users who don't use it needn't install it, and users with another copy can
+// mix the two.
 import { createRequire } from 'node:module'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'

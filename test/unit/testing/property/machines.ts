@@ -1,4 +1,4 @@
-// State machines for the tests of the property layer.
+// State machines for the tests of the property-testing helpers.
 import type { ApplyContext, SnapshotContext, StateMachine } from 'helios-raft'
 
 export type Add = { readonly add: number }
@@ -20,7 +20,7 @@ export class Counter implements StateMachine<Add, number> {
   }
 }
 
-/** Every fifth command counts twice: wrong, but alike on each node, also behind a restore. */
+/** Counts every fifth command twice. It is wrong, but identically so on every node, even after a restore. */
 export class WrongCounter extends Counter {
   #count = 0
   override readonly apply = ({ add }: Add): number => {

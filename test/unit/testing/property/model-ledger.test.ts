@@ -5,7 +5,7 @@ interface Model {
   items: string[]
 }
 
-/** Commands append a letter; the result is the whole list. */
+/** Returns a ledger in which each command appends a letter and returns all letters so far. */
 function ledgerOf(model: Model = { items: [] }) {
   const apply = ({ items }: Model, letter: string): string => {
     items.push(letter)
@@ -94,7 +94,8 @@ describe('ModelLedger', () => {
   })
 
   it('ModelLedger throws if results and observations leave more than 1000 candidate states', () => {
-    // A text, because the ledger compares its states with each other, and half a million lists take seconds.
+    // The model is a string, because the ledger compares states pairwise and half a million list comparisons take
+    // seconds.
     const apply = (model: { text: string }, letter: string): string => {
       model.text += letter
       return ''

@@ -1,4 +1,4 @@
-// More of this, and a failure that is shrunk, in `raft-commands.long.test.ts`.
+// `raft-commands.long.test.ts` has more runs, and a test of shrinking.
 import fc from 'fast-check'
 import { raftCommands } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
@@ -21,9 +21,9 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     }
     const silent = (model: Model, add: Add): number => apply(model, add) * 0
     const commands = raftCommands<Add, number, Model>({ command, check, apply: silent })
-    // Proposals alone: nothing but the end compares.
+    // With only proposals, the states are compared only at the end.
     const { counterexample, errorInstance } = await run(() => new Secretive(), { commands: commands.slice(0, 2) })
-    // fast-check keeps the last command in any case.
+    // fast-check always keeps the last command when shrinking.
     const shrunk = [...(counterexample?.[0] ?? [])].map(String)
     expect(shrunk[0]).toMatch(/^propose\(\{"add":7\}\) on/)
     expect(shrunk.length).toBeLessThanOrEqual(2)

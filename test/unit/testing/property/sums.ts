@@ -1,4 +1,4 @@
-// Random commands for a counter, its model, and a run of them.
+// A counter model, random commands for it, and a helper that runs them.
 import fc from 'fast-check'
 import { raftCommands, SimulatedCluster } from 'helios-raft/testing'
 import type { Add, Counter } from './machines.js'
@@ -18,7 +18,7 @@ export const check = (model: Model, actual: unknown): void => {
 export const command = fc.record({ add: fc.integer({ min: 1, max: 9 }) }, { noNullPrototype: true })
 export const arbitraries = () => raftCommands<Add, number, Model>({ command, apply, check })
 
-/** Runs random commands against a counter; how many shrunk, and what was printed. */
+/** Runs random commands against a counter, and returns fast-check's run details. */
 export async function run(
   machine: () => Counter,
   options: { commands?: ReturnType<typeof arbitraries>; numRuns?: number; seed?: number } = {},

@@ -26,7 +26,7 @@ afterAll(() => rmSync(directory, { recursive: true }))
 const fresh = (number = 3, commit = 'abc'): Part => newPart({ number, commit, bug: null })
 const allNew = ({ seed }: SeedOrder) => ({ coverage: { [`bucket${seed}`]: 1 } })
 
-/** Each run takes an hour, with 20 faults and 300 calls. */
+/** Runs a fake batch in which each run simulates one hour, with 20 faults and 300 calls. */
 function runBatch(part: Part, more: (order: SeedOrder) => Partial<SeedResult> = () => ({})): readonly SeedOrder[] {
   const orders = takeBatch(part)
   const usual = { events: 1, simulatedMs: 3_600_000, faults: 20, calls: 300, traceHash: '', coverage: {} }

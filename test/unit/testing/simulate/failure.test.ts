@@ -11,7 +11,7 @@ const failure = new SimulationFailure({
 
 describe('SimulationFailure', () => {
   it('a SimulationFailure prints only its message, stack, seed and replay command', () => {
-    // Node prints an uncaught error so.
+    // This is how Node prints an uncaught error.
     const lines = inspect(failure, { customInspect: false }).split('\n')
     expect(lines[0]).toMatch(/^SimulationFailure: n1: 5 bolts \(replay: simulate\(.*seed: 7n/)
     expect(lines.slice(-4)).toEqual([
@@ -20,7 +20,7 @@ describe('SimulationFailure', () => {
       "  command: 'simulate({ …the same options, seed: 7n })'",
       '}',
     ])
-    // vitest prints what this gives, and hidden properties too where there is none.
+    // vitest prints the result of `toJSON`, and without one it would print hidden properties too.
     expect(JSON.parse(JSON.stringify(failure))).toEqual({ seed: '7', command: failure.command })
   })
 

@@ -1,4 +1,4 @@
-// By default a simulation tries `snapshot` and `restore`, however short it is, and says so if it could not.
+// By default every simulation, however short, exercises `snapshot` and `restore`, and reports it if it could not.
 import { type ApplyContext, type RaftNode, type StateMachine } from 'helios-raft'
 import { simulate, SimulatedCluster, type WorkloadStep } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
@@ -12,7 +12,7 @@ class Forgetful extends Counter {
   override async restore(): Promise<void> {}
 }
 
-/** A number that no answer and no snapshot shows. */
+/** Has a field that appears in no result and no snapshot. */
 class Hidden extends Counter {
   count = 0
   override readonly apply = ({ add }: Add): number => {

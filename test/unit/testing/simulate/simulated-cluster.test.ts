@@ -43,7 +43,7 @@ describe('SimulatedCluster', () => {
       await elected(cluster)
       await cluster.inject({ type: 'crash', node: 'leader' })
       await cluster.advance(4_000)
-      // It holds times to a fraction of a millisecond.
+      // The status contains times with sub-millisecond precision.
       return JSON.stringify(cluster.leader?.status())
     }
     const first = await play(5)
@@ -112,7 +112,7 @@ describe('SimulatedCluster', () => {
     const cluster = start(9, () => new Forgetful())
     const leader = await elected(cluster)
     void leader.propose({ add: 1 }).catch(() => {})
-    // The end lets what is under way arrive: nobody has said yet that replicas differ.
+    // The in-flight proposal is delivered only during disposal, so no divergence has been reported yet.
     cluster.atEnd(() => cluster.advance(1_000))
     await expect(cluster[Symbol.asyncDispose]()).rejects.toThrow(/the state machines differ/)
   })
