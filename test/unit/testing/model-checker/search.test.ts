@@ -13,13 +13,13 @@ const COUNTED: readonly [name: string, model: Model, states: number, depth: numb
   ['one term', SMALL, 55, 8],
   ['one term on slow disks', { ...SMALL, disks: 'slow' }, 714, 15],
   ['a crash', { ...SMALL, disks: 'slow', crashes: 1 }, 3_421, 17],
-  ['pre-votes that travel', { ...SMALL, preVote: 'real' }, 2_711, 16],
+  ['real pre-vote messages', { ...SMALL, preVote: 'real' }, 2_711, 16],
   ['heartbeats', { ...SMALL, heartbeats: 'any' }, 1_303, 16],
-  ['a leader to begin with', { ...SMALL, start: { type: 'led' }, maxTerm: 2 }, 184, 9],
+  ['an initial leader', { ...SMALL, start: { type: 'led' }, maxTerm: 2 }, 184, 9],
   ['two voters, two terms', { ...SMALL, voters: 2, maxTerm: 2, maxEntries: 1 }, 166, 14],
   ['one voter', { ...SMALL, voters: 1, maxTerm: 2, maxEntries: 2, disks: 'slow', crashes: 1, reads: 1 }, 95, 10],
   [
-    'a change of the members',
+    'a membership change',
     { ...SMALL, start: { type: 'led' }, maxTerm: 2, changes: [[0]], maxChanges: 1, lastTermReplicates: false },
     1_030,
     14,
@@ -37,7 +37,7 @@ const COUNTED: readonly [name: string, model: Model, states: number, depth: numb
     2_414,
     20,
   ],
-  ['one old disk of two', { ...SMALL, candidates: [0], oldDisks: [1, 2] }, 356, 11],
+  ['one of two disks rolled back', { ...SMALL, candidates: [0], oldDisks: [1, 2] }, 356, 11],
   ['a transfer', { ...SMALL, start: { type: 'led' }, maxTerm: 2, transfers: true, lastTermReplicates: false }, 239, 8],
 ]
 
