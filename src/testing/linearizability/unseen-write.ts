@@ -1,10 +1,10 @@
-// The unique-value shortcut: an unknown write is left out of the search if no operation can have seen its value. The
-// conditions that are checked here make that sound, whatever the values are: the write overwrites, so it leads to one
-// state S from everywhere; in S no answered operation that may come after it is possible, unless it overwrites too; and
-// no other unknown operation changes S, unless it overwrites too. In any legal order that has the write, it and the
-// unknown operations after it that leave S alone are then followed by an overwriting one or by nothing, and the order
-// without them is just as legal. A del that answered `true`, or a failed cas, may have seen the write without reading
-// it: such an operation is possible in S, so the write is kept.
+// The unique-value shortcut: a write with an unknown outcome is skipped if no operation can have observed its value.
+// Three conditions make this sound for any values: the write overwrites, so it leads to a single state S from every
+// state; no completed operation that may follow it is possible in S, unless it overwrites too; and no other unknown
+// operation changes S, unless it overwrites too. In any legal order that contains the write, the write and the
+// following unknown operations that preserve S are then followed by an overwrite or by nothing, so the order is equally
+// legal without them. A del that returned `true`, or a failed cas, may have observed the write without reading its
+// value. Such an operation is possible in S, so the write is kept.
 import type { Operation } from './operation.js'
 import { outputOf, OVERWRITES } from './effects.js'
 import type { LinearizabilityModel } from './model.js'
@@ -17,7 +17,7 @@ interface WriteSurroundings<Input, Output> {
   readonly optional: OptionalOperations<Input, Output>
 }
 
-/** Whether class `number` of the optional operations can be left out. Always false if it doesn't overwrite. */
+/** Returns whether optional class `number` can be skipped. Always false if the class doesn't overwrite. */
 export function isUnseenWrite<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   { observers, optional }: WriteSurroundings<Input, Output>,
@@ -38,7 +38,7 @@ export function isUnseenWrite<State, Input, Output>(
   return true
 }
 
-/** Equal by the model's own `equal`, or structurally. */
+/** Compares two states with the model's `equal`, or structurally if it has none. */
 export function areSame<State>(
   model: Pick<LinearizabilityModel<State, never, never>, 'equal'>,
   a: State,

@@ -1,4 +1,4 @@
-// The end of a run, whatever was simulated: every call settles, all replicas agree, and every node stops.
+// The final checks of every run: every call settles, all replicas agree, and every node stops.
 import { isDeepStrictEqual } from 'node:util'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -15,13 +15,13 @@ export async function settleCalls<Command, Result, SM extends StateMachine<Comma
   cluster.changes.checkSettled()
 }
 
-/** Every node that is up applies everything that is committed, and all reach the same state. */
+/** Checks that every running node applies all committed entries, and that all of them reach the same state. */
 export async function expectAgreement<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   { withinMs, query }: { withinMs: number; query: (stateMachine: SM) => unknown },
 ): Promise<void> {
   const { committed } = cluster.invariants
-  // Members that were removed while a disk was lost may have left too few to tell the others what is committed.
+  // If members were removed while a disk was lost, too few may remain to propagate the commit index.
   if (!canGoOn(cluster, cluster.soundIds)) return cluster.coverage.count('liveness.needsOthers')
   const isBehind = (): boolean => {
     return cluster.processes.some((process) => {
@@ -45,7 +45,7 @@ export async function expectAgreement<Command, Result, SM extends StateMachine<C
   }
 }
 
-/** Stops every node gracefully. Each must stop within a bound. */
+/** Stops every node gracefully. Each must stop within a time limit. */
 export async function stopAll<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
 ): Promise<void> {

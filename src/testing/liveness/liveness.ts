@@ -1,5 +1,5 @@
-// After the faults the cluster must work again. Within ten election timeouts every healed node accepts writes and answers
-// linearizable reads, and leadership hardly moves. First only a random quorum is healed, then all nodes.
+// Checks that the cluster recovers once the faults end. Within ten election timeouts every healed node must accept
+// writes and serve linearizable reads, with few leader changes. First only a random quorum is healed, then all nodes.
 import type { NodeId } from '../../core/types.js'
 import type { Caller, CallerAction } from '../cluster/caller.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -9,41 +9,43 @@ import type { StateMachine } from '../../interfaces/state-machine.js'
 import { canGoOn, isMember, whileUnchanged } from '../cluster/quorum-view.js'
 import { CALM_LINKS } from '../world/link-faults.js'
 
-/** What a cluster must do after the faults. */
+/** The recovery targets that a cluster must meet after the faults. */
 interface LivenessPace {
-  /** Election timeouts within which healed nodes must serve. */
+  /** Number of election timeouts within which healed nodes must serve calls. */
   readonly timeouts: number
-  /** Number of writes, and of reads, that each healed node must answer in that time. */
+  /** Number of writes, and of reads, that each healed node must complete in that time. */
   readonly callsPerNode: number
-  /** Deadline of each call, in election timeouts. A failed call is repeated. */
+  /** Timeout of each call, in election timeouts. A failed call is retried. */
   readonly callTimeouts: number
-  /** Maximum number of changes of leader meanwhile. */
+  /** Maximum number of leader changes during recovery. */
   readonly maxLeaderChanges: number
 }
 
-/** For calm disks and links. */
+/** Targets for healthy disks and links. */
 const CALM_PACE: LivenessPace = { timeouts: 10, callsPerNode: 3, callTimeouts: 2, maxLeaderChanges: 2 }
 
-/** For disks on which each write takes longer than an election timeout, on all nodes and permanently (H125). */
+/**
+ * Targets for a cluster in which every write, on every node, permanently takes longer than an election timeout (H125).
+ */
 export const SLOW_DISKS_PACE: LivenessPace = { timeouts: 100, callsPerNode: 1, callTimeouts: 30, maxLeaderChanges: 6 }
 
-/** Client number of these calls. */
+/** Client number used for the liveness calls. */
 const LIVENESS_CLIENT = -1
 
 export interface LivenessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly cluster: Cluster<Command, Result, SM>
   readonly caller: Caller<Command, Result, SM>
   readonly electionTimeoutMs: number
-  /** The next write. Null for none, so that only the workload changes the user's state machine. */
+  /** Creates the next write. Null to skip writes, so that only the workload modifies the user's state machine. */
   readonly nextWrite: (() => CallerAction<Command, SM>) | null
   readonly query: (stateMachine: SM) => unknown
   /** The nodes that must serve. @defaultValue all */
   readonly nodes?: readonly NodeId[] | undefined
-  /** @defaultValue the pace for calm disks */
+  /** @defaultValue the targets for healthy disks */
   readonly pace?: LivenessPace | undefined
 }
 
-/** Ends every fault: all links and disks are calm, and every process runs. */
+/** Clears every fault: makes all links and disks healthy, and gets every process running. */
 export function healAll<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
 ): void {
@@ -52,7 +54,7 @@ export function healAll<Command, Result, SM extends StateMachine<Command, Result
   for (const process of cluster.processes) heal(process)
 }
 
-/** Lets the process run with a calm disk, whatever its state. */
+/** Gets the process running on a healthy disk, whatever state it was in. */
 export function heal<Command, Result, SM extends StateMachine<Command, Result>>(
   process: SimulatedProcess<Command, Result, SM>,
 ): void {
@@ -64,7 +66,7 @@ export function heal<Command, Result, SM extends StateMachine<Command, Result>>(
   process.start()
 }
 
-/** Runs until every healed node serves, or fails the run. */
+/** Runs until every healed node serves calls, or else reports a violation. */
 export async function expectLiveness<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {
@@ -80,7 +82,7 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   await everyNodeServes(options, { what: 'its writes and linearizable reads', boundMs, actions: calls() })
   if (invariants.violation !== null) return
   const changes = invariants.leaderChanges - leadersBefore
-  // A leader that isn't in the configuration any more hands over.
+  // A leader that has been removed from the configuration transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
   if (changes > pace.maxLeaderChanges + reconfigured)
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
@@ -89,10 +91,10 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   await everyNodeServes(options, { what: `a local read at ${known}`, boundMs, actions: [catchUp] })
 }
 
-/** Longer than one range of entries and its answer take with calm links and disks. */
+/** Upper bound on the round trip of one range of entries, with healthy links and disks. */
 const MS_PER_RANGE = 6
 
-/** Longest time to send the whole log, range by range, to a node that holds none of it. */
+/** Returns an upper bound on the time to replicate the whole log, range by range, to an empty node. */
 function catchUpMs<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
 ): number {
@@ -100,12 +102,12 @@ function catchUpMs<Command, Result, SM extends StateMachine<Command, Result>>(
   return MS_PER_RANGE * Math.ceil(entries / cluster.appendEntries)
 }
 
-/** Election timeouts within which a membership change must end when all nodes run. */
+/** Number of election timeouts within which a membership change must finish when all nodes are running. */
 const SETTLE_TIMEOUTS = 40
 
 /**
- * With all nodes healed and no new requests, every listed node must have been added, and an open membership change must
- * end and leave no joint configuration.
+ * Checks that, with all nodes healed and no new requests, every node in the bootstrap list gets added, and any pending
+ * membership change finishes without leaving a joint configuration.
  */
 export async function expectSettledMembership<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
@@ -119,13 +121,13 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
     return inForce !== null && inForce.configuration.votersOutgoing.length === 0 && held?.isChanging === false
   }
   await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, isSettled)
-  // A change that was appended before a disk was lost may need the node with that disk. Then nothing can be committed.
+  // A change appended before a disk was lost may need that node for a quorum, in which case nothing can commit.
   if (isSettled() || !canGoOn(cluster, cluster.soundIds)) return
   const states = cluster.processes.map(describe).join(', ')
   cluster.invariants.fail('liveness', `no liveness: a change of the membership does not end: ${states}`)
 }
 
-/** The founder adds every listed node, however often it died meanwhile. */
+/** Checks that the bootstrapping node adds every listed node, however often it crashed along the way. */
 async function expectFounded<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   electionTimeoutMs: number,
@@ -139,7 +141,7 @@ async function expectFounded<Command, Result, SM extends StateMachine<Command, R
 interface Expectation<Command, SM> {
   readonly what: string
   readonly boundMs: number
-  /** The calls that each node must answer, one after the other. A failed one is repeated. Null is left out. */
+  /** The calls that each node must complete, in sequence. Failed calls are retried, and null items are skipped. */
   readonly actions: readonly (CallerAction<Command, SM> | null)[]
 }
 
@@ -148,7 +150,7 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
   const { cluster, nodes = cluster.soundIds } = options
-  // A link that was clogged when it was healed is free only then.
+  // A link that was clogged when it was healed stays blocked until `clearAtMs`.
   const untilMs = cluster.network.clearAtMs + boundMs
   const waiting = new Set(nodes)
   let isOver = false
@@ -157,7 +159,7 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
       serve(options, process, actions, { onServed: () => waiting.delete(process.id), isOver: () => isOver })
   }
   const members = whileUnchanged(cluster, () => nodes.filter((id) => isMember(cluster, id)))
-  // A change that was under way may have added nodes that stay broken. Then these nodes alone can't work.
+  // An in-progress change may have added nodes that stay broken, leaving the healed nodes without a quorum.
   const suffice = whileUnchanged(cluster, () => canGoOn(cluster, nodes))
   const isDone = (): boolean => !members().some((id) => waiting.has(id)) || !suffice()
   await cluster.run(untilMs, isDone)
@@ -171,7 +173,7 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   )
 }
 
-/** Attempts on one node until each action succeeded once. */
+/** Retries the actions on one node until each has succeeded once. */
 function serve<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
   process: SimulatedProcess<Command, Result, SM>,

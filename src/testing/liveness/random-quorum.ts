@@ -1,5 +1,5 @@
-// The worst that may stay broken while a cluster must still work: only a random quorum is healed, and all other nodes
-// stay dead, paused or half connected permanently. Permanent one-way cuts reveal bugs that temporary faults would hide
+// The worst case in which a cluster must still work: only a random quorum is healed, and all other nodes stay dead,
+// paused or partially connected permanently. Permanent one-way partitions reveal bugs that temporary faults would hide
 // (H13).
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -9,7 +9,10 @@ import type { SimulationRandom } from '../base/prng.js'
 import { canGoOn } from '../cluster/quorum-view.js'
 import { CALM_LINKS } from '../world/link-faults.js'
 
-/** State of a node outside the quorum. A `mute` node hears the others but reaches none of them; a `deaf` one is the opposite. */
+/**
+ * Possible states of a node outside the quorum. A `mute` node can receive but not send, and a `deaf` one can send but
+ * not receive.
+ */
 const REMAINS = ['dead', 'paused', 'mute', 'deaf', 'isolated', 'diskHangs', 'diskFull'] as const
 
 type Remains = (typeof REMAINS)[number]
@@ -24,7 +27,7 @@ export function healRandomQuorum<Command, Result, SM extends StateMachine<Comman
   const smallest = sound.findIndex((_, last) => canGoOn(cluster, sound.slice(0, last + 1))) + 1
   const least = smallest === 0 ? sound.length : smallest
   const size = random.integer(least, Math.max(least, Math.min(sound.length, ids.length - 1)))
-  // A further node may hold a configuration that needs more nodes.
+  // An additional node may hold a configuration that requires a larger quorum.
   const enough = sound.findIndex((_, last) => last + 1 >= size && canGoOn(cluster, sound.slice(0, last + 1))) + 1
   const quorum = sound.slice(0, enough === 0 ? sound.length : enough)
   cluster.network.heal()

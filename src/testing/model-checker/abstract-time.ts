@@ -1,29 +1,35 @@
-// Time, abstracted away. The search lets a timer expire by moving a deadline or contact of the state into the past, and
-// `forgetTime` makes states equal that differ only in times. All clocks are frozen at NOW, except in models of leases:
-// there they advance together, a few steps per run, and promises are kept until they expire. The README says for each
-// field why safety loses nothing.
+// Abstracts time out of the model. The search expires a timer by moving a deadline or contact time into the past, and
+// normalizes time fields so that states that differ only in times are equal. All clocks are frozen at NOW, except in
+// lease models, where they advance together a few steps per run and promises are kept until they expire. The README
+// explains for each field why this is sound for safety.
 import type { CoreState } from '../../core/state.js'
 
-/** What every clock reads at the start, in ms. Without leases it never changes. */
+/** Initial value of every clock, in ms. Without leases, the clocks never advance. */
 export const NOW = 1_000
 export const ELECTION_TIMEOUT_MS = 100
 export const HEARTBEAT_INTERVAL_MS = 30
-/** One step of all clocks. A lease is an election timeout long, which is two steps, so that it may be halfway over. */
+/** Size of one clock step. A lease lasts one election timeout, or two steps, so that it can be half expired. */
 const TIME_STEP_MS: number = ELECTION_TIMEOUT_MS / 2
 
-/** The times of a state that are not forgotten. */
+/** Selects the time-related fields that normalization preserves. */
 export interface KeptTimes {
-  /** Whether a leader was heard. */
+  /** Preserve whether the node has heard from a leader. */
   readonly contact: boolean
-  /** Promises to a leader, and the leader's view of them. Clients read by lease all the time. */
+  /** Preserve lease promises and the leader's view of them. Clients are assumed to issue lease reads continuously. */
   readonly leases: boolean
-  /** Which start of a peer was heard of last: an answer from before it may be of another program. */
+  /**
+   * Preserve each peer's latest known boot, because a response from an earlier boot may come from a different program
+   * version.
+   */
   readonly boots: boolean
-  /** Whether a peer has answered a heartbeat: only then do its heartbeats say that an entry of their term is committed. */
+  /**
+   * Preserve whether a peer has acknowledged a heartbeat. Only then do heartbeats to it report that an entry of their
+   * term is committed.
+   */
   readonly echoes: boolean
 }
 
-/** Makes all times equal on which only timers and freshness depend. */
+/** Normalizes all time fields that affect only timers and freshness. */
 export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   const { now } = state
   state.wallTime = 0
@@ -38,7 +44,7 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   state.prng = 1
   state.electionDeadline = now + 2 * ELECTION_TIMEOUT_MS
   state.heartbeatDeadline = now + HEARTBEAT_INTERVAL_MS
-  // News of a commit always waits, for a heartbeat that may be due at any time.
+  // A commit broadcast is always deferred to the next heartbeat, which may be due at any time.
   state.burstAfter = Number.NEGATIVE_INFINITY
   state.committedAt = now
   state.newsDeadline = Number.POSITIVE_INFINITY
@@ -68,7 +74,7 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   }
 }
 
-/** Drops expired promises. A message that was sent a lease ago promises nothing any more. */
+/** Drops expired lease promises. A message sent more than one lease ago no longer promises anything. */
 function forgetLeases(state: CoreState, isKept: boolean): void {
   if (state.promisedUntil <= state.now) state.promisedUntil = Number.NEGATIVE_INFINITY
   state.leaseWantedUntil = isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
@@ -79,40 +85,40 @@ export function passTime(state: CoreState): void {
   state.now += TIME_STEP_MS
 }
 
-/** How often the clocks have advanced since the beginning. */
+/** Returns the number of clock steps since the start. */
 export function stepsPassed({ now }: CoreState): number {
   return (now - NOW) / TIME_STEP_MS
 }
 
-/** The election timeout of a node that doesn't lead is over. */
+/** Expires the election timer of a non-leader. */
 export function expireElectionTimer(state: CoreState): void {
   state.electionDeadline = state.now
   state.leaderContactAt = Number.NEGATIVE_INFINITY
 }
 
-/** A leader heard nobody for an election timeout. */
+/** Simulates a leader hearing from no peer for an election timeout. */
 export function expireQuorumContact(state: CoreState): void {
   state.quorumCheckSince = state.now - ELECTION_TIMEOUT_MS
   for (const progress of state.progress.values()) progress.contactAt = null
 }
 
-/** The next heartbeat is due. */
+/** Makes the next heartbeat due. */
 export function expireHeartbeat(state: CoreState): void {
   state.heartbeatDeadline = state.now
 }
 
-/** Handing over took an election timeout. */
+/** Simulates a leadership transfer that has lasted an election timeout. */
 export function expireTransfer(state: CoreState): void {
   if (state.transfer === null) return
   state.transfer = { ...state.transfer, startedAt: state.now - ELECTION_TIMEOUT_MS }
 }
 
-/** The leader was last heard from too long ago to be defended. */
+/** Ages the last leader contact, so that leader stickiness no longer applies. */
 export function expireLeaderContact(state: CoreState): void {
   state.leaderContactAt = Number.NEGATIVE_INFINITY
 }
 
-/** Nothing was heard of what is in flight to any peer for a heartbeat interval. */
+/** Simulates a heartbeat interval with no response to in-flight messages from any peer. */
 export function expireWaits(state: CoreState): void {
   for (const progress of state.progress.values()) progress.waitingSince = state.now - HEARTBEAT_INTERVAL_MS
 }

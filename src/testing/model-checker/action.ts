@@ -1,4 +1,4 @@
-// The actions that can happen to one node. Each has a number, its code, so that the path to millions of states fits in
+// The actions that can happen to one node. Each has a numeric code, so that the paths to millions of states fit in
 // memory.
 import type { Packet } from './packet.js'
 
@@ -22,7 +22,7 @@ export type LocalAction =
   | 'timePasses'
   | 'putBack'
 
-/** By number. */
+/** The local actions, in code order. */
 const LOCAL_ACTIONS: readonly LocalAction[] = [
   'electionTimeout',
   'quorumLost',
@@ -45,20 +45,23 @@ const LOCAL_ACTIONS: readonly LocalAction[] = [
 ]
 
 /**
- * Maximum number of values of a parameter: ids of reads from 1 on, positions of nodes, positions of changes and of
- * earlier disks.
+ * Maximum number of values of an action's parameter: a read id (from 1), or the position of a node, a change or an
+ * earlier disk.
  */
 export const PARAMETERS = 16
 
-/** Codes of deliveries begin here; those of local actions are lower. */
+/** First code of a delivery. Local actions have lower codes. */
 export const FIRST_DELIVERY: number = LOCAL_ACTIONS.length * PARAMETERS
 
-/** @param parameter - the id of a read, the node that leadership is handed to, which change, or which earlier disk; 0 for the others */
+/**
+ * @param parameter - the read id, the transfer target, or the position of the change or earlier disk; 0 for other
+ * actions
+ */
 export function localCode(action: LocalAction, parameter = 0): number {
   return LOCAL_ACTIONS.indexOf(action) * PARAMETERS + parameter
 }
 
-/** What happens by a local code; undefined for a delivery. */
+/** Decodes the code of a local action. Returns undefined for a delivery. */
 export function localActionOf(code: number): { readonly action: LocalAction; readonly parameter: number } | undefined {
   const action = LOCAL_ACTIONS[Math.floor(code / PARAMETERS)]
   return action === undefined ? undefined : { action, parameter: code % PARAMETERS }
@@ -69,7 +72,10 @@ export type Action =
   | {
       readonly type: 'deliver'
       readonly packet: Packet
-      /** After a wait: a leader was heard too long ago, or a heartbeat interval passed without an answer. */
+      /**
+       * Whether the delivery follows a delay: the leader contact has expired, or a heartbeat interval passed without a
+       * response.
+       */
       readonly isLate: boolean
     }
 
@@ -94,7 +100,7 @@ const IN_WORDS: Readonly<Record<LocalAction, string>> = {
   putBack: ' crashes, and restarts with an earlier state of its disk',
 }
 
-/** In words, beginning with the node's name. */
+/** Returns a description of the action, starting with the node's name. */
 export function localActionText(node: string, action: LocalAction): string {
   return `${node}${IN_WORDS[action]}`
 }

@@ -1,13 +1,14 @@
-// The hash of a cluster, independent of the names of its nodes. For each permutation it is the exclusive or of the hashes of all
-// parts. One of these is chosen in a way that doesn't depend on which of the renamed clusters was found first.
+// Computes a canonical hash of a cluster, independent of node names. For each permutation, the hash is the XOR of the
+// hashes of all parts. One permutation is chosen in a way that doesn't depend on which of the equivalent clusters was
+// found first.
 import { HASH_WORDS, type HashTable } from './symmetry.js'
 
-/** A cluster as numbers of interned things. */
+/** A cluster state, represented by the ids of its interned parts. */
 export interface Cluster {
   /** State of each node. */
   readonly nodes: readonly number[]
   readonly history: number
-  /** Each packet once, in any order. */
+  /** The distinct packets in the network, in any order. */
   readonly packets: readonly number[]
 }
 
@@ -19,13 +20,13 @@ interface Hashes {
 }
 
 export class Canonical {
-  /** The hash of the last cluster. */
+  /** The hash of the most recently hashed cluster. */
   readonly words: Uint32Array<ArrayBuffer> = new Uint32Array(HASH_WORDS)
   readonly #hashes: Hashes
   readonly #candidate = new Uint32Array(HASH_WORDS)
-  /** By permutation: one word for the nodes. */
+  /** One word of the nodes' hash for each permutation. */
   readonly #nodeWords: Uint32Array<ArrayBuffer>
-  /** By permutation: the hash of the packets of `base`, once it is known. */
+  /** Cached hash of the base packets for each permutation. */
   readonly #baseWords: Uint32Array<ArrayBuffer>
   readonly #isBaseKnown: boolean[] = []
   #base: readonly number[] = []
@@ -36,13 +37,13 @@ export class Canonical {
     this.#baseWords = new Uint32Array(hashes.permutations.length * HASH_WORDS)
   }
 
-  /** Prepares for many clusters that begin with these packets. Their part of the hash is computed once. */
+  /** Sets the packets that many upcoming clusters start with, so that their part of the hash is computed only once. */
   begin(packets: readonly number[]): void {
     this.#base = packets
     this.#isBaseKnown.length = 0
   }
 
-  /** Leaves the hash in `words`. @param extendsBase - the first packets are those of `begin` */
+  /** Hashes the cluster into `words`. @param extendsBase - whether its packets start with those passed to `begin` */
   hash(cluster: Cluster, extendsBase = false): void {
     // One word of the nodes' hash chooses the permutation. The whole cluster is compared only if there is a tie.
     const smallest = this.#smallestNodesWord(cluster)

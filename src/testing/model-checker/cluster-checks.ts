@@ -1,4 +1,4 @@
-// The invariants over all nodes, checked after each step for what the step changed, and the history that they need.
+// The cross-node invariants, checked incrementally after each step, and the history that they need.
 import { hasQuorum } from '../../core/quorum.js'
 import type { Term } from '../../core/types.js'
 import { quorumSets } from './configurations.js'
@@ -17,19 +17,19 @@ import { LEASED_READ } from './node-run.js'
 import { hasOldDisk, type NodeFacts, type Tables, type Transition } from './tables.js'
 import { versionMismatch } from './version-checks.js'
 
-/** What a step did besides changing one node. */
+/** The effects of a step, other than the change to one node's state. */
 interface StepDone {
   /** Position of the node that stepped. */
   readonly node: number
   readonly transition: Transition
   readonly isCrash: boolean
-  /** A membership change was requested. */
+  /** Whether the step requested a membership change. */
   readonly isChange: boolean
-  /** Id of a read that was asked; 0 for none. */
+  /** Id of the read that the step requested; 0 if none. */
   readonly read: number
 }
 
-/** Thrown if an invariant over all nodes is broken. */
+/** Thrown when a cross-node invariant is violated. */
 class Violation extends Error {
   readonly broken: Broken
 
@@ -43,7 +43,7 @@ export class ClusterChecks {
   readonly #tables: Tables
   readonly #ignores: readonly Invariant[]
   readonly #admits: SecondFailure | undefined
-  /** For each pair of logs, the index up to which they must agree but don't; 0 if they do. */
+  /** Cached log matching result for each pair of logs: the first index at which they wrongly differ, or 0. */
   readonly #mismatches = new Map<string, number>()
 
   constructor(tables: Tables, ignores: readonly Invariant[] = [], admits?: SecondFailure) {
@@ -53,9 +53,10 @@ export class ClusterChecks {
   }
 
   /**
-   * The history after a step that led to `nodes`, by number. Null if the run is left out: an old disk met a second failure.
-   * @param nodes - number of the state of each node, after the step
-   * @param packets - what was in the network before it
+   * Checks a step and returns the id of the resulting history, or the violation. Returns null if the run is pruned
+   * because a disk rollback coincided with a second failure.
+   * @param nodes - state id of each node after the step
+   * @param packets - the packets in the network before the step
    */
   after(nodes: readonly number[], history: number, step: StepDone, packets: readonly number[]): number | Broken | null {
     const { transition } = step
@@ -73,7 +74,8 @@ export class ClusterChecks {
     const before = this.#tables.histories[number] as History
     const stepped = facts[step.node] as NodeFacts
     const leaders = leadersAfter(before, stepped, step.node)
-    // A forgotten acknowledgement may arrive when a later leader has committed another entry. Then that election is what counts.
+    // An acknowledgement from before a rollback may arrive after a later leader committed a different entry. In that
+    // case, check that election first.
     const mayCommitLate = step.transition.commits.length > 0 && facts.some(hasOldDisk)
     if (mayCommitLate && !this.#checkLeaders(facts, committedAfter(NO_HISTORY, stepped, step))) return null
     const committed = committedAfter(before, stepped, step)
@@ -95,7 +97,7 @@ export class ClusterChecks {
     return isSame ? number : this.#tables.history({ crashes, changes, leaders, committed, asked })
   }
 
-  /** Checks all leaders, and all nodes that a witness has seen leading. False if the run is left out. */
+  /** Checks completeness for all current leaders and all recorded leaderships. Returns false if the run is pruned. */
   #checkLeaders(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
     let areComplete = true
     for (const node of facts) {
@@ -108,7 +110,10 @@ export class ClusterChecks {
     return areComplete
   }
 
-  /** The leader of a term holds everything that was committed in an earlier one. False if a second failure took that from it. */
+  /**
+   * Checks that a leader holds every entry committed in an earlier term. Returns false if a second failure explains a
+   * missing entry.
+   */
   #checkCompleteness(leader: Holder, facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): boolean {
     const { term, terms, state } = leader
     let isComplete = true
@@ -123,7 +128,9 @@ export class ClusterChecks {
     return isComplete
   }
 
-  /** As long as no disk went back, the quorum that committed an entry must hold it in its durable logs. */
+  /**
+   * Checks that, as long as no disk was rolled back, each committed entry is durable on the quorum that committed it.
+   */
   #checkQuorum(facts: readonly NodeFacts[], committed: readonly CommittedEntry[]): void {
     const invariant = 'committed is durable on a quorum'
     if (this.#ignores.includes(invariant)) return
@@ -138,7 +145,7 @@ export class ClusterChecks {
     })
   }
 
-  /** Two logs with an entry of the same index and term agree on everything before it. */
+  /** Checks that two logs with an entry of the same index and term agree on all preceding entries. */
   #checkMatching(one: NodeFacts, other: NodeFacts): void {
     const pair = `${one.log} ${other.log}`
     let mismatch = this.#mismatches.get(pair)
@@ -151,10 +158,10 @@ export class ClusterChecks {
     throw new Violation('log matching', detail)
   }
 
-  /** A node that campaigns must have the pre-votes of a quorum. Not checked if pre-votes aren't sent. */
+  /** Checks that a candidate has pre-votes from a quorum. Skipped in models that don't send pre-votes. */
   #checkPreVotes(candidate: NodeFacts, node: number, packets: readonly number[]): void {
     if (!this.#tables.hasPreVotes || candidate.state.core.persistedHardState.currentTerm === candidate.term) return
-    // A node that its leader told to campaign needs no pre-votes.
+    // A node that received TimeoutNow needs no pre-votes.
     const isTold = ({ to, message }: Packet): boolean => to === node && message.type === 'timeoutNow'
     if (packets.some((number) => isTold(this.#tables.packets[number] as Packet))) return
     const granted = new Set([nodeId(node)])
@@ -169,7 +176,7 @@ export class ClusterChecks {
   }
 }
 
-/** What two nodes committed at an index says the same version to both. */
+/** Checks that two nodes have committed the same state machine version at each index. */
 function checkVersions({ state: one }: NodeFacts, { state: other }: NodeFacts): void {
   const index = versionMismatch(one.core, other.core)
   if (index === 0) return
@@ -229,7 +236,7 @@ function askedAfter({ asked, committed }: History, { read, transition }: StepDon
   return after
 }
 
-/** The first index at which two logs differ before one at which they agree; 0 for none. */
+/** Returns the first index at which two logs differ although they agree at a later index; 0 if there is none. */
 function mismatchOf(one: readonly Term[], other: readonly Term[]): number {
   let first = 0
   for (let at = 0; at < Math.min(one.length, other.length); at++) {
@@ -240,7 +247,7 @@ function mismatchOf(one: readonly Term[], other: readonly Term[]): number {
   return 0
 }
 
-/** Whether more than half of the voters are among the holders. An empty set of voters needs none. */
+/** Returns whether more than half of the voters are among the holders. True for an empty set of voters. */
 function isMajority(voters: number, holders: number): boolean {
   return voters === 0 || 2 * sizeOf(voters & holders) > sizeOf(voters)
 }

@@ -1,5 +1,5 @@
-// The configurations of a model: the first one, the changes that may be asked for, and the renamings of nodes that
-// change neither. The core decides when a configuration takes effect.
+// The configurations of a model: the initial one, the changes that may be requested, and the node permutations that
+// preserve both. The core decides when a configuration takes effect.
 import { bootstrapConfiguration } from '../../core/configuration.js'
 import type { MembershipChange } from '../../core/membership-change.js'
 import type { LogTrail } from '../../core/log-trail.js'
@@ -9,13 +9,13 @@ import type { Configuration, Member, NodeId } from '../../core/types.js'
 import { type Model, nodeCount, nodeId, nodeNumber } from './model.js'
 import { type Permutation, permutationsOf } from './symmetry.js'
 
-/** A configuration and the index of its entry; 0 for the first one. */
+/** A configuration and the index of its entry; 0 for the initial configuration. */
 export type HeldConfiguration = LogTrail['configurations'][number]
 
-/** What a node is called in a text. */
+/** Maps a node id to its name in a text representation. */
 export type NameOf = (id: NodeId) => string
 
-/** The configuration before the first entry: voters, then learners. */
+/** Returns the configuration before the first entry: voters, then learners. */
 export function initialConfiguration(model: Model): Configuration {
   const specs = Array.from({ length: nodeCount(model) }, (_, node) => {
     const id = nodeId(node)
@@ -24,17 +24,17 @@ export function initialConfiguration(model: Model): Configuration {
   return bootstrapConfiguration(specs)
 }
 
-/** These voters and nobody else. @param voters - positions of nodes */
+/** Returns a configuration with exactly these voters. @param voters - node positions */
 export function configurationOf(voters: readonly number[]): Configuration {
   return bootstrapConfiguration(voters.map((node) => ({ id: nodeId(node), address: nodeId(node) })))
 }
 
-/** What a client asks for. */
+/** Returns the membership change that makes these nodes the only voters. */
 export function changeTo(voters: readonly number[]): MembershipChange {
   return { type: 'set', members: configurationOf(voters).members }
 }
 
-/** A key that is equal for equal configurations. */
+/** Returns a key that is equal for equal configurations. */
 export function configurationText(configuration: Configuration, name: NameOf): string {
   const { members, votersOutgoing } = configuration
   const incoming = members.map((member) => memberText(member, name)).sort()
@@ -42,7 +42,7 @@ export function configurationText(configuration: Configuration, name: NameOf): s
   return `{${incoming.join(' ')}${outgoing.length === 0 ? '' : ` from ${outgoing.join(' ')}`}${versionText(configuration)}}`
 }
 
-/** Nothing for the first one. */
+/** Formats the state machine version; empty for version 1. */
 function versionText(configuration: Configuration): string {
   const version = stateVersionOf(configuration)
   return version === 1 ? '' : ` v${version}`
@@ -52,7 +52,7 @@ function memberText({ id, suffrage, addedAt }: Member, name: NameOf): string {
   return `${name(id)}${suffrage === 'learner' ? '?' : ''}${addedAt === undefined ? '' : `@${addedAt}`}`
 }
 
-/** The configurations of entries, each with its index. The first one is left out. */
+/** Formats the configuration entries with their indexes, omitting the initial configuration. */
 export function configurationsText(held: readonly HeldConfiguration[], name: NameOf): string {
   let text = ''
   for (const { index, configuration } of held) {
@@ -61,15 +61,15 @@ export function configurationsText(held: readonly HeldConfiguration[], name: Nam
   return text
 }
 
-/** Its halves as sets of positions. */
+/** Returns both halves of a quorum as bit sets of node positions. */
 export function quorumSets({ incoming, outgoing }: Quorum): { readonly incoming: number; readonly outgoing: number } {
   const setOf = (ids: readonly NodeId[]): number => ids.reduce((set, id) => set | (1 << nodeNumber(id)), 0)
   return { incoming: setOf(incoming), outgoing: setOf(outgoing) }
 }
 
 /**
- * The renamings that don't change a model: voters stay voters, learners stay learners, and the sets of possible changes and of
- * candidates stay the same. The identity comes first.
+ * Returns the permutations that leave a model unchanged: voters stay voters, learners stay learners, and the sets of
+ * possible changes and of candidates stay the same. The identity comes first.
  */
 export function symmetriesOf(model: Model): readonly Permutation[] {
   const { voters, changes, candidates, snapshotters, oldDisks, start } = model

@@ -1,5 +1,6 @@
-// The finished and open writes of a node as plain data, by the rules of the driver's LogWriter. There is one write at a time. What
-// comes meanwhile is merged into the next one. Answers wait for their own write and all earlier ones.
+// Models a node's completed and pending writes as plain data, following the rules of the driver's LogWriter. One write
+// is in flight at a time, and later changes are merged into the next one. A response waits for its own write and all
+// earlier ones.
 import { assert } from '../../core/assert.js'
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import type { Envelope } from '../../core/messages.js'
@@ -9,48 +10,50 @@ import type { HeldConfiguration } from './configurations.js'
 
 export interface Snapshot {
   readonly meta: SnapshotMeta
-  /** Of all entries that it holds, from index 1 on. */
+  /** Terms of all entries that the snapshot covers, starting at index 1. */
   readonly terms: readonly Term[]
 }
 
-/** One write, merged from one Output or several; never changed once made. */
+/** One immutable write, merged from one or more Outputs. */
 export interface PendingWrite {
   readonly hardState: HardState | null
   /** Index of the first entry; 0 if there is none. */
   readonly first: LogIndex
   readonly terms: readonly Term[]
-  /** Which of the entries are configurations; in index order. */
+  /** The configuration entries of the write, in index order. */
   readonly configurations: readonly HeldConfiguration[]
   readonly epoch: number
   /** Longest lease promise; undefined if there is none. */
   readonly leasePromiseMs?: number | undefined
-  /** Messages that leave when it is durable. */
+  /** Messages to send once the write is durable. */
   readonly waiting: readonly Envelope[]
 }
 
 export interface Disk {
   readonly hardState: HardState
-  /** Longest lease ever promised, in ms. It is durable before the promise leaves. */
+  /** Longest lease ever promised, in ms. It is persisted before the promise is sent. */
   readonly leasePromiseMs: number
   /** The newest snapshot; null for none. */
   readonly snapshot: Snapshot | null
   /** The log begins after this index: 0, or the last entry that was compacted or replaced by a snapshot. */
   readonly baseIndex: LogIndex
-  /** Terms of the durable entries, from index 1 on. Up to the base they represent the state of the state machine. */
+  /**
+   * Terms of the durable entries, starting at index 1. Those up to the base index represent the state machine's state.
+   */
   readonly terms: readonly Term[]
-  /** Which of them are configurations; in index order. */
+  /** The durable configuration entries, in index order. */
   readonly configurations: readonly HeldConfiguration[]
-  /** The write under way. */
+  /** The in-flight write. */
   readonly running: PendingWrite | null
   /** The next write; null if there is nothing to write. */
   readonly next: PendingWrite | null
-  /** A snapshot that is replacing the log now. A crash forgets that. */
+  /** The snapshot being installed. A crash aborts the install. */
   readonly installing: Snapshot | null
-  /** Whether it replaces a disk that was lost. */
+  /** Whether this disk replaces one that was lost. */
   readonly isWiped: boolean
 }
 
-/** Decides whether the answers of an Output must wait. A seeded bug replaces it. */
+/** Decides whether the responses in an Output must wait for the disk. A seeded bug can replace it. */
 export type AnswersWait = (position: {
   readonly writes: boolean
   readonly hasEarlierWrites: boolean
@@ -72,14 +75,17 @@ export const EMPTY_DISK: Disk = {
   isWiped: false,
 }
 
-/** The disk of a node that lost its disk. */
+/** The empty disk of a node after a wipe. */
 export const WIPED_DISK: Disk = { ...EMPTY_DISK, isWiped: true }
 
 const NOTHING: PendingWrite = { hardState: null, first: 0, terms: [], configurations: [], epoch: 0, waiting: [] }
 
 type Handed = Pick<Output, 'append' | 'hardState' | 'messagesAfterPersist' | 'leasePromiseMs'>
 
-/** Takes the writes of an Output, a promise first. Returns the messages that may leave at once. */
+/**
+ * Submits the writes of an Output, starting with any lease promise. Returns the new disk and the messages that may be
+ * sent immediately.
+ */
 export function submit(
   before: Disk,
   output: Handed,
@@ -106,14 +112,17 @@ function submitPromise(disk: Disk, leasePromiseMs: number): Disk {
   return disk.running === null ? { ...disk, running: write } : { ...disk, next: write }
 }
 
-/** The write under way is durable, and the next one begins. Returns it, with what may leave now. */
+/**
+ * Completes the in-flight write and starts the next one. Returns the completed write, whose waiting messages may now be
+ * sent.
+ */
 export function complete(disk: Disk): { readonly disk: Disk; readonly write: PendingWrite } {
   const { running: write } = disk
   assert(write !== null, 'a write is under way')
   return { disk: { ...durable(disk, write), running: disk.next, next: null }, write }
 }
 
-/** The disk after a crash. The write under way is there as a whole or not at all, as LogStore promises. */
+/** Returns the disk after a crash. The in-flight write is kept or lost atomically, as LogStore guarantees. */
 export function afterCrash(disk: Disk, survives: boolean): Disk {
   const kept = survives && disk.running !== null ? durable(disk, disk.running) : disk
   return { ...kept, running: null, next: null, installing: null }
@@ -136,7 +145,7 @@ function durable(disk: Disk, write: PendingWrite): Disk {
   }
 }
 
-/** A later run of entries replaces what it overlaps, as in the store. */
+/** Merges an Output into a write. Newer entries replace those they overlap, as in the store. */
 function merge(write: PendingWrite, { append, hardState }: Pick<Output, 'append' | 'hardState'>): PendingWrite {
   const merged = { ...write, hardState: hardState ?? write.hardState }
   if (append === undefined) return merged

@@ -1,5 +1,5 @@
-// What may happen to a node, and its state afterwards: a step of its core, or a crash and the recovery from its disk. Only this file
-// and node-run.ts run the core.
+// Defines the actions available to a node and the resulting state: a step of its core, or a crash and recovery from its
+// disk. Only this file and node-run.ts run the core.
 import { assert, InvariantViolation } from '../../core/assert.js'
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { RaftCore } from '../../core/raft-core.js'
@@ -29,7 +29,7 @@ export class Environment {
   readonly model: Model
   readonly #rules: Rules
   readonly #guard: Partial<RemovedGuard>
-  /** The configuration that all nodes begin with; null if one of them creates the cluster. */
+  /** The initial configuration of all nodes; null if one of them bootstraps the cluster. */
   readonly #configuration: Configuration | null
 
   constructor(model: Model, guard: RemovedGuard | null = null) {
@@ -39,7 +39,7 @@ export class Environment {
     this.#configuration = model.start.type === 'unfounded' ? null : initialConfiguration(model)
   }
 
-  /** A node that starts with the disk that the model gives it, or with an empty one. */
+  /** Returns a node's initial state, with the disk that the model specifies or an empty one. */
   initial(node: number): NodeState {
     const { start } = this.model
     const disk = 'disks' in start ? start.disks[node] : undefined
@@ -52,7 +52,10 @@ export class Environment {
     })
   }
 
-  /** Codes of the local actions that are possible in this state. Crashes and the like only as long as the run has some left. */
+  /**
+   * Returns the codes of the local actions enabled in this state. Crashes and similar actions are also subject to the
+   * run's budget.
+   */
   localActions({ node, core, disk, witness }: NodeState): readonly number[] {
     const { maxTerm, maxEntries, crashes, reads, heartbeats, preVote, candidates, programs } = this.model
     const actions: LocalAction[] = []
@@ -83,7 +86,10 @@ export class Environment {
     return [...actions.map((action) => localCode(action)), ...this.#asked(core), ...putBacks]
   }
 
-  /** Whether all other stores are empty, as at the beginning. A node that lost its disk meets others that aren't. */
+  /**
+   * Returns whether the node may bootstrap, which requires all other stores to be empty. A wiped node would find
+   * non-empty peers.
+   */
   #mayFound(node: number, { log }: CoreState, { isWiped }: disks.Disk): boolean {
     return this.model.start.type === 'unfounded' && node === 0 && !isWiped && log.configurations.length === 0
   }
@@ -92,7 +98,7 @@ export class Environment {
     return this.model.snapshotters.includes(node) && installing === null && lastApplied > snapshotIndex
   }
 
-  /** What clients may ask a leader for, besides commands. */
+  /** Returns the codes of the transfers and membership changes that clients may request from a leader. */
   #asked({ role, transfer, change, quorum, leaderId }: CoreState): readonly number[] {
     const { transfers, changes } = this.model
     if (role !== 'leader' || transfer !== null) return []
@@ -102,16 +108,16 @@ export class Environment {
   }
 
   /**
-   * The durable term of the receiver at or above which a packet is taken out of the network. If a removed guard changes
-   * what arrives, no packet is taken out, because the core might not ignore it then. Nor is one for a node whose
-   * durable term may fall.
+   * Returns the receiver's durable term at or above which the packet is removed from the network. No packet is removed
+   * if a removed guard alters incoming events, because the core might then not ignore it, or if the receiver's durable
+   * term may decrease.
    */
   deadFromTerm(packet: Packet): Term {
     const isKept = this.#guard.changeEvent !== undefined || this.model.oldDisks.includes(packet.to)
     return isKept ? Number.POSITIVE_INFINITY : deadFromTerm(packet)
   }
 
-  /** Whether a late delivery can differ from an immediate one. */
+  /** Returns whether a late delivery can have a different effect from an immediate one. */
   mayBeLate({ message }: Packet): boolean {
     const { type } = message
     if (type === 'heartbeatResponse') return this.model.resends
@@ -132,13 +138,16 @@ export class Environment {
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error
       const broken: Broken = { invariant: 'core assertion', detail: error.message }
-      // A node that stops itself does no harm, so nothing follows if its assertion isn't reported.
+      // A node that stops on an assertion does no harm, so an ignored assertion leads to no new state.
       return { state, sent: [], reads: [], commits: [], broken: isJudged(this.#guard, broken) ? broken : null }
     }
     return this.model.oldDisks.length === 0 ? run.result() : this.#witnessed(state, action, run.result())
   }
 
-  /** Records the step. One that is a second failure on top of an old disk doesn't happen. */
+  /**
+   * Records the step in the node's ghost state. A step that would be a second failure on top of a disk rollback is
+   * discarded.
+   */
   #witnessed(before: NodeState, action: Action, stepped: Stepped): Stepped {
     const { state: after, sent, broken } = stepped
     const received = action.type === 'deliver' ? action.packet : null
@@ -172,7 +181,7 @@ export class Environment {
     return unmoved(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, witness: witnessRestart(witness) }))
   }
 
-  /** @param moment - position among the earlier disks */
+  /** @param moment - index into the node's earlier disk states */
   #putBack({ node, boot, disk, witness, core: { now } }: NodeState, moment: number): Stepped {
     const earlier = recovered(witness.earlierDisks[moment] as disks.Disk)
     const life = { node, boot: this.#bootAfter(boot), now }
@@ -206,13 +215,13 @@ export class Environment {
     return { hardState, leasePromiseMs, ...log, lastIncludedIndex, configuration, configurationEntries, founding }
   }
 
-  /** The founder's disk lists it as the only member. */
+  /** Returns whether bootstrap is incomplete: the bootstrapping node's disk still lists it as the only member. */
   #isStillFounding(held: readonly HeldConfiguration[]): boolean {
     return this.#configuration === null && held.length === 1 && this.model.voters > 1
   }
 }
 
-/** The result of a step in which the node sends nothing. */
+/** Returns the result of a step that sends nothing. */
 function unmoved(state: NodeState): Stepped {
   return { state, sent: [], reads: [], commits: [], broken: null }
 }

@@ -1,5 +1,5 @@
-// The cluster in which all runs of a model begin: given disks, or a leader that all nodes follow. The real cores take the steps to
-// that state, as in every other run.
+// Builds the initial cluster of a model: the given disks, or a leader that all nodes follow. The real cores take the
+// steps to that state, as in any other run.
 import { assert } from '../../core/assert.js'
 import { type LocalAction, localCode } from './action.js'
 import type { Cluster } from './canonical.js'
@@ -9,7 +9,7 @@ import { NO_HISTORY } from './history.js'
 import { nodeCount } from './model.js'
 import type { NodeFacts, Tables } from './tables.js'
 
-/** @throws Error if no node leads in the end, or if an invariant is broken on the way */
+/** @throws Error if no leader is elected, or if an invariant is violated along the way */
 export function firstCluster(tables: Tables, environment: Environment, checks: ClusterChecks): Cluster {
   const { start } = environment.model
   const nodes = Array.from({ length: nodeCount(environment.model) }, (_, node) =>
@@ -26,7 +26,7 @@ export function firstCluster(tables: Tables, environment: Environment, checks: C
   return walk.cluster
 }
 
-/** One run in which nothing is lost: each packet is delivered once, in order, and each write ends at once. */
+/** A lossless run: each packet is delivered once and in order, and each write completes immediately. */
 class Walk {
   cluster: Cluster
   readonly #tables: Tables
@@ -38,7 +38,7 @@ class Walk {
     this.cluster = cluster
   }
 
-  /** Takes one step and nothing that follows. Returns the messages. */
+  /** Takes a single step without delivering its messages, and returns those messages. */
   step(node: number, code: number): number[] {
     const transition = this.#tables.transition(this.cluster.nodes[node] as number, code)
     const nodes = this.cluster.nodes.slice()
@@ -58,7 +58,7 @@ class Walk {
     return [...transition.sent]
   }
 
-  /** Acts, and then continues until nothing more follows. */
+  /** Takes an action, then runs until the cluster is quiescent. */
   act(node: number, action: LocalAction): void {
     let waiting = this.step(node, localCode(action))
     this.#persistAll(waiting)
@@ -68,7 +68,9 @@ class Walk {
     }
   }
 
-  /** Delivers only votes between the leader and the voters. What the leader sends afterwards stays in flight. */
+  /**
+   * Elects `leader` by delivering only the vote messages between it and `voters`. Its later messages stay in flight.
+   */
   elect(leader: number, voters: readonly number[]): void {
     const hasSay = (packet: number): boolean => voters.includes(this.#tables.receivers[packet] as number)
     const asked = this.step(leader, localCode('electionTimeout')).filter(hasSay)
@@ -81,7 +83,7 @@ class Walk {
     return this.step(this.#tables.receivers[packet] as number, this.#tables.deliveryCode(packet, false))
   }
 
-  /** Nothing that was sent arrives any more. */
+  /** Drops all packets in flight. */
   loseAll(): void {
     this.cluster = { ...this.cluster, packets: [] }
   }

@@ -1,4 +1,5 @@
-// Open addressing over typed arrays: millions of keys without an object for each. Both double when they are full enough.
+// Open-addressing hash tables over typed arrays, which hold millions of keys without an object per key. Both double in
+// size at the maximum load.
 
 /** Fraction of the slots that may be in use. */
 const MAX_LOAD = 0.6
@@ -18,7 +19,7 @@ export class VisitedSet {
     return this.#size
   }
 
-  /** Returns whether it is new. */
+  /** Adds a hash, and returns whether it was new. */
   add(first: number, second: number, third: number): boolean {
     if (this.#size >= (this.#mask + 1) * MAX_LOAD) this.#grow()
     // A slot of zeros is free; only one hash in 2^96 is all zeros.
@@ -51,7 +52,7 @@ export class VisitedSet {
   }
 }
 
-/** Map from a pair of numbers, both not negative, to a number. */
+/** A map from a pair of non-negative integers to an integer. */
 export class PairMap {
   #left: Int32Array<ArrayBuffer>
   #right: Int32Array<ArrayBuffer>
@@ -106,7 +107,7 @@ export class PairMap {
   }
 }
 
-/** Numbers, appended one by one. */
+/** A growable list of 32-bit integers. */
 export class NumberList {
   #numbers: Int32Array<ArrayBuffer> = new Int32Array(2 ** 12)
   #length = 0

@@ -1,5 +1,5 @@
-// What the invariants need and no node remembers: the leader of each term, what was ever committed and in which term, what each read
-// must see, and how many crashes there were. It is part of every state, and never changed once made.
+// History that the invariants need but no node stores: the leader of each term, every committed entry and its commit
+// term, the index that each read must observe, and the number of crashes. It is immutable and part of every state.
 import type { LogIndex, Term } from '../../core/types.js'
 import type { Permutation } from './symmetry.js'
 
@@ -7,27 +7,27 @@ export interface CommittedEntry {
   readonly term: Term
   /** Term of the leader that committed it. */
   readonly inTerm: Term
-  /** The quorum by which it was committed, as sets of positions: bit n is the node at position n. */
+  /** The quorum that committed the entry, as a bit set: bit n is the node at position n. */
   readonly incoming: number
-  /** Empty except in joint consensus. */
+  /** The outgoing half of that quorum; empty except in joint consensus. */
   readonly outgoing: number
 }
 
 export interface History {
   readonly crashes: number
-  /** Membership changes that were requested. */
+  /** Number of membership changes requested. */
   readonly changes: number
-  /** By term - 1: the position of the node that led it; -1 for nobody. */
+  /** Position of each term's leader, indexed by term - 1; -1 if the term had none. */
   readonly leaders: readonly number[]
-  /** By index - 1. */
+  /** The committed entries, indexed by log index - 1. */
   readonly committed: readonly CommittedEntry[]
-  /** By id - 1: the committed index when the read was asked; -1 once it is over. */
+  /** The commit index when each read was requested, indexed by read id - 1; -1 once the read has finished. */
   readonly asked: readonly LogIndex[]
 }
 
 export const NO_HISTORY: History = { crashes: 0, changes: 0, leaders: [], committed: [], asked: [] }
 
-/** A key that is equal for equal histories, after renaming the nodes. */
+/** Returns a key that is equal for equal histories, after applying the permutation. */
 export function historyText(history: History, permutation: Permutation): string {
   const { crashes, changes, leaders, committed, asked } = history
   const names = leaders.map((leader) => (leader < 0 ? '-' : String(permutation[leader]))).join('')

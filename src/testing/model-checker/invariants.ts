@@ -1,5 +1,5 @@
-// What must hold in every state and after every step: figure 3 of the paper, and rules for durability and reads. The checks of a
-// single node are here, those over all nodes in cluster-checks.ts.
+// The invariants of every state and step: figure 3 of the paper, plus rules for durability and reads. Single-node
+// checks are in this file, and cross-node checks in cluster-checks.ts.
 import type { CoreState } from '../../core/state.js'
 import type { Disk } from './disk.js'
 import type { NodeState } from './node-state.js'
@@ -8,9 +8,9 @@ import { messageText, type Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
 export type Invariant =
-  /** checkState and the other assertions within the core: the node stops. */
+  /** `checkState` or another assertion in the core failed, which stops the node. */
   | 'core assertion'
-  /** checkStep. */
+  /** The core's `checkStep` failed. */
   | 'a step changes what it may'
   | 'election safety'
   | 'log matching'
@@ -31,11 +31,11 @@ export type Invariant =
 
 export interface Broken {
   readonly invariant: Invariant
-  /** What was seen, in words. */
+  /** A description of the violation. */
   readonly detail: string
 }
 
-/** The durable term never falls, and the durable vote of a term never changes, also after crashes. */
+/** Checks that the durable term never decreases and the durable vote of a term never changes, even across crashes. */
 export function checkDisk(before: Disk, after: Disk): Broken | null {
   const { currentTerm, votedFor } = before.hardState
   const now = after.hardState
@@ -47,7 +47,10 @@ export function checkDisk(before: Disk, after: Disk): Broken | null {
   return { invariant: 'votes are never changed', detail }
 }
 
-/** The own vote, own entries and applied entries must be on the disk when the core counts them. */
+/**
+ * Checks that the node's vote, its entries and the applied entries are on disk whenever the core treats them as
+ * durable.
+ */
 export function checkDurable({ core, disk }: NodeState): Broken | null {
   const invariant = 'what the core takes for durable is durable'
   const { persistedHardState: held, persistedIndex } = core
@@ -67,14 +70,14 @@ export function checkDurable({ core, disk }: NodeState): Broken | null {
   return null
 }
 
-/** No promise leaves before it is durable, and no message of a term that a crash would undo. */
+/** Checks that no promise is sent before it is durable, and that no message carries a term that a crash would undo. */
 export function checkSent({ from, to, message }: Packet, { hardState, terms, leasePromiseMs }: Disk): Broken | null {
   const broken = (): Broken => ({ invariant: 'durable before sent', detail: messageText(message) })
   const { currentTerm, votedFor } = hardState
   if (message.type === 'preVote') return message.term - 1 <= currentTerm ? null : broken()
   if (message.type === 'preVoteResponse' && message.voteGranted) return null
   if (message.term > currentTerm) return broken()
-  // The write was merged with one of a later term. The promise is void then, and does no harm.
+  // The write was merged with one from a later term, so the promise is void and harmless.
   if (message.term < currentTerm) return null
   const votedForNumber = votedFor === null ? -1 : nodeNumber(votedFor)
   if (message.type === 'requestVote') return votedForNumber === from ? null : broken()
@@ -89,7 +92,7 @@ export function checkSent({ from, to, message }: Packet, { hardState, terms, lea
   return null
 }
 
-/** What a voter must not do with a request of a candidate (thesis §4.2.3 and §9.6). */
+/** Checks how a voter handles a candidate's pre-vote or vote request (thesis §4.2.3 and §9.6). */
 export function checkAsked(
   before: CoreState,
   after: CoreState,

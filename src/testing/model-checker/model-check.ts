@@ -1,10 +1,11 @@
-// `modelCheck`: every state of a small cluster of real cores, breadth-first. It is synchronous and has no time limit.
+// `modelCheck`: a breadth-first search of every state of a small cluster of real cores. It is synchronous and has no
+// time limit.
 import { oneOf } from '../../option-checks.js'
 import { guardNamed, removedGuardNames } from './removed-guards.js'
 import { MAX_NODES, type Model } from './model.js'
 import { Search, type SearchResult } from './search.js'
 
-/** What a search may include besides elections and replication. */
+/** Optional features that a search can include besides elections and replication. */
 export type ModelCheckFeature = 'preVote' | 'membership' | 'snapshot' | 'readIndex' | 'lease' | 'transfer' | 'versions'
 
 const FEATURES: readonly string[] = [
@@ -19,26 +20,29 @@ const FEATURES: readonly string[] = [
 
 /** Options of `modelCheck`. */
 export interface ModelCheckOptions {
-  /** 1 to 5. */
+  /** Number of voters, 1 to 5. */
   voters: number
-  /** No election starts for a term above this. */
+  /** Highest term for which an election may start. */
   maxTerm: number
-  /** A leader accepts no command when its log has this length. The no-op that opens each term may still be added. */
+  /** Log length at which a leader stops accepting commands. The no-op that opens each term may still be appended. */
   maxEntries: number
-  /** Number of crashes in one run, over all nodes. With crashes, writes take time and may be lost. @defaultValue 0 */
+  /**
+   * Maximum number of crashes in one run, across all nodes. With crashes, writes take time and may be lost.
+   * @defaultValue 0
+   */
   crashes?: number | undefined
   /**
-   * - `preVote`: pre-vote messages are sent, and voters stay loyal to their leader. Without it every pre-vote is
-   * granted.
+   * The features to include:
+   * - `preVote`: pre-vote messages are sent, and leader stickiness applies. Without it every pre-vote is granted.
    * - `readIndex`: one read on any node, and the heartbeats of its round.
-   * - `membership`: one change, in which one voter leaves, or all but one do, which needs joint consensus.
-   * - `snapshot`: any node takes a snapshot at any time, and compacts its log.
-   * - `transfer`: any leader hands over to any node, and may give up.
-   * - `lease`: voters promise time to their leader, all clocks take two steps of half a lease, and a node with a lease is asked to read
-   *   at any moment. With `readIndex`, that read also goes by lease if there is one.
-   * - `versions`: each node begins with a program that knows version 2 of the state machine. A crash brings back the
-   *   one that knows only version 1, and the next crash the one that knows version 2. Leaders raise the version as soon
-   *   as they may.
+   * - `membership`: one change, which removes either one voter or, through joint consensus, all but one.
+   * - `snapshot`: any node may take a snapshot at any time, and compacts its log.
+   * - `transfer`: any leader may transfer leadership to any node, and may abort the transfer.
+   * - `lease`: voters grant leases to their leader, all clocks take two steps of half a lease, and a node with a lease
+   *   may be asked to read at any moment. With `readIndex`, that read also uses the lease if there is one.
+   * - `versions`: each node starts with a program that supports version 2 of the state machine. A crash rolls it back
+   *   to one that supports only version 1, and the next crash upgrades it again. Leaders raise the version as soon as
+   *   they are allowed to.
    * @defaultValue none
    */
   features?: readonly ModelCheckFeature[] | undefined
@@ -49,7 +53,7 @@ export interface ModelCheckOptions {
 }
 
 const DEFAULT_MAX_STATES = 5_000_000
-/** The length of a lease, so that a lease granted at the start has expired by the end. */
+/** Number of clock steps in a lease, so that a lease granted at the start has expired by the end. */
 const LEASE_STEPS = 2
 
 /**
@@ -107,7 +111,7 @@ function modelOf(options: ModelCheckOptions): Model {
   }
 }
 
-/** Changes that leave out one voter, or all but one. */
+/** Returns the memberships that result from removing one voter, or all but one. */
 function smallerMemberships(voters: number): readonly (readonly number[])[] {
   const all = Array.from({ length: voters }, (_, node) => node)
   const alone = all.map((node) => [node])

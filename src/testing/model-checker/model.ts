@@ -2,21 +2,23 @@
 // any moment, writes take any time.
 import type { HardState, LogIndex, NodeId, Term } from '../../core/types.js'
 
-/** A disk as an earlier run may have left it. None of its entries may be committed. */
+/** An initial disk, as an earlier run may have left it. It must not contain committed entries. */
 export interface StartDisk {
   readonly hardState: HardState
-  /** Terms of the entries, from index 1 on. */
+  /** Terms of the entries, starting at index 1. */
   readonly terms: readonly Term[]
-  /** Which of the entries are configurations, by their voters' positions; in index order. @defaultValue none */
+  /** The configuration entries, each with the positions of its voters, in index order. @defaultValue none */
   readonly configurations?: readonly { readonly index: LogIndex; readonly voters: readonly number[] }[]
 }
 
 /**
- * Where the runs begin.
+ * The initial state of all runs.
  * - `disks`: every node starts with its disk. Nodes beyond the end of the list start with an empty one.
- * - `led`: the first node leads term 1, all others follow it and hold what it committed, and its next heartbeats are on their way.
- * - `elected`: as `disks`, but `leader` has just won an election among `voters`, by position, and its first entry is on its way.
- * - `unfounded`: every store is empty, and the first node may create the cluster.
+ * - `led`: the first node leads term 1, all others follow it and hold its committed entries, and its next heartbeats
+ *   are in flight.
+ * - `elected`: like `disks`, but `leader` has just won an election among `voters` (given by position), and its first
+ *   entry is in flight.
+ * - `unfounded`: every store is empty, and the first node may bootstrap the cluster.
  */
 export type Start =
   | { readonly type: 'disks'; readonly disks: readonly StartDisk[] }
@@ -31,74 +33,79 @@ export type Start =
 
 export interface Model {
   readonly name: string
-  /** Its purpose, in one line. */
+  /** One-line description of the model's purpose. */
   readonly description: string
-  /** 1 to 5, together with the learners. */
+  /** Number of voters. Together with the learners, there are 1 to 5 nodes. */
   readonly voters: number
   /** Number of learners. They come after the voters. */
   readonly learners: number
   readonly start: Start
-  /** No election for a later term begins. */
+  /** Highest term for which an election may start. */
   readonly maxTerm: number
-  /** If false, nothing arrives from a leader of `maxTerm`. Missing entries are noticed when it is elected. */
+  /**
+   * If false, entries from the leader of `maxTerm` are never delivered. Missing entries are still detected at its
+   * election.
+   */
   readonly lastTermReplicates: boolean
-  /** A leader accepts no command when its log has this length. The no-op that opens a term may still be added. */
+  /** Log length at which a leader stops accepting commands. The no-op that opens a term may still be appended. */
   readonly maxEntries: number
-  /** Crashes in one run, over all nodes. */
+  /** Maximum number of crashes in one run, across all nodes. */
   readonly crashes: number
   /**
-   * The newest version of the state machine that a node's program knows, by its life: the first applies before any
-   * crash, and the last to all remaining lives. Leaders ask for versions and raise them. Empty: versions aren't used.
+   * The newest state machine version that a node's program supports, per incarnation: the first item applies before any
+   * crash, and the last to all remaining incarnations. Leaders query and raise versions. Empty if versions aren't used.
    */
   readonly programs: readonly number[]
-  /** A crash may also wipe the disk. The node then starts without a configuration and doesn't vote. */
+  /** Whether a crash may also wipe the disk. The node then starts without a configuration and doesn't vote. */
   readonly wipes: boolean
   /**
-   * The nodes of which one, once in a run, may restart with any earlier state of its disk. Needs `instant` disks: what a voter knew
-   * is recorded when its vote leaves.
+   * The nodes whose disk may be rolled back to any earlier state; at most one rollback happens per run. Requires
+   * `instant` disks, because a voter's knowledge is recorded when its vote is sent.
    */
   readonly oldDisks: readonly number[]
-  /** Linearizable reads in one run, on any node. */
+  /** Maximum number of linearizable reads in one run, on any node. */
   readonly reads: number
   /**
-   * Number of steps that all clocks take together in one run, each half a lease. With any, leaders ask for promises, a leader with a
-   * lease may be asked to read any number of times, and `reads` go by lease if there is one.
+   * Number of steps, each half a lease, that all clocks take together in one run. If above 0, leaders request lease
+   * promises, a leader with a lease may be asked to read any number of times, and `reads` use the lease if there is
+   * one.
    */
   readonly leases: number
-  /** Sets of voters that any leader may be asked for. At most 16. */
+  /** The voter sets that may be requested from any leader. At most 16. */
   readonly changes: readonly (readonly number[])[]
-  /** Changes that are asked for in one run, over all nodes. */
+  /** Maximum number of membership changes requested in one run, across all nodes. */
   readonly maxChanges: number
-  /** Any leader may be asked to hand over to any node, and may give up, at any time. */
+  /** Whether any leader may be asked to transfer leadership to any node, and may abort the transfer, at any time. */
   readonly transfers: boolean
   /** The nodes that take snapshots, at any time, and compact their logs afterwards. */
   readonly snapshotters: readonly number[]
-  /** The nodes whose election timeout may end; null for all. */
+  /** The nodes whose election timer may expire; null for all. */
   readonly candidates: readonly number[] | null
   /**
-   * `real`: PreVote messages are sent, and voters defend their leader. `assumed`: a node that times out gets every
-   * pre-vote at once, and no voter defends its leader. That allows every election that PreVote could allow.
+   * `real`: PreVote messages are sent, and leader stickiness applies. `assumed`: a node that times out gets every
+   * pre-vote immediately, with no stickiness, which allows every election that PreVote could allow.
    */
   readonly preVote: 'real' | 'assumed'
   /** `slow`: a write becomes durable at any later moment, or is lost in a crash. `instant`: within the step. */
   readonly disks: 'slow' | 'instant'
   /**
-   * `any`: one may be due at any time. `beforeLastTerm`: none of `maxTerm` arrives, whose leader no node can replace. `lost`: no
-   * heartbeat ever arrives.
+   * Which heartbeats are delivered. `any`: a heartbeat may be due at any time. `beforeLastTerm`: all except those of
+   * `maxTerm`, whose leader cannot be replaced. `lost`: none.
    */
   readonly heartbeats: 'any' | 'beforeLastTerm' | 'lost'
-  /** Whether a leader that waited long enough for an answer asks again. */
+  /** Whether a leader resends after waiting long enough for a response. */
   readonly resends: boolean
   /**
-   * A heartbeat or an answer that changes no node is sent before anything else happens. No state of the nodes is missed, because the
-   * packet may still arrive late or never. There are far fewer sets of packets, but a counterexample has steps that it doesn't need.
+   * Whether a heartbeat or response that changes no node's state is sent before any other action. No node state is
+   * missed, because the packet may still arrive late or never. This greatly reduces the number of packet sets, but adds
+   * unnecessary steps to counterexamples.
    */
   readonly sendsEagerly: boolean
   /** Maximum number of entries in one AppendEntries. */
   readonly appendEntries: number
-  /** Ranges in flight to one peer. */
+  /** Maximum number of ranges in flight to one peer. */
   readonly inflightMessages: number
-  /** The search gives up beyond this limit. */
+  /** Number of states at which the search gives up. */
   readonly maxStates: number
 }
 
@@ -107,17 +114,17 @@ export const MAX_NODES = 5
 
 const NAMES: readonly NodeId[] = ['a', 'b', 'c', 'd', 'e']
 
-/** Voters and learners. */
+/** Returns the total number of voters and learners. */
 export function nodeCount({ voters, learners }: Model): number {
   return voters + learners
 }
 
-/** Its position. */
+/** Returns the position of the node with this id. */
 export function nodeNumber(id: NodeId): number {
   return NAMES.indexOf(id)
 }
 
-/** @param node - its position */
+/** Returns the id of the node at position `node`. */
 export function nodeId(node: number): NodeId {
   return NAMES[node] ?? `#${node}`
 }

@@ -1,5 +1,5 @@
-// One step of one node. The core takes an event, its Output is carried out as the driver would, and everything that follows by itself
-// is done too. Then irrelevant differences are removed, and the checks of this single node run.
+// Executes one step of one node. The core handles an event, its Output is processed as the driver would, and any
+// automatic follow-up events run too. The state is then normalized, and the single-node checks run.
 import type { CoreEvent } from '../../core/event.js'
 import { checkStep, type StateSummary, summarize } from '../../core/invariants.js'
 import type { Envelope, InstallSnapshot } from '../../core/messages.js'
@@ -22,16 +22,16 @@ import { installMessage, receivedSnapshot, resetLog, snapshotOf } from './snapsh
 import { checkRaised, checkRising } from './version-checks.js'
 import { NOTHING_TOLD, toldAfter, type ToldVersions, versionOfLife } from './versions.js'
 
-/** Id of a read that is answered at once, so that it needn't be remembered. */
+/** Id used for lease reads, which complete immediately and need no tracking. */
 export const LEASED_READ = 0
 
-/** A leader committed up to `index`, by this quorum. */
+/** A leader's commit up to `index`, and the quorum that it used. */
 export interface Commit {
   readonly index: LogIndex
   readonly quorum: Quorum
 }
 
-/** The node after a step. */
+/** The result of one step of a node. */
 export interface Stepped {
   readonly state: NodeState
   readonly sent: readonly Packet[]
@@ -40,7 +40,7 @@ export interface Stepped {
   readonly broken: Broken | null
 }
 
-/** One step of one node, from the first event to where nothing more follows by itself. */
+/** One step of one node, from the first event through all automatic follow-up events. */
 export class NodeRun {
   #broken: Broken | null = null
   readonly #before: NodeState
@@ -132,10 +132,10 @@ export class NodeRun {
     }
   }
 
-  /** Does what follows by itself, and runs the checks of this single node. */
+  /** Runs the automatic follow-up events and the single-node checks. */
   finish(): void {
     const state = this.#state
-    // Applying only changes freshness, so it can follow at once.
+    // Applying affects only freshness, so it can happen immediately.
     const index = Math.min(state.commitIndex, state.persistedIndex)
     if (index > state.lastApplied) this.#event({ type: 'applied', now: state.now, index })
     forgetWhatPasses(state, this.#model)
@@ -164,7 +164,7 @@ export class NodeRun {
     this.#event({ type: 'receive', now: this.#state.now, wallTime: 0, from: sender, message, budgetBytes })
   }
 
-  /** Every node would grant its pre-vote. */
+  /** Grants the node every peer's pre-vote, in models that don't send PreVote messages. */
   #assumePreVotes(): void {
     if (this.#model.preVote === 'real') return
     const term = this.#state.currentTerm + 1
@@ -180,7 +180,7 @@ export class NodeRun {
     const state = this.#state
     const event = this.#guard.changeEvent?.(original, state) ?? original
     const before = summarize(state)
-    // A leader counts votes for a commit before it brings the next configuration into force.
+    // A leader counts acknowledgements for a commit before the next configuration takes effect.
     const { quorum } = state
     const output = this.#core.step(event, new Output())
     this.#guard.tampers?.(state)
@@ -200,7 +200,7 @@ export class NodeRun {
     }
   }
 
-  /** Keeps the first violation. */
+  /** Records the first violation. */
   #note(broken: Broken | null): void {
     if (broken !== null && isJudged(this.#guard, broken)) this.#broken ??= broken
   }
@@ -228,7 +228,10 @@ export class NodeRun {
     return { from: this.#before.node, to: nodeNumber(to), message: forgetTimes(message) }
   }
 
-  /** The snapshot is durable at once. No peer was heard recently, so the compaction waits for none. */
+  /**
+   * Takes a snapshot, which is durable immediately. No peer counts as recently active, so the compaction waits for
+   * none.
+   */
   #takeSnapshot(): void {
     const snapshot = snapshotOf(this.#state, this.#disk)
     this.#disk = { ...this.#disk, snapshot }
@@ -237,7 +240,7 @@ export class NodeRun {
     this.#event({ type: 'snapshotTaken', now: this.#state.now, lastIncludedIndex, compactableIndex: lastIncludedIndex })
   }
 
-  /** The whole snapshot came in one message. The core decides about it. */
+  /** Passes a snapshot that arrived in a single message to the core, which decides whether to install it. */
   #receiveSnapshot(from: string, message: InstallSnapshot): void {
     const { term, addedAt, transfer, meta } = message
     this.#event({ type: 'snapshotReceived', now: this.#state.now, source: { from, term, addedAt, transfer }, meta })
@@ -278,12 +281,12 @@ export class NodeRun {
   }
 }
 
-/** Whether the invariant counts while this guard is removed. */
+/** Returns whether the violation is reported while this guard is removed. */
 export function isJudged({ ignores = [] }: Partial<RemovedGuard>, { invariant }: Broken): boolean {
   return !ignores.includes(invariant)
 }
 
-/** The same for every node, except for its id and the version that its program knows. */
+/** Returns a node's core options, which differ between nodes only in the id and the supported state machine version. */
 export function coreOptions(model: Model, node: number, boot: number): CoreOptions {
   const { appendEntries, inflightMessages } = model
   const stateVersion = versionOfLife(model, boot)
@@ -292,20 +295,20 @@ export function coreOptions(model: Model, node: number, boot: number): CoreOptio
   return { id: nodeId(node), ...timings, seed: 1, boot, maxClockDriftRatio: 0, ...ranges, stateVersion }
 }
 
-/** The times that the model depends on. */
+/** Returns the time-related fields that the model depends on. */
 export function keptTimes({ preVote, leases, programs, oldDisks }: Model): time.KeptTimes {
   return { contact: preVote === 'real', leases: leases > 0, boots: programs.length > 0, echoes: oldDisks.length > 0 }
 }
 
-/** Restarts numbers that only distinguish a thing from an earlier one, and forgets times. See the README. */
+/** Resets counters that only distinguish one attempt from an earlier one, and normalizes times. See the README. */
 function forgetWhatPasses(state: CoreState, model: Model): void {
   time.forgetTime(state, keptTimes(model))
   state.preVoteRound = 0
-  // It only names a leader in reports.
+  // This field is used only to name a leader in reports.
   state.knownCommitFrom = null
   if (model.oldDisks.length === 0) {
-    // A known commit only ever forbids a vote or a campaign, and a restart forgets it. Without an old disk, safety must not rest on
-    // it. Forgetting it allows more elections, and keeps it from hiding a fault in the rules of the paper.
+    // A known commit can only forbid a vote or a campaign, and a restart loses it, so without disk rollbacks safety
+    // must not depend on it. Clearing it allows more elections, and stops it from masking a bug in the paper's rules.
     state.knownCommitIndex = 0
     state.knownCommitTerm = 0
   }
@@ -314,7 +317,7 @@ function forgetWhatPasses(state: CoreState, model: Model): void {
   for (const progress of state.progress.values()) progress.toldCommit = 0
 }
 
-/** An epoch only matters as newest or not, and of two equal answers that leave together one is enough. */
+/** Normalizes epochs, which matter only as current or stale, and deduplicates responses that would be sent together. */
 function forgetEpochs(disk: disks.Disk, state: CoreState): disks.Disk {
   const { epoch } = state
   state.epoch = 0

@@ -1,5 +1,5 @@
-// One node of the cluster: the whole state of its RaftCore and its disk. A node state in the table never changes, because only a
-// clone takes steps.
+// One node of the cluster: the full state of its RaftCore and its disk. Interned node states are immutable, because
+// steps are taken on a clone.
 import type { Envelope } from '../../core/messages.js'
 import type { Progress } from '../../core/progress.js'
 import type { CoreState } from '../../core/state.js'
@@ -20,13 +20,13 @@ export interface NodeState {
   readonly boot: number
   readonly core: CoreState
   readonly disk: Disk
-  /** What others said of their programs. */
+  /** The state machine versions that peers have reported to this node. */
   readonly told: ToldVersions
-  /** Stays empty in models without old disks. */
+  /** Ghost state for the rollback checks. Empty in models without disk rollbacks. */
   readonly witness: Witness
 }
 
-/** A copy that shares nothing mutable with the original. */
+/** Returns a copy that shares nothing mutable with the original. */
 export function cloneCore(state: CoreState): CoreState {
   const { log } = state
   return {
@@ -51,7 +51,7 @@ function cloneProgress(progress: ReadonlyMap<NodeId, Progress>): Map<NodeId, Pro
   return clone
 }
 
-/** A text that is equal for equal states. With a permutation it is the text of the renamed state. */
+/** Returns a key that is equal for equal states, after applying the permutation. */
 export function nodeText({ node, boot, core, disk, told, witness }: NodeState, permutation: Permutation): string {
   const name = (id: NodeId | null): string => (id === null ? '-' : String(permutation[nodeNumber(id)]))
   const names = (ids: Iterable<NodeId>): string => [...ids].map(name).sort().join('')
@@ -93,14 +93,16 @@ function progressText({ state, nextIndex, matchIndex, inflight, probeSent, ...re
   return `${sent} ${confirmedRound} ${awaitsCommit} ${toldCommit} ${addedAt} ${transfer}.${transferIndex} ${repairText(rest)}`
 }
 
-/** With intact disks nothing is ever denied and echoes are forgotten, so this tells no states apart there. */
+/**
+ * Formats the repair state. With intact disks nothing is denied and echoes are normalized, so it adds no states there.
+ */
 function repairText(progress: Pick<Progress, 'session' | 'deniedIndex' | 'lostEntries' | 'peerSentMs'>): string {
   const { session, deniedIndex, lostEntries: lost, peerSentMs } = progress
   const loss = lost === null ? '' : `${lost.firstIndex}-${lost.lastIndex} ${lost.isRepaired}`
   return `${session} ${deniedIndex} ${loss} ${peerSentMs}`
 }
 
-/** Empty without any snapshot. */
+/** Formats the snapshot state; empty if there is none. */
 function snapshotsText(core: CoreState, disk: Disk, name: (id: NodeId | null) => string): string {
   const { snapshotIndex, compactableIndex, installing, lastTransfer } = core
   if (disk.snapshot === null && installing === null && lastTransfer === 0) return ''
@@ -111,7 +113,7 @@ function snapshotsText(core: CoreState, disk: Disk, name: (id: NodeId | null) =>
   return `${disk.baseIndex} ${snapshotIndex} ${compactableIndex} ${lastTransfer} ${parts.join('|')} ${isCommitted} ${source}`
 }
 
-/** The clock and the promises that still hold; empty without leases. */
+/** Formats the clock and the unexpired lease promises; empty without leases. */
 function leasesText(core: CoreState, disk: Disk, name: (id: NodeId | null) => string): string {
   const { now, leaseWantedUntil, leasePromiseMs, persistedLeasePromiseMs, promisedUntil } = core
   if (leaseWantedUntil === Number.NEGATIVE_INFINITY) return ''
@@ -121,7 +123,7 @@ function leasesText(core: CoreState, disk: Disk, name: (id: NodeId | null) => st
   return `${now} ${promised} ${promisedUntil}|${own}`
 }
 
-/** A transfer and a membership change that are under way. */
+/** Formats any in-progress leadership transfer and membership change. */
 function leadingText(core: CoreState, name: (id: NodeId | null) => string): string {
   const { transfer, change, settledIndex, departingSince, founding } = core
   const handed = transfer === null ? '' : `${transfer.id}${name(transfer.to)}${transfer.toldAt === null ? '' : ' told'}`

@@ -1,5 +1,5 @@
-// What is asked of a cluster in which one disk went back in time (H131), and which runs are left out because a second failure came on
-// top of that. Both are decided by the checker's own records (witness.ts).
+// The invariants for a cluster with one rolled-back disk (H131), and the runs that are pruned because they add a second
+// failure. Both are based on the checker's own ghost state (ghost-state.ts).
 import { hasQuorum } from '../../core/quorum.js'
 import type { LogIndex } from '../../core/types.js'
 import type { CommittedEntry } from './history.js'
@@ -9,7 +9,7 @@ import type { NodeState } from './node-state.js'
 import type { Packet } from './packet.js'
 import type { Leadership, Vote } from './witness.js'
 
-/** What the core's rules can't compensate for. The README describes each. */
+/** Failures that the core's rules can't compensate for after a rollback. The README describes each. */
 export type SecondFailure = 'nobody was told' | 'only the index was told' | 'vote given again' | 'later term forgotten'
 
 /** A node with a term and a log: its current ones, or those with which it was elected. */
@@ -24,13 +24,16 @@ interface Missing {
   readonly entry: CommittedEntry
 }
 
-/** The second failure that a step of the old disk's node is; null for none. @param after - the node after that step */
+/**
+ * Returns the second failure that a step of the rolled-back node constitutes, or null. @param after - the node after
+ * the step
+ */
 export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): SecondFailure | null {
   const { node, core, witness } = after
   const { termBefore, votes, heardTerm } = witness
   if (termBefore === null) return null
   const forgotten = votes.filter(({ isOfOldDisk }) => !isOfOldDisk)
-  // Voting for the same candidate again is harmless, unless that is the node itself, whose log is another one now.
+  // Voting for the same candidate again is harmless, unless the candidate is the node itself, whose log has changed.
   const isGivenAgain = ({ term, candidate, isOfOldDisk }: Vote): boolean =>
     isOfOldDisk && forgotten.some((vote) => vote.term === term && (vote.candidate !== candidate || candidate === node))
   if (votes.some((vote) => isGivenAgain(vote) && vote.term > heardTerm)) return 'vote given again'
@@ -41,17 +44,22 @@ export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): 
   return countsForCommit && core.currentTerm < termBefore ? 'later term forgotten' : null
 }
 
-/** The second failure by which a leader was elected without a committed entry; null if the rules should have prevented that. */
+/**
+ * Returns the second failure that let a leader be elected without a committed entry, or null if the rules should have
+ * prevented it.
+ */
 export function secondFailureOfElection(nodes: readonly Holder[], missing: Missing): SecondFailure | null {
   const { leader, index, entry } = missing
   if (isElectedByOldDisk(nodes, leader, ({ told }) => told.index < index)) return 'nobody was told'
-  // An entry of a deposed leader in that place looks like the committed one to a voter that knows only the index.
+  // To a voter that knows only the index, a deposed leader's entry at that index looks like the committed one.
   const hasOtherEntry = (leader.terms[index - 1] ?? Number.POSITIVE_INFINITY) < leader.term
   const lacksTerm = ({ told }: Vote): boolean => told.index < index || told.term < entry.inTerm
   return hasOtherEntry && isElectedByOldDisk(nodes, leader, lacksTerm) ? 'only the index was told' : null
 }
 
-/** Once a peer has denied an acknowledgement, its leader counts only entries that the peer holds. */
+/**
+ * Checks that, once a peer has denied an earlier acknowledgement, its leader counts only entries that the peer holds.
+ */
 export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder): Broken | null {
   const { node, core, witness } = state
   const peer = witness.denier === null ? undefined : nodes[witness.denier]?.state
@@ -63,14 +71,20 @@ export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder):
   return { invariant: 'what was denied counts no more', detail }
 }
 
-/** The entries of a second leadership would pass for those of the first, which have the same indexes and term. */
+/**
+ * Checks that no node leads a term twice. Entries from the second time would be mistaken for those with the same index
+ * and term.
+ */
 export function checkLedOnce({ state: { node, witness } }: Holder): Broken | null {
   const again = witness.led.find(({ term }, at) => witness.led.findIndex((first) => first.term === term) < at)
   if (again === undefined) return null
   return { invariant: 'election safety', detail: `${nodeId(node)} led term ${again.term} twice` }
 }
 
-/** Whether the leader's votes of that kind are a quorum, and one of them is of the old disk. */
+/**
+ * Returns whether the leader's votes that satisfy `counts` form a quorum that includes a vote from the rolled-back
+ * disk.
+ */
 function isElectedByOldDisk(nodes: readonly Holder[], leader: Holder, counts: (vote: Vote) => boolean): boolean {
   const { node, core } = leader.state
   const voters = new Set<string>()

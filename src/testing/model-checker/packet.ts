@@ -1,5 +1,5 @@
-// A message on its way, and a text that is equal for equal messages. Times, and numbers that only distinguish attempts of PreVote,
-// are made equal; see the README.
+// A message in flight, and a text key that is equal for equal messages. Times and PreVote round numbers are normalized;
+// see the README.
 import type { AppendRange, Envelope, Message } from '../../core/messages.js'
 import type { CoreState } from '../../core/state.js'
 import { decodeConfiguration, encodeConfiguration } from '../../core/configuration-codec.js'
@@ -11,7 +11,7 @@ import { nodeNumber } from './model.js'
 import { receivedSnapshot, snapshotText } from './snapshots.js'
 
 export interface Packet {
-  /** Positions of the nodes. */
+  /** Positions of the sender and the receiver. */
   readonly from: number
   readonly to: number
   readonly message: Message
@@ -19,7 +19,10 @@ export interface Packet {
 
 const NO_DATA = new Uint8Array(0)
 
-/** The content of a command follows from its position, because a term opens with a no-op and has one leader. */
+/**
+ * Builds the entry at `index`. A command needs no payload: its position identifies it, because each term has one leader
+ * and opens with a no-op.
+ */
 function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
   const common = { index, term: termAt(log, index) ?? 0, timestamp: 0 } as const
   const held = log.configurations.find((each) => each.index === index)
@@ -27,7 +30,10 @@ function entryOf(index: LogIndex, { log }: CoreState): LogEntry {
   return { ...common, type: 'configuration', data: encodeConfiguration(held.configuration) }
 }
 
-/** The packet that leaves a node. A range is filled from the present log, with the newest commitIndex, as Outbound does. */
+/**
+ * Returns the packet for an outgoing message. A range is filled from the current log, with the latest commitIndex, as
+ * Outbound does.
+ */
 export function packetOf(
   from: number,
   { to, message }: Envelope,
@@ -46,7 +52,7 @@ function fill(range: AppendRange, state: CoreState): Message {
   return { type: 'appendEntries', term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }
 }
 
-/** The message without what only distinguishes attempts or moments. */
+/** Returns the message with its times and attempt numbers normalized. */
 export function forgetTimes(message: Message, keeps: Partial<KeptTimes> = {}): Message {
   switch (message.type) {
     case 'preVote':
@@ -68,13 +74,13 @@ export function forgetTimes(message: Message, keeps: Partial<KeptTimes> = {}): M
 
 const OWN_NAME: NameOf = (id) => id
 
-/** Whether its text names nodes, so that a permutation of them changes it. */
+/** Returns whether the message's text contains node names, so that a permutation changes it. */
 export function namesNodes(message: Message): boolean {
   if (message.type === 'installSnapshot') return true
   return message.type === 'appendEntries' && message.entries.some(({ type }) => type === 'configuration')
 }
 
-/** The whole message without sender and receiver. @param name - renames nodes */
+/** Formats the whole message, without sender and receiver. @param name - renames nodes */
 export function messageText(message: Message, name: NameOf = OWN_NAME): string {
   switch (message.type) {
     case 'preVote':
@@ -122,7 +128,7 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     case 'stateVersionResponse':
       return `can apply version ${message.version}, term ${message.term}${session(message)}${life(message)}`
     default:
-      // No model sends the others: nothing is forwarded there.
+      // No model sends the other types, because models don't forward requests.
       return JSON.stringify(message)
   }
 }
@@ -131,17 +137,17 @@ function transferText({ transfer, term, addedAt }: { transfer: number; term: Ter
   return `transfer ${transfer}, term ${term}${session({ addedAt })}`
 }
 
-/** The number by which a stale message is known; empty for a first member that has denied nothing. */
+/** Formats the session number that identifies stale messages; empty for an initial member that has denied nothing. */
 function session({ addedAt }: { readonly addedAt: LogIndex }): string {
   return addedAt === 0 ? '' : `, session ${addedAt}`
 }
 
-/** Which start of the sender it is of; empty where that doesn't matter. */
+/** Formats the sender's boot number; empty in models where it doesn't matter. */
 function life({ boot }: { readonly boot: number }): string {
   return boot === 0 ? '' : `, boot ${boot}`
 }
 
-/** The term of an entry, and the members of its configuration. */
+/** Formats the term of an entry and, for a configuration, its members. */
 function entryText({ type, term, data }: LogEntry, name: NameOf): string {
   const configuration = type === 'configuration' ? decodeConfiguration(data) : null
   return configuration === null ? String(term) : `${term}${configurationText(configuration, name)}`
@@ -152,8 +158,8 @@ function position({ lastLogIndex, lastLogTerm }: { lastLogIndex: LogIndex; lastL
 }
 
 /**
- * The durable term of the receiver at or above which the packet can't change anything. Infinity for a packet that
- * always has an effect. Only packets without an effect are taken out of the network.
+ * Returns the receiver's durable term at or above which the packet has no effect, or Infinity if it always has one.
+ * Only packets with no effect are removed from the network.
  */
 export function deadFromTerm({ message }: Packet): Term {
   const { type, term } = message

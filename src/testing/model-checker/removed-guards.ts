@@ -1,5 +1,5 @@
-// Guards that can be removed, one at a time. Without one, the checker must find a counterexample. Each replaces a rule of the core, or
-// changes what happens to its events and Outputs. Production code never imports this file.
+// Safety guards that can be removed one at a time. With any of them removed, the checker must find a counterexample.
+// Each replaces a rule of the core, or alters its events and Outputs. Production code never imports this file.
 import type { Rules } from '../../core/rules.js'
 import type { CoreEvent } from '../../core/event.js'
 import type { Output } from '../../core/output.js'
@@ -18,17 +18,17 @@ export interface RemovedGuard {
   readonly description: string
   /** The hazard that the guard prevents. */
   readonly hazard: string
-  /** Name of the model that finds it; null if unknown. */
+  /** Name of the model that finds the counterexample; null if unknown. */
   readonly model: string | null
-  /** The invariant that breaks; null if unknown. */
+  /** The invariant that is violated; null if unknown. */
   readonly breaks: Invariant | null
-  /** Checks that would notice earlier. They are left out so that the harm itself shows. */
+  /** Checks that would fire earlier. They are disabled so that the counterexample shows the actual damage. */
   readonly ignores?: readonly Invariant[]
-  /** Runs with this failure on top of an old disk are searched too. */
+  /** A second failure whose runs are searched too, instead of being pruned. */
   readonly admits?: SecondFailure
   readonly rules?: Partial<Rules>
   readonly answersWait?: AnswersWait
-  /** A node with an empty disk uses the list in its options as its configuration. */
+  /** Whether a node with an empty disk uses its bootstrap list as its configuration. */
   readonly listIsConfiguration?: boolean
   /** Replaces the recovery of a disk. */
   readonly recovered?: (disk: Disk) => Disk
@@ -36,7 +36,7 @@ export interface RemovedGuard {
   readonly changeEvent?: (event: CoreEvent, state: CoreState) => CoreEvent
   /** Changes the state of the core after each step. */
   readonly tampers?: (state: CoreState) => void
-  /** A further event that the core gets after an Output, before anything else. */
+  /** Returns extra events to feed to the core right after an Output. */
   readonly eventsAfter?: (event: CoreEvent, output: Output, state: CoreState) => readonly CoreEvent[]
 }
 
@@ -361,14 +361,14 @@ function roundAnswered(event: CoreEvent, _output: Output, state: CoreState): rea
     })
 }
 
-/** Names of all removed guards, in the order of the table. */
+/** Returns the names of all removable guards, in table order. */
 export function removedGuardNames(): readonly string[] {
   return Object.keys(REMOVED_GUARDS)
 }
 
 /**
- * The guard of that name, or the seeded bug of the simulator if it replaces a rule of the core or of the log writer. Null for any
- * other name.
+ * Returns the guard with this name, or the simulator's seeded bug of that name if it replaces a rule of the core or the
+ * log writer. Returns null for any other name.
  */
 export function guardNamed(name: string): RemovedGuard | null {
   const own = REMOVED_GUARDS[name]

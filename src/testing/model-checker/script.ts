@@ -1,29 +1,29 @@
-// A counterexample as text: one step a line, each followed by the state of the cluster.
+// Formats a counterexample: one step per line, each followed by the state of the cluster.
 import { localActionText } from './action.js'
 import type { Broken } from './invariants.js'
 import { nodeId } from './model.js'
 import { messageText, type Packet } from './packet.js'
 import type { NodeFacts, Tables } from './tables.js'
 
-/** A step as the search remembers it. */
+/** A step as recorded by the search. */
 export interface ScriptStep {
   /** Position of the node. */
   readonly node: number
   readonly code: number
-  /** Numbers of the nodes' states after it. */
+  /** State ids of the nodes after the step. */
   readonly nodes: readonly number[]
   readonly sent: readonly number[]
 }
 
-/** The lines above the steps. */
+/** The header lines of a script. */
 interface ScriptHead {
-  /** Which model, and which guard is removed. */
+  /** The model's name and the removed guard. */
   readonly title: string
-  /** Numbers of the nodes' states before the first step. */
+  /** State ids of the nodes before the first step. */
   readonly first: readonly number[]
 }
 
-/** The whole path from the start. */
+/** Formats the whole path from the initial state to the violation. */
 export function scriptText(tables: Tables, head: ScriptHead, steps: readonly ScriptStep[], broken: Broken): string {
   const clusterLine = (nodes: readonly number[]): string =>
     `     ${nodes.map((node) => nodeLine(tables.nodes[node] as NodeFacts)).join('   ')}`
@@ -48,7 +48,9 @@ function packetText({ to, message }: Packet): string {
   return `to ${nodeId(to)}: ${messageText(message)}`
 }
 
-/** Role, term and vote, the log with a bar after the committed part, and the durable part if it differs. */
+/**
+ * Formats a node: role, term, vote, the log with a bar after the committed part, and the durable state if it differs.
+ */
 function nodeLine({ state, term, terms, commitIndex, durableTerms }: NodeFacts): string {
   const { node, core, disk } = state
   const log = `${terms.slice(0, commitIndex).join(' ')}|${terms.slice(commitIndex).join(' ')}`

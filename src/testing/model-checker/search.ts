@@ -1,6 +1,7 @@
-// Breadth-first search over clusters. A cluster is the state of each node, the history, and every packet that was ever sent and may
-// still have an effect. Packets stay after their delivery, which covers loss, duplication and reordering. Only a follower's read is
-// taken out, because its leader would collect copies of it without end.
+// Breadth-first search over cluster states. A state consists of each node's state, the history, and every packet ever
+// sent that may still have an effect. Packets remain after delivery, which models loss, duplication and reordering.
+// Only a follower's read request is removed on delivery, because its leader would otherwise accumulate copies without
+// bound.
 import { ClusterChecks } from './cluster-checks.js'
 import type { RemovedGuard } from './removed-guards.js'
 import { stepsPassed } from './abstract-time.js'
@@ -15,11 +16,11 @@ import { type Model, nodeCount } from './model.js'
 import { type ScriptStep, scriptText } from './script.js'
 import { hasOldDisk, type NodeFacts, Tables, type Transition } from './tables.js'
 
-/** What `modelCheck` found. */
+/** The result of `modelCheck`. */
 export interface SearchResult {
-  /** Distinct states, nodes renamed. */
+  /** Number of distinct states visited, up to renaming of nodes. */
   readonly states: number
-  /** Steps to the state that is furthest away. */
+  /** Number of steps to the most distant state. */
   readonly depth: number
   /** Whether everything within the bounds was visited. */
   readonly complete: boolean
@@ -39,10 +40,10 @@ const CHANGE = localCode('change')
 const HEARTBEAT_DUE = localCode('heartbeatDue')
 const PUT_BACK = localCode('putBack')
 const TIME_PASSES = localCode('timePasses')
-/** Limit for the numbers of nodes' states, so that they fit into a number together with a code. */
+/** Upper bound on node positions, so that a position and an action code can be packed into one number. */
 const NODE_SLOTS = 8
 
-/** How the search came to a cluster. */
+/** How the search reached a cluster state. */
 interface Reached {
   readonly parent: number
   readonly step: number
@@ -51,7 +52,7 @@ interface Reached {
 
 const START: Reached = { parent: -1, step: -1, extendsBase: false }
 
-/** A step, and the state of its node afterwards. */
+/** A step and its resulting transition. */
 interface Taken {
   readonly node: number
   readonly code: number
@@ -78,16 +79,16 @@ export class Search {
   readonly #checks: ClusterChecks
   readonly #title: string
   readonly #onDepth: ((depth: number, states: number) => void) | undefined
-  /** Where all runs begin. */
+  /** The initial cluster state. */
   readonly #first: Cluster
   readonly #canonical: Canonical
   readonly #visited = new VisitedSet()
-  /** By number of a state: the state before, and the step from there. */
+  /** The parent state and the step that led from it, indexed by state number. */
   readonly #parents = new NumberList()
   readonly #steps = new NumberList()
   #frontier = new NumberList()
   #nextFrontier = new NumberList()
-  /** By packet: the last expansion whose state held it. */
+  /** For each packet, the last expansion whose state contained it. */
   #heldAt = new Uint32Array(1_024)
   #expansion = 0
   #violation: SearchResult['violation'] = null
@@ -162,7 +163,7 @@ export class Search {
     }
   }
 
-  /** A step that adds packets and changes nothing else. All that could happen without it can still happen after it. */
+  /** Finds a step that only adds packets. Everything that could happen without that step can still happen after it. */
   #stepThatOnlySends({ nodes, packets }: Cluster): Omit<Taken, 'transition'> | undefined {
     const { tables } = this
     const onlySends = (node: number, code: number): boolean => {
@@ -190,7 +191,7 @@ export class Search {
     for (const packet of packets) this.#heldAt[packet] = this.#expansion
   }
 
-  /** Takes one step, checks the new cluster, and keeps it if it is new. */
+  /** Takes one step, checks the resulting state, and enqueues it if it is new. */
   #follow(cluster: Cluster, number: number, { node, code }: { node: number; code: number }): void {
     if (this.#violation !== null) return
     const from = cluster.nodes[node] as number
@@ -214,7 +215,7 @@ export class Search {
     }
   }
 
-  /** All clocks advance together. No role, log or term changes, so that no invariant may break. */
+  /** Advances all clocks together. No role, log or term changes, so no invariant needs checking. */
   #passTime({ nodes, history, packets }: Cluster, number: number): void {
     const [first = 0] = nodes
     if (stepsPassed((this.tables.nodes[first] as NodeFacts).state.core) >= this.#model.leases) return
@@ -223,7 +224,7 @@ export class Search {
     this.#visit({ nodes: later, history, packets }, reached)
   }
 
-  /** Adds the sent packets, and removes those that can't change their receiver any more. */
+  /** Adds the sent packets, and removes those that can no longer affect their receiver. */
   #packetsAfter(cluster: Cluster, nodes: readonly number[], { node, code, transition }: Taken): PacketsAfter {
     const { tables } = this
     const delivered = tables.packetOf(code)
@@ -239,7 +240,7 @@ export class Search {
     return { packets: added.length === 0 ? kept : kept.concat(added), extendsBase: kept === before }
   }
 
-  /** Whether sending the packet adds it to the cluster that is being expanded. */
+  /** Returns whether sending the packet would add it to the state being expanded. */
   #isNew(packet: number, nodes: readonly number[]): boolean {
     return this.#heldAt[packet] !== this.#expansion && this.#isAlive(packet, nodes)
   }
@@ -250,7 +251,7 @@ export class Search {
     return (tables.deadFrom[packet] as number) > receiver.durableTerm
   }
 
-  /** Keeps the cluster if it is new, whatever its nodes are called. */
+  /** Enqueues the state if it is new, up to renaming of nodes. */
   #visit(cluster: Cluster, { parent, step, extendsBase }: Reached): void {
     const { nodes, history, packets } = cluster
     this.#canonical.hash(cluster, extendsBase)
@@ -285,7 +286,10 @@ export class Search {
   }
 }
 
-/** Invariants that don't count after a disk was lost, because fewer nodes then hold an entry. */
+/**
+ * Returns the invariants to ignore: the guard's, plus quorum durability if disks can be wiped, since fewer nodes then
+ * hold an entry.
+ */
 function ignoredBy({ wipes }: Model, guard: RemovedGuard | null): readonly Invariant[] {
   return [...(guard?.ignores ?? []), ...(wipes ? (['committed is durable on a quorum'] as const) : [])]
 }

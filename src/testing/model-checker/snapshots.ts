@@ -1,5 +1,5 @@
-// Snapshots of a modelled node as pure functions: their content, the log after them, and recovery. The content is the terms of all
-// applied entries, so that a wrong snapshot is noticed like a wrong entry.
+// Pure functions for a modelled node's snapshots: their content, the log after them, and recovery. The content is the
+// terms of all applied entries, so that a wrong snapshot is detected in the same way as a wrong entry.
 import { assert } from '../../core/assert.js'
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { SendSnapshot } from '../../core/output.js'
@@ -10,7 +10,7 @@ import type { Disk, Snapshot } from './disk.js'
 
 const NOTHING = new Uint8Array(0)
 
-/** A snapshot of everything that is applied. Applied entries are durable, and so are their configurations. */
+/** Returns a snapshot of all applied entries. Applied entries are durable, and so are their configurations. */
 export function snapshotOf({ lastApplied: index, log }: CoreState, disk: Disk): Snapshot {
   const terms = disk.terms.slice(0, index)
   const held = log.configurations.findLast((each) => each.index <= index)
@@ -20,25 +20,27 @@ export function snapshotOf({ lastApplied: index, log }: CoreState, disk: Disk): 
   return { meta: { ...position, configuration, configurationIndex }, terms }
 }
 
-/** The whole snapshot in one message, instead of a stream of chunks. */
+/** Returns a single message that carries the whole snapshot, instead of a stream of chunks. */
 export function installMessage({ term, addedAt, transfer }: SendSnapshot, { meta, terms }: Snapshot): InstallSnapshot {
   const chunk = Uint8Array.from(terms)
   const whole = { digest: NOTHING, sizeBytes: chunk.length, offset: 0, chunk, chunkCrc: 0 }
   return { type: 'installSnapshot', term, addedAt, transfer, meta, ...whole }
 }
 
-/** The snapshot in such a message. */
+/** Extracts the snapshot from a message built by `installMessage`. */
 export function receivedSnapshot({ meta, chunk }: InstallSnapshot): Snapshot {
   return { meta, terms: [...chunk] }
 }
 
-/** Resets the log to the snapshot. It is empty then, and has only the configuration of the snapshot. */
+/** Resets the log to the snapshot, leaving it empty with only the snapshot's configuration. */
 export function resetLog(disk: Disk, { meta, terms }: Snapshot): Disk {
   const { lastIncludedIndex: baseIndex, configurationIndex: index, configuration } = meta
   return { ...disk, baseIndex, terms, configurations: index === 0 ? [] : [{ index, configuration }] }
 }
 
-/** The disk after recovery. If the log lacks the last entry of the newest snapshot, it is reset to the snapshot. */
+/**
+ * Returns the disk after recovery. If the log lacks the last entry of the newest snapshot, it is reset to the snapshot.
+ */
 export function recovered(disk: Disk): Disk {
   const { snapshot, terms } = disk
   if (snapshot === null) return disk
@@ -46,14 +48,14 @@ export function recovered(disk: Disk): Disk {
   return terms[lastIncludedIndex - 1] === lastIncludedTerm ? disk : resetLog(disk, snapshot)
 }
 
-/** A key that is equal for equal snapshots. */
+/** Returns a key that is equal for equal snapshots. */
 export function snapshotText({ meta, terms }: Snapshot, name: NameOf): string {
   const { lastIncludedIndex, lastIncludedTerm, configurationIndex, configuration } = meta
   const members = `${configurationIndex}${configurationText(configuration, name)}`
   return `${lastIncludedIndex}:${lastIncludedTerm} of [${terms.join(' ')}] with ${members}`
 }
 
-/** Terms of the entries that a node holds, in its log or in the snapshot before it, from index 1 on. */
+/** Returns the terms of all entries that a node holds in its snapshot and log, starting at index 1. */
 export function termsHeld({ log }: CoreState, disk: Disk): readonly Term[] {
   const terms = disk.terms.slice(0, log.baseIndex)
   log.runs.forEach(({ first, term }, at) => {

@@ -1,14 +1,14 @@
-// Nodes differ only in their names, so a state and the same state with renamed nodes count as one. Each thing has a hash for each
-// permutation. The hash of a cluster is that of the permutation with the smallest one.
+// Symmetry reduction. Nodes differ only in their names, so states that are equal after renaming count as one. Each
+// interned value has one hash per permutation, and a cluster's hash is the smallest over all permutations.
 import { hash } from 'node:crypto'
 
 /** The new position of each node. */
 export type Permutation = readonly number[]
 
-/** 32-bit words of a hash. */
+/** Number of 32-bit words in a hash. */
 export const HASH_WORDS = 3
 
-/** All ways to rename `count` nodes; the identity first. */
+/** Returns all permutations of `count` nodes, starting with the identity. */
 export function permutationsOf(count: number): readonly Permutation[] {
   if (count === 0) return [[]]
   return permutationsOf(count - 1).flatMap((shorter) =>
@@ -19,9 +19,9 @@ export function permutationsOf(count: number): readonly Permutation[] {
   )
 }
 
-/** Hashes of interned things: for each thing and each permutation HASH_WORDS words. */
+/** Hashes of interned values: HASH_WORDS words for each value and permutation. */
 export class HashTable {
-  /** Of thing i and permutation p from (i * permutations + p) * HASH_WORDS on. */
+  /** The hash of value i under permutation p starts at (i * permutations + p) * HASH_WORDS. */
   words: Uint32Array<ArrayBuffer>
   readonly #permutations: number
   #count = 0
@@ -31,7 +31,7 @@ export class HashTable {
     this.words = new Uint32Array(1_024 * permutations * HASH_WORDS)
   }
 
-  /** @param texts - of the thing under each permutation. Returns the number of the thing. */
+  /** Adds a value and returns its id. @param texts - the value's key under each permutation */
   add(texts: readonly string[]): number {
     const start = this.#count * this.#permutations * HASH_WORDS
     if (start + this.#permutations * HASH_WORDS > this.words.length) {

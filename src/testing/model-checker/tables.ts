@@ -1,5 +1,5 @@
-// Stores everything in a search once, with a number: states of nodes, packets, histories, and results of steps. A cluster is then a
-// few numbers, and the core steps each pair of a node's state and an action only once.
+// Interns everything in a search under a numeric id: node states, packets, histories and transitions. A cluster state
+// is then just a few numbers, and the core runs only once for each pair of node state and action.
 import type { ReadOutcome } from '../../core/output.js'
 import type { Term } from '../../core/types.js'
 import { type Action, FIRST_DELIVERY, localActionOf } from './action.js'
@@ -15,38 +15,38 @@ import { messageText, namesNodes, type Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 import { HashTable, type Permutation } from './symmetry.js'
 
-/** Facts about a node's state that are needed often. */
+/** Frequently needed properties of a node's state. */
 export interface NodeFacts {
   readonly state: NodeState
   readonly isLeader: boolean
   readonly isCandidate: boolean
   readonly term: Term
   readonly terms: readonly Term[]
-  /** Number of the log: the same for equal terms. */
+  /** Id of the log; logs with equal terms share an id. */
   readonly log: number
   readonly commitIndex: number
   readonly durableTerm: Term
   readonly durableTerms: readonly Term[]
-  /** Codes of local actions. */
+  /** Codes of the enabled local actions. */
   readonly actions: readonly number[]
 }
 
-/** Whether the node's disk was put back. */
+/** Returns whether the node's disk was rolled back. */
 export function hasOldDisk({ state }: NodeFacts): boolean {
   return state.witness.termBefore !== null
 }
 
 /** The result of one action on one node. */
 export interface Transition {
-  /** Number of the node's state afterwards. */
+  /** Id of the node's resulting state. */
   readonly to: number
-  /** Numbers of packets. */
+  /** Ids of the packets sent. */
   readonly sent: readonly number[]
   readonly reads: readonly ReadOutcome[]
-  /** What a leader committed. */
+  /** The commits that the node made as leader. */
   readonly commits: readonly Commit[]
   readonly broken: Broken | null
-  /** Nothing changes and nothing is sent. */
+  /** Whether the action changes nothing and sends nothing. */
   readonly isEmpty: boolean
 }
 
@@ -58,7 +58,7 @@ export class Tables {
   readonly receivers: number[] = []
   readonly deadFrom: number[] = []
   readonly mayBeLate: boolean[] = []
-  /** Whether it arrives at most once. */
+  /** For each packet, whether it is delivered at most once. */
   readonly isUnique: boolean[] = []
   readonly histories: History[] = []
   readonly nodeHashes: HashTable
@@ -86,7 +86,7 @@ export class Tables {
     this.historyHashes = new HashTable(this.permutations.length)
   }
 
-  /** @param code - of the action, local or a delivery's */
+  /** Returns the memoized result of an action on a node state. @param code - code of a local action or a delivery */
   transition(node: number, code: number): Transition {
     const known = this.#transitionNumbers.get(node, code)
     if (known !== undefined) return this.#transitions[known] as Transition
@@ -101,7 +101,7 @@ export class Tables {
     return transition
   }
 
-  /** The action that a code stands for. */
+  /** Decodes an action code. */
   action(code: number): Action {
     const local = localActionOf(code)
     if (local !== undefined) return { type: 'local', ...local }
@@ -109,7 +109,7 @@ export class Tables {
     return { type: 'deliver', packet, isLate: ((code - FIRST_DELIVERY) & 1) === 1 }
   }
 
-  /** Number of the packet that a code delivers; -1 if it delivers none. */
+  /** Returns the id of the packet that a code delivers, or -1 for a local action. */
   packetOf(code: number): number {
     return code < FIRST_DELIVERY ? -1 : (code - FIRST_DELIVERY) >> 1
   }

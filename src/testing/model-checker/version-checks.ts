@@ -1,4 +1,4 @@
-// What must be true of the state machine version that is in effect.
+// Invariants for the state machine version in effect.
 import { stateVersionOf } from '../../core/state-version.js'
 import type { CoreState } from '../../core/state.js'
 import type { HeldConfiguration } from './configurations.js'
@@ -6,7 +6,10 @@ import type { Broken } from './invariants.js'
 import { nodeId, nodeNumber } from './model.js'
 import type { ToldVersions } from './versions.js'
 
-/** A leader raises the version when every member has said that it can apply it, in the newest life that the leader heard of. */
+/**
+ * Checks that a leader raises the version only after every member, in its latest incarnation known to the leader, has
+ * reported support for it.
+ */
 export function checkRaised(
   before: CoreState,
   { role, log }: CoreState,
@@ -28,7 +31,7 @@ export function checkRaised(
   return null
 }
 
-/** From one committed configuration to the next the version stays or rises. */
+/** Checks that the version never decreases from one committed configuration to the next. */
 export function checkRising({ log, commitIndex }: CoreState): Broken | null {
   let last = 0
   for (const { index, configuration } of log.configurations) {
@@ -41,7 +44,7 @@ export function checkRising({ log, commitIndex }: CoreState): Broken | null {
   return null
 }
 
-/** The first index at which both nodes committed a configuration, with different versions; 0 for none. */
+/** Returns the first index at which two nodes committed configurations with different versions; 0 if there is none. */
 export function versionMismatch(one: CoreState, other: CoreState): number {
   const committed = Math.min(one.commitIndex, other.commitIndex)
   const differs = ({ index, configuration }: HeldConfiguration): boolean => {

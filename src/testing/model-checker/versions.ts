@@ -1,27 +1,30 @@
-// Versions of the state machine: which program runs in each life of a node, and what a leader was told of them, counted here
-// again, apart from the core.
+// State machine versions: which program runs in each incarnation of a node, and which versions were reported to a
+// leader. This is tracked independently of the core.
 import type { CoreState } from '../../core/state.js'
 import type { NodeId } from '../../core/types.js'
 import { type Model, nodeId } from './model.js'
 import type { Packet } from './packet.js'
 
-/** The newest life of a node that a leader heard of, and which version that life said it can apply; 0 for none yet. */
+/** A peer's latest incarnation known to the leader, and the version that it reported supporting; 0 if none yet. */
 interface Told {
   readonly boot: number
   readonly version: number
 }
 
-/** What a leader was told in its term, by the position of the node. */
+/** The versions reported to a leader during its term, keyed by node position. */
 export type ToldVersions = ReadonlyMap<number, Told>
 
 export const NOTHING_TOLD: ToldVersions = new Map()
 
-/** The newest version that the program of that life knows; undefined if versions aren't used. */
+/** Returns the newest version that an incarnation's program supports, or undefined if versions aren't used. */
 export function versionOfLife({ programs }: Pick<Model, 'programs'>, boot: number): number | undefined {
   return programs[boot - 1] ?? programs.at(-1)
 }
 
-/** With what arrives at a leader now. An answer of a life before the newest one that was heard of says nothing. */
+/**
+ * Updates the reported versions with a packet that a leader receives. Responses from superseded incarnations are
+ * ignored.
+ */
 export function toldAfter(
   told: ToldVersions,
   { from, message }: Packet,
@@ -36,7 +39,7 @@ export function toldAfter(
   return new Map(told).set(from, { boot, version: type === 'stateVersionResponse' ? message.version : 0 })
 }
 
-/** What the core and the invariants remember of others' programs; empty without versions. */
+/** Formats the peer versions tracked by the core and by the checker; empty without versions. */
 export function versionsText({ progress }: CoreState, told: ToldVersions, name: (id: NodeId) => string): string {
   const held = [...progress]
     .filter(([, { peerBoot, stateVersion }]) => peerBoot > 0 || stateVersion > 0)
