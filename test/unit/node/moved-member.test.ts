@@ -52,8 +52,8 @@ describe('a member whose address has changed', () => {
   })
 
   it.each([
-    ['still answers at the old address', ['b:1', 'b:2']],
-    ['does not answer at the new one', []],
+    ['still responds at the old address', ['b:1', 'b:2']],
+    ['does not respond at the new address', []],
   ])("a moved member's address is not updated while it %s", async (_, places) => {
     const { leader, asked } = await start(places)
     await cluster.clock.run(60_000)

@@ -94,9 +94,9 @@ describe('start', () => {
   })
 
   test.each([
-    ['without a bootstrap list waits to be added, and says so', undefined, true],
+    ['a new node without a bootstrap list logs that it is waiting to be added', undefined, true],
     [
-      'with one says only whom it waits for',
+      'a new node with a bootstrap list logs which members it is waiting for',
       [
         { id: 'a', address: 'a:1' },
         { id: 'b', address: 'b:1' },
@@ -185,9 +185,9 @@ describe('start', () => {
   })
 
   test.each([
-    ['names others', ['a', 'b'], 'The bootstrap list (a, b) is ignored: the members of this cluster are a'],
-    ['names the same at other addresses', ['a'], null],
-    ['is none', null, null],
+    ['names other members', ['a', 'b'], 'The bootstrap list (a, b) is ignored: the members of this cluster are a'],
+    ['has other addresses', ['a'], null],
+    ['is omitted', null, null],
   ] as const)(
     'a node with existing state keeps its configuration when the bootstrap list %s',
     async (_what, ids, warning) => {

@@ -175,8 +175,8 @@ describe('polling the other members', () => {
       'no route',
     ],
     ['rejects', () => Promise.reject(new Error('no route')), 'no route'],
-    ['never answers', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
-    ['gives no list', () => ({}) as never, 'others did not return an array'],
+    ['never settles', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
+    ['does not return an array', () => ({}) as never, 'others did not return an array'],
   ])('the page still renders when `others` %s', async (_, others, reason) => {
     const cluster = await begin()
     const { status, words } = await look(cluster.node('a'), { others, timeoutMs: 1 })

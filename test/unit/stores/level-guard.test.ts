@@ -219,11 +219,11 @@ describe('unpackSnappy', () => {
   })
 
   test.each([
-    ['a copy of what is not there', [4, 0, 1, 1, 9]],
-    ['more than it says', [1, 4, 1, 2]],
-    ['less than it says', [3, 4, 1, 2]],
-    ['an end within a literal', [9, 8 << 2, 1]],
-    ['a length beyond every block', [0xff, 0xff, 0xff, 0xff, 0x0f]],
+    ['a copy from before the start', [4, 0, 1, 1, 9]],
+    ['more data than declared', [1, 4, 1, 2]],
+    ['less data than declared', [3, 4, 1, 2]],
+    ['a truncated literal', [9, 8 << 2, 1]],
+    ['a length larger than any block', [0xff, 0xff, 0xff, 0xff, 0x0f]],
   ])('unpackSnappy rejects %s', (_, bytes) => {
     expect(() => unpackSnappy(Uint8Array.from(bytes))).toThrow(RangeError)
   })

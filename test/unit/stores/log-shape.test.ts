@@ -33,19 +33,19 @@ describe('log shape', () => {
   })
 
   const refused: readonly (readonly [string, LogWrite, string])[] = [
-    ['a gap behind the log', { entries: [entry(7, 4)] }, 'entries from index 7'],
+    ['a gap after the log', { entries: [entry(7, 4)] }, 'entries from index 7'],
     ['an entry at the base', { resetTo: { index: 5, term: 2 }, entries: [entry(5, 2)] }, 'entries from index 5'],
     ['a gap within the entries', { entries: [entry(6, 4), entry(8, 4)] }, 'index 8 instead of 7'],
     ['a repeated index', { entries: [entry(6, 4), entry(6, 4)] }, 'index 6 instead of 7'],
-    ['a falling term', { entries: [entry(6, 3)] }, 'entry 6 has term 3 after term 4'],
+    ['a decreasing term', { entries: [entry(6, 3)] }, 'entry 6 has term 3 after term 4'],
     ['a term of 0', { resetTo: { index: 0, term: 0 }, entries: [entry(1, 0)] }, 'has term 0'],
-    ['a term that is no integer', { entries: [entry(6, 4.5)] }, 'has term 4.5'],
-    ['an index that is no safe integer', { entries: [entry(2 ** 53, 4)] }, 'entries from index 9007199254740992'],
+    ['a non-integer term', { entries: [entry(6, 4.5)] }, 'has term 4.5'],
+    ['an index that is not a safe integer', { entries: [entry(2 ** 53, 4)] }, 'entries from index 9007199254740992'],
     ['a timestamp that is not finite', { entries: [entry(6, 4, { timestamp: Number.NaN })] }, 'the timestamp NaN'],
-    ['data that is no Uint8Array', { entries: [entry(6, 4, { data: 'x' as never })] }, 'not a Uint8Array'],
+    ['data that is not a Uint8Array', { entries: [entry(6, 4, { data: 'x' as never })] }, 'not a Uint8Array'],
     ['a reset to a negative index', { resetTo: { index: -1, term: 0 } }, 'index: -1'],
-    ['a reset that leaves no index above it', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
-    ['a reset to a broken term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
+    ['a reset to the maximum index', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
+    ['a reset to a non-integer term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
   ]
   test.each(refused)('shapeAfter rejects %s', (_, batch, message) => {
     expect(() => shapeAfter(shape, batch)).toThrow(message)
@@ -53,14 +53,14 @@ describe('log shape', () => {
   })
 
   const contradictions: readonly (readonly [string, Partial<LogShape>, string])[] = [
-    ['an end before its base', { baseIndex: 6 }, 'ends at 5, before its base 6'],
-    ['runs in an empty log', { baseIndex: 5 }, 'empty but has 3 term runs'],
-    ['no run at its beginning', { runs: shape.runs.slice(1) }, 'the first term run begins at 3'],
-    ['no run at all', { runs: [] }, 'the first term run begins at no index'],
-    ['a run behind its end', { lastIndex: 4 }, 'in a log that ends at 4'],
-    ['terms that fall', { runs: [shape.runs[0], { first: 2, term: 1 }] as never }, "doesn't follow"],
-    ['a first term below that of its base', { baseTerm: 2 }, "doesn't follow term 2"],
-    ['a configuration outside', { configurations: [6] }, 'a configuration is noted at 6'],
+    ['a last index below the base index', { baseIndex: 6 }, 'ends at 5, before its base 6'],
+    ['term runs in an empty log', { baseIndex: 5 }, 'empty but has 3 term runs'],
+    ['a missing first term run', { runs: shape.runs.slice(1) }, 'the first term run begins at 3'],
+    ['entries without any term run', { runs: [] }, 'the first term run begins at no index'],
+    ['a term run past the last index', { lastIndex: 4 }, 'in a log that ends at 4'],
+    ['term runs that do not increase', { runs: [shape.runs[0], { first: 2, term: 1 }] as never }, "doesn't follow"],
+    ['a first term below the base term', { baseTerm: 2 }, "doesn't follow term 2"],
+    ['a configuration index outside the log', { configurations: [6] }, 'a configuration is noted at 6'],
   ]
   test.each(contradictions)('shapeProblem detects %s (H84)', (_, change, message) => {
     expect(shapeProblem(shape)).toBeNull()

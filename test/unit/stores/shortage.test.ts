@@ -19,10 +19,10 @@ test.each([
 })
 
 test.each([
-  ['no inodes, and space', { files: 3_000, ffree: 0, bavail: 100_000 }, /0 of its 3000 inodes .*409 MB/],
-  ['inodes, and no space', { files: 3_000, ffree: 2_000, bavail: 0 }, /its free space/],
-  ['neither', { files: 3_000, ffree: 0, bavail: 0 }, /its free space/],
-  ['no count of inodes', { files: 0, ffree: 0, bavail: 100_000 }, /its free space/],
+  ['free space but no inodes', { files: 3_000, ffree: 0, bavail: 100_000 }, /0 of its 3000 inodes .*409 MB/],
+  ['free inodes but no space', { files: 3_000, ffree: 2_000, bavail: 0 }, /its free space/],
+  ['neither space nor inodes', { files: 3_000, ffree: 0, bavail: 0 }, /its free space/],
+  ['no inode count', { files: 0, ffree: 0, bavail: 100_000 }, /its free space/],
 ])('both stores name the exhausted resource for ENOSPC on a file system with %s', (_, counts, advice) => {
   vi.mocked(statfsSync).mockReturnValue({ ...counts, bsize: 4096 } as never)
   expect(fileFailure('A write failed', systemError('ENOSPC')).message).toMatch(advice)

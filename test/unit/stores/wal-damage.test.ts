@@ -253,7 +253,7 @@ describe('a disk that fails', () => {
   )
 
   test.each([
-    ['is full', 'ENOSPC'],
+    ['has no disk space left', 'ENOSPC'],
     ['has no descriptor left', 'EMFILE'],
     ['has no memory left', 'ENOMEM'],
   ])(

@@ -116,9 +116,9 @@ describe('TCP frames', () => {
   })
 
   it.each([
-    ['another program', Buffer.from('GET / HTTP/1.1\r\n'), /it begins with 0x4745, which is not ours/],
+    ['another protocol', Buffer.from('GET / HTTP/1.1\r\n'), /it begins with 0x4745, which is not ours/],
     ['another version', Uint8Array.from([0x48, 0x52, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0]), /its version is 2, not 1/],
-    ['another kind', Uint8Array.from([0x48, 0x52, 1, 9, 0, 0, 0, 0, 0, 0, 0, 0]), /its kind 9 is unknown/],
+    ['an unknown kind', Uint8Array.from([0x48, 0x52, 1, 9, 0, 0, 0, 0, 0, 0, 0, 0]), /its kind 9 is unknown/],
   ])('FrameParser rejects a header of %s', (_, bytes, reason) => {
     expect(() => parser().parser.push(bytes)).toThrow(reason)
   })

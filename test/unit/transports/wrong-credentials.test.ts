@@ -22,11 +22,7 @@ MEUCIHXnMJ7GWhiikTSuOL1CtcuJulUUevc2epnAlwrQfv5yAiEAxdAF/zK+SPTf
 
 describe('unusable TLS credentials', () => {
   it.each([
-    [
-      'a certificate for servers only',
-      { cert: FOR_SERVERS },
-      /tls\.cert is not for both ends .* serverAuth and clientAuth/,
-    ],
+    ['a server-only certificate', { cert: FOR_SERVERS }, /tls\.cert is not for both ends .* serverAuth and clientAuth/],
     [
       'a path as the certificate',
       { cert: 'certs/n1.crt' },

@@ -48,7 +48,7 @@ const BROKEN: readonly Broken[] = [
     },
   ],
   [
-    'a clock that is off',
+    'a skewed clock',
     "The clock of 'c' is 90 s ahead of those of the others.",
     'clock',
     async () => {
@@ -107,7 +107,7 @@ const BROKEN: readonly Broken[] = [
     },
   ],
   [
-    'a partition that only one side sees',
+    'a one-way partition',
     "Messages pass in one direction only: 'b' hears 'a', which leads and does not hear 'b'.",
     'partition',
     async () => {

@@ -54,8 +54,8 @@ describe('a node that restarts without its peers', () => {
   test.each([
     ['an earlier entry', { index: 3, term: 1 }, [7, 8]],
     ['an entry beyond its log', { index: 5, term: 1 }, []],
-    ['another entry at that index', { index: 4, term: 2 }, []],
-    ['no whole number', { index: 2.5, term: 1 }, []],
+    ['of another term', { index: 4, term: 2 }, []],
+    ['not an integer', { index: 2.5, term: 1 }, []],
   ])('a restarted node whose stored commit position is %s (%o) applies %o', async (_, claims, values) => {
     const { stage, logStore } = await written()
     await stage.node.stop()

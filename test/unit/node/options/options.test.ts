@@ -60,13 +60,13 @@ describe('resolveOptions', () => {
   test.each([
     ['an unknown option', { electionTimeout: 5 }, /'electionTimeout'.*electionTimeoutMs/],
     ['an unknown limit', { limits: { appendByte: 5 } }, /'appendByte'/],
-    ['an id of other characters', { id: 'a/b' }, /'a\/b'/],
+    ['an id with invalid characters', { id: 'a/b' }, /'a\/b'/],
     [
       'a state machine without restore',
       { stateMachine: { apply: () => 0, snapshot: () => 0 } },
       /stateMachine has no method 'restore'/,
     ],
-    ['no transport', { transport: undefined }, /transport is undefined/],
+    ['a missing transport', { transport: undefined }, /transport is undefined/],
     ['an empty bootstrap list', { bootstrap: [] }, /there is no voter/],
     [
       'a bootstrap list without voters',
@@ -95,7 +95,7 @@ describe('resolveOptions', () => {
     ],
     ['a bootstrap list without this node', { bootstrap: [{ id: 'b', address: 'b' }] }, /not this node, 'a'/],
     [
-      'two members at one address, by both names',
+      'two members at the same address',
       {
         transport: { start: () => 0, send: () => 0, stop: () => 0, maxMessageBytes: 1e7, addressProblem: () => null },
         bootstrap: [
@@ -106,8 +106,8 @@ describe('resolveOptions', () => {
       },
       /'a' and 'c' have the same address, h:1/,
     ],
-    ['addresses that are no object', { addresses: ['b:1'] }, /addresses is .*use an object/],
-    ['an address of nobody', { addresses: { 'b/c': 'b:1' } }, /'b\/c' is not a node id/],
+    ['addresses that are not an object', { addresses: ['b:1'] }, /addresses is .*use an object/],
+    ['an address for an invalid id', { addresses: { 'b/c': 'b:1' } }, /'b\/c' is not a node id/],
     ['an empty address', { addresses: { b: '' } }, /addresses: the address of 'b'/],
     ['a member without an address', { bootstrap: [{ id: 'a', address: '' }] }, /address of 'a'/],
     ['a member of unknown suffrage', { bootstrap: [{ id: 'a', address: 'a', suffrage: 'witness' }] }, /'witness'/],
@@ -122,24 +122,24 @@ describe('resolveOptions', () => {
       /1025 characters/,
     ],
     [
-      'a bootstrap list that fits no small frame',
+      'a bootstrap list too large for the limits',
       {
         bootstrap: ['a', 'b', 'c'].map((id) => ({ id, address: id, metadata: { k: '中'.repeat(1000) } })),
         limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 },
       },
       /bootstrap needs up to \d+ bytes in the log, and only 4000 are sure to fit every member/,
     ],
-    ['a cluster id of other characters', { clusterId: 'a b' }, /'a b'/],
-    ['a seed that is no whole number', { seed: 0.5 }, /0.5/],
-    ['an election timeout that is no number', { electionTimeoutMs: '500' }, /electionTimeoutMs is '500'/],
-    ['a heartbeat of 0', { heartbeatIntervalMs: 0 }, /heartbeatIntervalMs is 0/],
-    ['a write that may take no time', { storageStallMs: 0 }, /storageStallMs is 0: use milliseconds above 0/],
-    ['a write that may take for ever', { storageStallMs: Number.POSITIVE_INFINITY }, /storageStallMs is Infinity/],
+    ['a cluster id with invalid characters', { clusterId: 'a b' }, /'a b'/],
+    ['a non-integer seed', { seed: 0.5 }, /0.5/],
+    ['a non-numeric election timeout', { electionTimeoutMs: '500' }, /electionTimeoutMs is '500'/],
+    ['a heartbeat interval of 0', { heartbeatIntervalMs: 0 }, /heartbeatIntervalMs is 0/],
+    ['a storageStallMs of 0', { storageStallMs: 0 }, /storageStallMs is 0: use milliseconds above 0/],
+    ['an infinite storageStallMs', { storageStallMs: Number.POSITIVE_INFINITY }, /storageStallMs is Infinity/],
     ['a limit of 0', { limits: { inflightMessages: 0 } }, /limits.inflightMessages is 0/],
-    ['a limit that is no whole number', { limits: { appendBytes: 1.5 } }, /limits.appendBytes is 1.5/],
-    ['commands larger than all that may wait', { limits: { uncommittedBytes: 100 } }, /limits.uncommittedBytes is 100/],
+    ['a non-integer limit', { limits: { appendBytes: 1.5 } }, /limits.appendBytes is 1.5/],
+    ['commandBytes above uncommittedBytes', { limits: { uncommittedBytes: 100 } }, /limits.uncommittedBytes is 100/],
     ['more entries than a message holds', { limits: { appendEntries: 65_537 } }, /65537.*65536/],
-    ['forwardProposals that is no boolean', { forwardProposals: 'no' }, /'no'/],
+    ['a non-boolean forwardProposals', { forwardProposals: 'no' }, /'no'/],
   ])('resolveOptions rejects %s with a descriptive error', (_what, changes, message) => {
     expect(messageOf(changes)).toMatch(message)
   })

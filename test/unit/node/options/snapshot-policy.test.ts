@@ -8,27 +8,51 @@ const MIB = 1024 * 1024
 
 describe('isDueBySize', () => {
   it.each([
-    { what: 'a small state, after 10,000 entries', since: { entries: 10_000, bytes: 0, snapshotBytes: 0 }, due: true },
-    { what: 'and not before', since: { entries: 9_999, bytes: 0, snapshotBytes: 0 }, due: false },
-    { what: 'after 64 MiB', since: { entries: 1, bytes: 64 * MIB, snapshotBytes: 0 }, due: true },
-    { what: 'a state of 64 MiB', since: { entries: 10_000, bytes: 2 * MIB, snapshotBytes: 64 * MIB }, due: false },
-    { what: 'its log is as large', since: { entries: 10, bytes: 64 * MIB, snapshotBytes: 64 * MIB }, due: true },
+    { what: '10,000 entries and a small state', since: { entries: 10_000, bytes: 0, snapshotBytes: 0 }, due: true },
+    { what: '9,999 entries and a small state', since: { entries: 9_999, bytes: 0, snapshotBytes: 0 }, due: false },
+    { what: 'a 64 MiB log and a small state', since: { entries: 1, bytes: 64 * MIB, snapshotBytes: 0 }, due: true },
     {
-      what: 'its log is nearly as large',
+      what: 'a 2 MiB log and a 64 MiB state',
+      since: { entries: 10_000, bytes: 2 * MIB, snapshotBytes: 64 * MIB },
+      due: false,
+    },
+    {
+      what: 'a 64 MiB log and a 64 MiB state',
+      since: { entries: 10, bytes: 64 * MIB, snapshotBytes: 64 * MIB },
+      due: true,
+    },
+    {
+      what: 'a 64 MiB log and a 65 MiB state',
       since: { entries: 10, bytes: 64 * MIB, snapshotBytes: 65 * MIB },
       due: false,
     },
-    { what: 'many small entries', since: { entries: 262_144, bytes: 0, snapshotBytes: 64 * MIB }, due: true },
-    { what: 'not yet as many', since: { entries: 262_143, bytes: 0, snapshotBytes: 64 * MIB }, due: false },
     {
-      what: 'a second after the last one',
+      what: '262,144 entries and a 64 MiB state',
+      since: { entries: 262_144, bytes: 0, snapshotBytes: 64 * MIB },
+      due: true,
+    },
+    {
+      what: '262,143 entries and a 64 MiB state',
+      since: { entries: 262_143, bytes: 0, snapshotBytes: 64 * MIB },
+      due: false,
+    },
+    {
+      what: '99,999 entries in one second',
       since: { entries: 99_999, bytes: 0, snapshotBytes: 0, ms: 1_000 },
       due: false,
     },
-    { what: 'or ten times as many', since: { entries: 100_000, bytes: 0, snapshotBytes: 0, ms: 1_000 }, due: true },
-    { what: 'ten seconds after', since: { entries: 10_000, bytes: 0, snapshotBytes: 0, ms: 10_000 }, due: true },
     {
-      what: 'a second after, but large',
+      what: '100,000 entries in one second',
+      since: { entries: 100_000, bytes: 0, snapshotBytes: 0, ms: 1_000 },
+      due: true,
+    },
+    {
+      what: '10,000 entries in ten seconds',
+      since: { entries: 10_000, bytes: 0, snapshotBytes: 0, ms: 10_000 },
+      due: true,
+    },
+    {
+      what: '64 MiB in one second',
       since: { entries: 1, bytes: 64 * MIB, snapshotBytes: 0, ms: 1_000 },
       due: true,
     },

@@ -53,13 +53,18 @@ describe('Identity.accept (H47, H49)', () => {
   })
 
   test.each([
-    ['another cluster', { clusterId: 'red' }, 'RAFT_IDENTITY', /'red'.*'blue'/],
-    ['a founded one', { clusterId: 'red', nonce: 'n', bootstrapDigest: '' }, 'RAFT_IDENTITY', /let 'a' join/],
+    ['another cluster id', { clusterId: 'red' }, 'RAFT_IDENTITY', /'red'.*'blue'/],
+    [
+      'the id of another, bootstrapped cluster',
+      { clusterId: 'red', nonce: 'n', bootstrapDigest: '' },
+      'RAFT_IDENTITY',
+      /let 'a' join/,
+    ],
     ['another bootstrap list (H113)', { bootstrapDigest: 'feed' }, 'RAFT_IDENTITY', /feed/],
     ['our own id', { nodeId: 'a' }, 'RAFT_IDENTITY', /id of its own/],
     ['our own store', { storeId: 'store-a' }, 'RAFT_IDENTITY', /copy/],
     ['a receive limit below our commands (H124)', { maxMessageBytes: 1024 }, 'RAFT_IDENTITY', /1024.*1048704/],
-    ['only later versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
+    ['only newer protocol versions', { minVersion: 6, maxVersion: 7 }, 'RAFT_VERSION', /6 to 7/],
   ] as const)('Identity.accept refuses a peer with %s', (_what, changes, code, message) => {
     const refused = refusal(own, { ...hello, ...changes })
     expect(refused?.code).toBe(code)

@@ -37,5 +37,3 @@ export const waiting: StoreIdentity = {
 /** Identity of the bootstrapping node before the bootstrap. */
 export const founder: StoreIdentity = { ...waiting, nonce: 'offered' }
 export const founded: StoreIdentity = { ...waiting, nonce: 'first', bootstrapDigest: '' }
-
-/** The hello of `b`, which waits with the list of all. */

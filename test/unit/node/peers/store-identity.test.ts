@@ -31,9 +31,9 @@ describe('nextBootCount', () => {
   })
 
   test.each([
-    ['within a second', storeId, madeAtMs + 60_999],
+    ['on a restart within a second', storeId, madeAtMs + 60_999],
     ['when the clock went back', storeId, madeAtMs - 3_600_000],
-    ['where the store does not tell its age', 'of-a-user', madeAtMs],
+    ['when the store id has no creation time', 'of-a-user', madeAtMs],
   ])('nextBootCount increments by one %s', (_, id, wallMs) => {
     expect(nextBootCount({ storeId: id, bootCount: 60 }, wallMs)).toBe(61)
   })

@@ -68,10 +68,10 @@ describe('sessions in a snapshot', () => {
   })
 
   it.each([
-    ['nothing', []],
+    ['no chunks', []],
     ['an empty chunk', [[]]],
-    ['bytes', [[1, 2, 3], [], [4]]],
-    ['other text of that length', [[...MAGIC.slice(0, 7), 0, 1]]],
+    ['several chunks', [[1, 2, 3], [], [4]]],
+    ['bytes similar to the magic', [[...MAGIC.slice(0, 7), 0, 1]]],
   ])("a snapshot without sessions contains exactly the state machine's bytes: %s", async (_, chunks) => {
     const bytes = await collect(behindSessions([], chunksOf(...chunks)))
     expect(bytes).toEqual(chunks.flat())

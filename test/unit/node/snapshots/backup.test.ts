@@ -104,7 +104,7 @@ describe('a backup that ends early', () => {
       /no backup was begun\. No leader is known: /,
     ],
     ['its signal is aborted', { signal: AbortSignal.abort() }, 'RAFT_ABORTED', /./],
-    ['its options are wrong', { timeout: 1 } as object, 'RAFT_INVALID_OPTION', /./],
+    ['its options are invalid', { timeout: 1 } as object, 'RAFT_INVALID_OPTION', /./],
   ] as const)('a backup rejects once, with the reason, when %s', async (_name, options, code, message) => {
     const all = await cluster()
     const [follower] = all.followers

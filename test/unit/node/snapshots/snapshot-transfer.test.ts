@@ -46,9 +46,9 @@ describe('a follower that needs compacted entries', () => {
   })
 
   it.each([
-    { distance: 'near', latencyMs: 1, window: 1 },
-    { distance: 'at some distance', latencyMs: 13, window: 2 },
-    { distance: 'far', latencyMs: 40, window: WINDOW_CHUNKS },
+    { distance: 'nearby', latencyMs: 1, window: 1 },
+    { distance: 'moderately far away', latencyMs: 13, window: 2 },
+    { distance: 'far away', latencyMs: 40, window: WINDOW_CHUNKS },
   ])(
     'the leader keeps $window one-byte chunks in flight to a follower that is $distance',
     async ({ latencyMs, window }) => {

@@ -290,14 +290,14 @@ describe('a snapshot that fails', () => {
       ({ machine }) => (machine.onSnapshot = () => Promise.reject(new Error('x'))),
       'RAFT_STATE_MACHINE',
     ],
-    ['snapshot() gives no iterable', ({ machine }) => (machine.onSnapshot = () => 7 as never), 'RAFT_STATE_MACHINE'],
+    ['snapshot() returns no iterable', ({ machine }) => (machine.onSnapshot = () => 7 as never), 'RAFT_STATE_MACHINE'],
     [
-      'a chunk throws',
+      'the iterator throws',
       ({ machine }) => (machine.onChunk = (at) => (at === 1 ? raise('broken') : undefined)),
       'RAFT_STATE_MACHINE',
     ],
-    ['a chunk is no bytes', ({ machine }) => (machine.onSnapshot = () => texts()), 'RAFT_STATE_MACHINE'],
-    ['the sink is refused', (_, store) => (store.failsAt = 'create'), 'RAFT_STORAGE'],
+    ['a chunk is not a Uint8Array', ({ machine }) => (machine.onSnapshot = () => texts()), 'RAFT_STATE_MACHINE'],
+    ['creating the sink fails', (_, store) => (store.failsAt = 'create'), 'RAFT_STORAGE'],
     ['a write fails', (_, store) => (store.failsAt = 'write'), 'RAFT_STORAGE'],
     ['the commit fails', (_, store) => (store.failsAt = 'commit'), 'RAFT_STORAGE'],
   ]
