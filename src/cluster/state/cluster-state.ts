@@ -1,6 +1,6 @@
-// The replicated state of `helios-raft/cluster`: who is alive, and the parts that depend on that. Passes each command
-// on to its part, and refuses those of processes whose life is over. Deterministic: what it tells its own node goes
-// through `news`.
+// The replicated state of `helios-raft/cluster`: the live processes, and the parts that depend on them. It routes each
+// command to its part and rejects commands from incarnations that have ended. It is deterministic; notifications for
+// the local node go through `events`.
 import { RaftError } from '../../errors.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import { refuse, show } from '../../option-checks.js'
@@ -32,7 +32,10 @@ interface Parts {
   readonly rates: Rates
 }
 
-/** This order is used in snapshots, and for what is due at one entry: add new parts after the others. */
+/**
+ * Creates the parts. Their order determines the snapshot layout and the order of expiry within an entry, so add new
+ * parts at the end.
+ */
 function makeParts(tell: StateEmitter['tell']): Parts {
   const [maps, queues] = [new Maps(tell), new Queues(tell)]
   return {
@@ -51,17 +54,20 @@ export type PartName = keyof Parts
 export type CommandOf<Name extends PartName> = Parts[Name] extends StatePart<infer Command, unknown> ? Command : never
 export type AnswerOf<Name extends PartName> = Parts[Name] extends StatePart<never, infer Answer> ? Answer : never
 
-/** Short, because every operation writes one to the log. A part's command names the process that proposes it. */
+/**
+ * Commands are compact tuples, because every operation writes one to the log. A part's command includes the incarnation
+ * that proposed it.
+ */
 export type ClusterCommand =
   | readonly ['processes', ProcessCommand]
-  /** Lets log time pass. */
+  /** A no-op that advances log time. */
   | readonly ['tick']
   | { readonly [Name in PartName]: readonly [Name, Incarnation, CommandOf<Name>] }[PartName]
 
 export type ClusterAnswer =
   | ProcessAnswer
   | AnswerOf<PartName>
-  /** The process that proposed the command isn't alive: nothing was done. */
+  /** The proposing incarnation has ended, so the command had no effect. */
   | { readonly type: 'ended' }
   | { readonly type: 'none' }
 
@@ -69,24 +75,24 @@ export type ClusterAnswer =
 const GAP_MS = 1_000
 
 /**
- * How a process asks for queues with a version 1 command: a job of `once` that is never forgotten, with a key that no
+ * The version 1 command with which a process requests queues: a `once` claim that never expires, under a key that no
  * caller can use.
  */
 export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', ticket: 0, by: '', forMs: MAX_SPAN_MS }
-/** The same for version 3. Its key is longer than a caller's can be. */
+/** The command that requests version 3, like `QUEUES_WANTED`. Its key is longer than any caller's can be. */
 export const THIRD_WANTED: CommandOf<'orders'> = { ...QUEUES_WANTED, key: 'version 3'.padEnd(1_025) }
 
 interface Whole {
   readonly processes: Processes
   readonly parts: Parts
-  /** The same, as a list. */
+  /** The values of `parts`, as a list. */
   readonly all: readonly StatePart<never, unknown>[]
   lastToken: number
 }
 
 export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer> {
   readonly version: number = THIRD_VERSION
-  /** What happens here, for this node alone. */
+  /** Local notifications of state changes; not replicated. */
   readonly events: StateEmitter = new StateEmitter()
   #whole: Whole = this.#make()
   #logTime = 0
@@ -98,8 +104,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   /**
-   * A newer version only once a process has asked for it: until then an application can roll back to a release without
-   * it.
+   * The state version to activate. It increases only after a process has requested a newer version, so until then an
+   * application can roll back to an older release.
    */
   get wantedVersion(): number {
     const { orders } = this.parts
@@ -107,7 +113,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return Math.max(this.#versionInForce, orders.get(QUEUES_WANTED.key) === undefined ? 1 : QUEUES_VERSION)
   }
 
-  /** As of the last entry. */
+  /** The active state version, as of the last entry. */
   get versionInForce(): number {
     return this.#versionInForce
   }
@@ -132,13 +138,16 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
     return answer
   }
 
-  /** A command that wasn't built here would stop every node that applies it. @throws RaftError RAFT_INVALID_OPTION */
+  /**
+   * Validates a command before it is proposed, because a malformed one would crash every node that applies it.
+   * @throws RaftError RAFT_INVALID_OPTION
+   */
   beforePropose(command: ClusterCommand): ClusterCommand {
     if (isCommand(command, this.#versionInForce)) return command
     return refuse(`${show(command)} is not a command of the cluster: use the methods of what openCluster returns`)
   }
 
-  /** Log time at which something ends; null for never. */
+  /** Returns the earliest log time at which something expires, or null if nothing does. */
   nextDue(): number | null {
     let first = Number.POSITIVE_INFINITY
     for (const part of this.#whole.all) first = Math.min(first, part.nextDue() ?? first)
@@ -198,7 +207,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   #contextOf({ index, term, timestamp, version }: ApplyContext): PartContext {
     const whole = this.#whole
     const nextToken = (): number => {
-      // Using log time keeps them increasing across a restored backup or a re-created cluster.
+      // Basing tokens on log time keeps them increasing across a restored backup or a re-created cluster.
       whole.lastToken = Math.max(whole.lastToken + 1, Math.floor(timestamp))
       return whole.lastToken
     }
@@ -206,7 +215,10 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 }
 
-/** Each section begins with its name. The last token is the end, so that a stream which was cut off is noticed. */
+/**
+ * Yields the snapshot's records. Each section starts with its name. The last token comes at the very end, so that a
+ * truncated stream is detected.
+ */
 function* recordsOf(sections: readonly (readonly [string, Iterable<object>])[], lastToken: number): Iterable<unknown> {
   for (const [name, records] of sections) {
     yield name

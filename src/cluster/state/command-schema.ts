@@ -1,5 +1,5 @@
-// What a command must look like, for code that proposes one directly through the node. A command that a part can't read
-// would stop every node that applies it, and again at each start.
+// The schema of cluster commands, which guards against code that proposes directly through the node. A command that a
+// part can't read would crash every node that applies it, and again on each restart.
 import { isBytes } from '../../values.js'
 import { ON_FAILURE } from './bullmq/commands.js'
 import { BULL_LIMITS } from './bullmq/limits.js'
@@ -17,7 +17,7 @@ const perhaps =
   (value) =>
     value === undefined || test(value)
 
-/** Adding it to log time still gives a valid date. */
+/** A duration small enough that adding it to log time still gives a valid date. */
 const span: Test = (value) => count(value) && (value as number) <= MAX_SPAN_MS
 const listOf =
   (part: string, types: readonly string[]): Test =>
@@ -27,7 +27,7 @@ const listOf =
 
 /** Three thousand years. */
 export const MAX_SPAN_MS = 1e14
-/** The version of ClusterState that has rate limits and the queues of BullMQ. */
+/** The ClusterState version that adds rate limits and BullMQ queues. */
 export const THIRD_VERSION = 3
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
@@ -115,7 +115,7 @@ const BULL_FORMS: Readonly<Record<string, Form>> = {
   trim: { keep: count },
 }
 
-/** By part and type: the fields that are read. */
+/** Validators for the fields that each command reads, by part and command type. */
 const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
   processes: {
     hello: { id: text, after: count, aliveMs: ms, foundingId: text },
@@ -161,7 +161,7 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
   },
 }
 
-/** @param version - the version in force */
+/** @param version - the active state version */
 export function isCommand(command: unknown, version: number): boolean {
   if (!Array.isArray(command)) return false
   const [part, process, asked] = command as readonly unknown[]

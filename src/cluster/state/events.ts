@@ -7,31 +7,31 @@ import type { Job } from './queues/job.js'
 import type { Schedule } from './queues/queue-table.js'
 
 export interface StateEvents {
-  /** A process was heard, for the first time or again. */
+  /** A process registered or sent a heartbeat. */
   heard: (process: Incarnation) => void
-  /** Everything it held is released. */
+  /** An incarnation ended, and everything it held was released. */
   ended: (process: Incarnation) => void
   /** The process with this id closed cleanly. */
   closed: (id: string) => void
-  /** A ticket got what it waited for. */
+  /** A waiting ticket was granted its lock or role. */
   granted: (process: Incarnation, ticket: number) => void
-  /** The job of `once` that was taken with this token never began, and is free again. */
+  /** The `once` job claimed with this token never started, and can be claimed again. */
   withdrawn: (key: string, token: number) => void
-  /** The named map changed and now has this version. A null key means that its history started over. */
+  /** The named map changed and now has this version. A null key means that its history was reset. */
   changed: (map: string, key: string | null, version: number) => void
-  /** A job of a queue is new, or has changed. */
+  /** A queue job was added or changed. */
   job: (job: Job) => void
-  /** A job of a queue was cancelled. This is how it was before. */
+  /** A queue job was cancelled. The argument is its state before the cancellation. */
   cancelled: (job: Job) => void
-  /** These queues of BullMQ have changed, and these jobs of them were given to clients. */
+  /** These BullMQ queues changed, and these jobs were assigned to clients. */
   bullmq: (queues: readonly string[], given: readonly BullJob[]) => void
-  /** A schedule waits for the date of its next run. */
+  /** A schedule needs the date of its next run. */
   undated: (schedule: Schedule) => void
-  /** A schedule is gone, or now uses an interval: no process is asked for its dates any more. */
+  /** A schedule was removed or switched to an interval, so processes are no longer asked for its dates. */
   unruled: (schedule: Schedule) => void
-  /** A process says that it can apply a version that isn't in force yet. */
+  /** A process reported that it supports a version that isn't active yet. */
   knows: (process: Incarnation, version: number) => void
-  /** Another version is in force. */
+  /** A newer state version became active. */
   raised: () => void
   /** The next entry has this timestamp, more than a second after the last one. Emitted before it is applied. */
   gap: (timestamp: number) => void
@@ -45,10 +45,10 @@ type Told = {
 
 export class StateEmitter extends GuardedEmitter<StateEvents> {
   #waiting: Told[] = []
-  /** Where errors of listeners go. */
+  /** Receives the errors thrown by listeners. */
   report: (error: unknown) => void = () => {}
 
-  /** For the parts: the event is emitted once the entry is fully applied. */
+  /** Queues an event from a part. It is emitted once the entry is fully applied. */
   readonly tell = (...told: Told): void => {
     this.#waiting.push(told)
   }

@@ -1,4 +1,5 @@
-// A number for a set of records, kept up to date as they come and go: equal sets have the same one, in whatever order they were built.
+// An incrementally updated, order-independent hash of a set of records: equal sets have equal fingerprints, however
+// they were built.
 
 export class Fingerprint {
   #sum = 0
@@ -19,7 +20,10 @@ export class Fingerprint {
 const PRIME = 0x01000193
 const LOW_HALF = 1e8
 
-/** FNV-1a over the text of the fields with a zero between them, 32 bits, and mixed once more, so that sums of similar records differ. */
+/**
+ * Hashes the fields' text, separated by zeros, with 32-bit FNV-1a. A final mixing step makes the sums of similar
+ * records differ.
+ */
 function markOf(fields: readonly (string | number)[]): number {
   let mark = 0x811c9dc5 | 0
   for (let at = 0; at < fields.length; at++) {
@@ -37,7 +41,10 @@ function withText(before: number, text: string): number {
   return mark
 }
 
-/** The same as for its text. V8 converts small numbers many times as fast, so a large one goes in two halves. */
+/**
+ * Hashes a number as its decimal text. V8 stringifies small integers much faster, so a large one is converted in two
+ * halves.
+ */
 function withNumber(mark: number, number: number): number {
   if (number < LOW_HALF || !Number.isSafeInteger(number)) return withText(mark, `${number}`)
   const high = Math.floor(number / LOW_HALF)

@@ -1,6 +1,6 @@
-// Who holds each lock and who waits for it, in request order. Each request takes a ticket. A lock is granted by the
-// entry that frees it, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a separate
-// instance.
+// The holder and the FIFO wait queue of each lock. Each request takes a ticket. The entry that releases a lock also
+// grants it to the next waiter, so a thousand waiters cost no more entries than one. The roles of `lead` are locks in a
+// separate instance.
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
@@ -25,17 +25,23 @@ interface Ticket {
   readonly lock: string
   readonly process: Incarnation
   readonly ticket: number
-  /** 0 while it waits. */
+  /** The fencing token; 0 while the ticket is waiting. */
   readonly token: number
 }
 
 interface LockState {
   holder: Ticket
-  /** In request order. A set stays fast even if its first item is removed repeatedly: V8 closes the gaps. */
+  /**
+   * Waiting tickets, in request order. A Set stays fast even if its first item is removed repeatedly, because V8
+   * compacts it.
+   */
   readonly waiting: Set<Ticket>
 }
 
-/** Who is next: the first that asked or, for roles, the first of the processes that hold the fewest. */
+/**
+ * Policy for choosing the next holder: the first requester or, for roles, the first requester among the processes that
+ * hold the fewest.
+ */
 export type NextHolder = 'first' | 'fewest'
 
 export class Locks implements StatePart<LockCommand, LockAnswer> {
@@ -56,7 +62,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     return this.#locks.get(lock)?.holder ?? null
   }
 
-  /** The token of a ticket; 0 while it waits, null when there is none. */
+  /** Returns a ticket's token: 0 while it is waiting, null if there is no such ticket. */
   tokenOf(process: Incarnation, ticket: number): number | null {
     return this.#tickets.get(process)?.get(ticket)?.token ?? null
   }
@@ -71,7 +77,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
       if (known !== undefined) this.#leave(known, context)
       return { type: 'left' }
     }
-    // It asks again, because it had no answer.
+    // A retry of a request whose result was lost.
     if (known !== undefined) return known.token > 0 ? { type: 'held', token: known.token } : { type: 'waiting' }
     const state = this.#locks.get(command.lock)
     if (state !== undefined && !command.waits) return { type: 'taken' }
@@ -82,7 +88,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   }
 
   processEnded(process: Incarnation, context: PartContext): void {
-    // By number: after a snapshot they may be listed in another order, and the order decides the tokens.
+    // Sort by ticket number: insertion order may differ after a snapshot restore, and the order determines the tokens.
     const all = [...(this.#tickets.get(process)?.values() ?? [])].sort((one, other) => one.ticket - other.ticket)
     for (const ticket of all) if (ticket.token === 0) this.#leave(ticket, context)
     for (const ticket of all) if (ticket.token > 0) this.#leave(ticket, context)
@@ -102,7 +108,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     this.#add(record as Ticket)
   }
 
-  /** The first ticket of a lock is that of its holder. */
+  /** Adds a ticket. A lock's first ticket becomes its holder. */
   #add(ticket: Ticket): void {
     const { lock, process, token } = ticket
     const state = this.#locks.get(lock)

@@ -1,12 +1,12 @@
-// Jobs that run once per key: who has taken each, until when nobody else may, and how it went. A job that is no longer
-// running expires by log time, because the caller specified a time. Nothing has to happen at that point, so there are
-// no ticks for it.
+// Jobs that run once per key: which process claimed each job, until when the claim lasts, and the outcome. Once a job
+// has stopped running, its claim expires by log time, because the caller specified a duration. Nothing has to happen at
+// expiry, so no ticks are proposed for it.
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 
 export type OnceCommand =
-  /** `ticket` is a number that the process never used before, `by` its id. */
+  /** `ticket` is a number that the process has never used before, and `by` is the process's id. */
   | {
       readonly type: 'claim'
       readonly key: string
@@ -14,16 +14,16 @@ export type OnceCommand =
       readonly by: string
       readonly forMs: number
     }
-  /** The task has ended. */
+  /** Reports that the task has finished. */
   | { readonly type: 'finish'; readonly key: string; readonly ticket: number; readonly isDone: boolean }
-  /** The task never began: others may take the job. */
+  /** Reports that the task never started, so other processes may claim the job. */
   | { readonly type: 'withdraw'; readonly key: string; readonly ticket: number }
 
 export type OnceAnswer =
   | { readonly type: 'claimed'; readonly token: number }
   | { readonly type: 'taken' | 'full' | 'noted' }
 
-/** `broken`: its process ended while it ran, or took the job and never got to begin it. */
+/** `broken`: the process ended while running the job, or after claiming it but before starting it. */
 type OrderOutcome = 'running' | 'done' | 'failed' | 'broken'
 
 export interface OnceJob {
@@ -32,21 +32,21 @@ export interface OnceJob {
   readonly ticket: number
   readonly by: string
   readonly token: number
-  /** In log time. */
+  /** Start and end of the claim, in log time. */
   readonly claimedAt: number
   readonly until: number
   readonly outcome: OrderOutcome
 }
 
 const MAX_ORDERS = 100_000
-/** Number checked at each claim, and when there are too many: expired jobs are forgotten. */
+/** Number of jobs checked for expiry on each claim, and when the table is full. Expired jobs are evicted. */
 const SWEPT = 2
 const SWEPT_WHEN_FULL = 64
 
 export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
-  /** The most recently checked come last. */
+  /** Jobs by key, with the most recently swept last. */
   readonly #orders = new Map<string, OnceJob>()
-  /** Keys of the jobs that run. */
+  /** Keys of the running jobs, by process. */
   readonly #running = new Map<Incarnation, Set<string>>()
   readonly #fingerprint = new Fingerprint()
   readonly #tell: StateEmitter['tell']
@@ -67,7 +67,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   apply(command: OnceCommand, process: Incarnation, context: PartContext): OnceAnswer {
     if (command.type === 'claim') return this.#claim(command, process, context)
     const order = this.#orders.get(command.key)
-    // After `until` somebody else may have it.
+    // After `until`, another process may have claimed the key.
     if (order?.process !== process || order.ticket !== command.ticket) return { type: 'noted' }
     if (command.type === 'withdraw') {
       this.#delete(order)
@@ -105,9 +105,10 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     const { timestamp } = context
     this.#sweep(SWEPT, timestamp)
     const before = this.#orders.get(key)
-    // It asks again, because it had no answer.
+    // A retry of a claim whose result was lost.
     if (before?.process === process && before.ticket === ticket) return { type: 'claimed', token: before.token }
-    // Log time may have jumped: only the process that runs it, or the end of that process, says that it is over.
+    // A running job never expires, because log time may have jumped. Only its process, or the end of that process, can
+    // finish it.
     const isTaken = before?.outcome === 'running' || (before !== undefined && timestamp < before.until)
     if (isTaken) return { type: 'taken' }
     if (before !== undefined) this.#delete(before)

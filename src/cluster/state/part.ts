@@ -1,39 +1,42 @@
-// What the parts of ClusterState have in common. A part is replicated: it computes the same on every node, from its commands alone.
+// The interface shared by the parts of ClusterState. A part is replicated: it computes the same state on every node,
+// from its commands alone.
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 
 /**
- * One life of a process: from when it says that it is there until it closes the cluster, restarts, or was silent for
- * too long. No number is ever given twice, so what a dead process still has under way can't be mistaken for the next
- * one's.
+ * One incarnation of a process: from its `hello` until it closes the cluster, restarts, or misses its heartbeats for
+ * too long. Numbers are never reused, so a dead incarnation's in-flight commands can't be mistaken for its successor's.
  */
 export type Incarnation = number
 
 /** The position of an entry in the log, for a part that is applying it. */
 export interface PartContext extends ApplyContext {
-  /** A new token, greater than all earlier ones from any part. */
+  /** Returns a new fencing token, greater than all earlier ones from any part. */
   nextToken(): number
 }
 
 export interface StatePart<Command, Answer> {
-  /** `process` has proposed the command, and is alive. */
+  /** Applies a command. `process` is the incarnation that proposed it, and is alive. */
   apply(command: Command, process: Incarnation, context: PartContext): Answer
-  /** Releases everything tied to this life of a process. `isClosed`: it closed cleanly. */
+  /** Releases everything tied to this incarnation. `isClosed` is true if it closed cleanly. */
   processEnded(process: Incarnation, context: PartContext, isClosed: boolean): void
   /**
-   * Log time at which something ends; null for never. The leader makes sure that log time gets there, even when nobody
-   * writes.
+   * Returns the earliest log time at which something expires, or null if nothing does. The leader makes sure that log
+   * time reaches it, even without writes.
    */
   nextDue(): number | null
-  /** Ends what is due by `context.timestamp`: at most a stated number at each entry. Called before each command. */
+  /** Expires what is due by `context.timestamp`, up to a fixed number per entry. Called before each command. */
   takeDue(context: PartContext): void
   /**
-   * The same for equal states, and almost always different for different ones. Kept up to date, since it is read
-   * between two entries. Empty while a part that version 1 doesn't have is still in its initial state: it is then left
-   * out of digests and snapshots.
+   * A hash that is equal for equal states, and almost always differs otherwise. It is maintained incrementally, since
+   * it is read between entries. A part added after version 1 has an empty digest while in its initial state, and is
+   * then omitted from digests and snapshots.
    */
   readonly digest: string
-  /** Its state at the call, as plain objects for `load`. They are encoded while later commands are applied. */
+  /**
+   * Returns the state as of the call, as plain objects for `load`. They are encoded while later commands are being
+   * applied.
+   */
   save(): Iterable<object>
-  /** Takes the next object of `save` into a new part. */
+  /** Loads the next object from `save` into a new part. */
   load(record: object): void
 }

@@ -1,35 +1,37 @@
-// The bounds of BullMQ's queues. All nodes must apply them identically, so changing one needs a new version of the
-// state machine. Sizes count characters, each of which takes one or two bytes.
+// The limits of the BullMQ queues. All nodes must enforce them identically, so changing one requires a new state
+// machine version. Sizes are in characters, each of which takes one or two bytes.
 
 export const BULL_LIMITS = {
-  /** A queue stays until it is obliterated, because it counts the ids of its jobs. */
+  /** Maximum number of queues. A queue exists until it is obliterated, because it holds the counter for its job ids. */
   queues: 10_000,
-  /** Workers and readers of events, in all processes. */
+  /** Maximum number of workers and event readers, across all processes. */
   clients: 20_000,
   schedulers: 10_000,
-  /** Jobs that haven't finished, in all queues. */
+  /** Maximum number of unfinished jobs, across all queues. */
   openJobs: 1_000_000,
-  /** Total for those jobs, schedulers, deduplication keys and metrics. */
+  /** Maximum total size of unfinished jobs, schedulers, deduplication keys and metrics. */
   openSize: 268_435_456,
-  /** Results of children may fill the queues up to this, or a full queue of flows could never drain. */
+  /**
+   * Higher size limit for storing children's results. Without this headroom, a full queue of flows could never drain.
+   */
   openSizeWithResults: 536_870_912,
-  /** Total for finished jobs. Beyond it the oldest are forgotten. */
+  /** Maximum total size of finished jobs. Beyond it, the oldest are evicted. */
   endedSize: 67_108_864,
-  /** Length of a queue name with its prefix, a worker name, and job, scheduler and deduplication ids. */
+  /** Maximum length of a prefixed queue name, a worker name, and job, scheduler and deduplication ids. */
   nameLength: 1_024,
-  /** All settings of one queue. */
+  /** Maximum total size of one queue's settings. */
   metaSize: 4_096,
-  /** The log of one job. Beyond either limit the oldest rows are dropped. */
+  /** Limits on one job's log. Beyond either, the oldest rows are dropped. */
   logRows: 1_000,
   logSize: 65_536,
-  /** Of the completed jobs of one queue, and of the failed ones: ten weeks. */
+  /** Maximum metrics data points per queue, for completed and failed jobs each: ten weeks. */
   metricPoints: 100_800,
-  /** Jobs that one worker has at a time. */
+  /** Maximum number of jobs assigned to one worker at a time. */
   jobsOfWorker: 10_000,
-  /** Jobs that one entry promotes, retries, removes or forgets. The rest follow at later entries. */
+  /** Maximum number of jobs that one log entry promotes, retries, removes or evicts. Later entries handle the rest. */
   atOnce: 1_000,
 } as const
 
-/** What a small record counts for besides its strings, so that empty ones are bounded too. */
+/** Size overhead of a small record, excluding its strings, so that the number of empty records is bounded too. */
 export const RECORD_SIZE = 100
 export const POINT_SIZE = 8

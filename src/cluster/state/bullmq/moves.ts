@@ -1,15 +1,15 @@
-// The ways into the stages in which a job waits. Each gives the job a new place there.
+// Transitions into the stages in which a job waits. Each assigns the job a new position in its stage.
 import type { BullJob } from './job.js'
 import type { Store } from './store.js'
 
 interface Way {
-  /** Before all others of its priority. */
+  /** Whether the job goes ahead of all others with the same priority. */
   readonly isFirst?: boolean
-  /** The stage that its event names. */
+  /** The previous stage, as reported in the event. */
   readonly from?: string
 }
 
-/** Without an event. */
+/** Puts a job in the `wait` or `prioritized` stage without emitting an event. */
 export function line(store: Store, job: BullJob, isFirst: boolean): void {
   const { priority } = job
   const place = isFirst ? -store.number() : store.number()
@@ -22,7 +22,7 @@ export function toWaiting(store: Store, job: BullJob, { isFirst = false, from }:
   else store.emitOf(job, 'waiting', 'prev', from)
 }
 
-/** It is due when its delay has passed since then. */
+/** Moves a job to `delayed`. It becomes due at `since` plus its delay. */
 export function toDelayed(store: Store, job: BullJob, since: number): void {
   const rank = since + job.delay
   store.put(job, { stage: 'delayed', rank, place: store.number(), run: null })

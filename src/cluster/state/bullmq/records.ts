@@ -1,4 +1,5 @@
-// BullMQ's queues in a snapshot: each begins with its queue-wide settings, and its clients come before its jobs.
+// The snapshot format of the BullMQ queues. Each queue starts with its queue-wide settings, and its clients precede its
+// jobs.
 import { type ClientRecord, recordOf } from './clients.js'
 import type { Fields } from './commands.js'
 import { madeFamily } from './flows.js'
@@ -6,7 +7,7 @@ import { type BullJob, keyOf, newJob } from './job.js'
 import type { Store } from './store.js'
 import { type BullTable, type Child, type Head, type Key, type Kind, KINDS, type Scheduler } from './table.js'
 
-/** A job is a list of these, because there may be a million. */
+/** A job is saved as an array of these fields' values, to save space with up to a million jobs. */
 // biome-ignore format: as in `newJob`
 const JOB_FIELDS = [
   'id', 'name', 'data', 'opts', 'timestamp', 'delay', 'priority', 'isLifo', 'parent', 'key', 'scheduler',
@@ -23,7 +24,7 @@ export type BullRecord =
   | { readonly parent: string; readonly kind: Kind; readonly child: Child }
   | readonly unknown[]
 
-/** As they are at the call. Only references to jobs and children are copied then. */
+/** Returns the records as of the call. Jobs and children are captured by reference, not copied. */
 export function recordsOf({ lastNumber, tables }: Store): Iterable<BullRecord> {
   const captured = [...tables.values()].map(({ name, head, clients, schedulers, keys, jobs, families }) => ({
     first: [
@@ -48,7 +49,11 @@ export function recordsOf({ lastNumber, tables }: Store): Iterable<BullRecord> {
   })()
 }
 
-/** @param table - that the last record went to. @returns the one for the next record */
+/**
+ * Loads one snapshot record.
+ * @param table - the table that the previous record was loaded into
+ * @returns the table for the next record
+ */
 export function loadRecord(store: Store, table: BullTable, record: BullRecord): BullTable {
   if ('table' in record) {
     const next = store.touch(record.table)
@@ -66,7 +71,7 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
 }
 
 function jobOf(queue: string, values: readonly unknown[]): BullJob {
-  // From a literal, so that it takes no more memory than one that was added.
+  // Start from the usual object literal, so that a restored job takes no more memory than a newly added one.
   const job: Record<keyof BullJob, unknown> = newJob({ queue, name: '', data: '', opts: '', timestamp: 0 }, '')
   for (const [at, field] of JOB_FIELDS.entries()) job[field] = values[at]
   return job as BullJob

@@ -1,5 +1,5 @@
-// Removes jobs: one with its descendants, many, or a whole queue. Flows are walked without recursion, because the depth at which a stack
-// overflows differs between nodes.
+// Removes a job with its descendants, a batch of jobs, or a whole queue. Flows are traversed iteratively, because the
+// depth at which the stack overflows differs between nodes.
 import { type Asked, type Outcome, STAGES } from './commands.js'
 import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
@@ -17,7 +17,7 @@ export function remove(store: Store, job: BullJob | undefined, withChildren: boo
   return 1
 }
 
-/** Removes the descendants that are open, but none that runs or has failed, nor any below those. */
+/** Removes a job's unprocessed descendants, except running or failed jobs and their subtrees. */
 export function prune(store: Store, job: BullJob | undefined): number {
   if (job === undefined) return 0
   const tree = treeOf(store, job, ['unprocessed'], (child) => !isLocked(child) && child.stage !== 'failed').slice(1)
@@ -42,7 +42,7 @@ export function dropChosen(store: Store, table: BullTable, { ids, places }: Aske
   })
 }
 
-/** Answers 1 while there is more. */
+/** Removes one batch of a paused queue's contents. Returns 1 if more remains. */
 export function obliterate(store: Store, table: BullTable, isForced: boolean): Outcome {
   if (!table.isPaused) return { refused: 'notPaused' }
   if (table.stages.active.size > 0 && !isForced) return { refused: 'hasActive' }
@@ -65,7 +65,10 @@ export function obliterate(store: Store, table: BullTable, isForced: boolean): O
   return 0
 }
 
-/** Removes it without an event. A parent in the same queue that waited only for it goes, too; one in another queue begins. */
+/**
+ * Removes a job without emitting an event. A parent that was waiting only for this job is also removed if it is in the
+ * same queue, and is unblocked otherwise.
+ */
 export function drop(store: Store, first: BullJob, { keepsKey = false }: { readonly keepsKey?: boolean } = {}): void {
   for (let job: BullJob | undefined = first; job !== undefined; ) {
     const wasOpen = detach(store, job)
@@ -77,7 +80,7 @@ export function drop(store: Store, first: BullJob, { keepsKey = false }: { reado
   }
 }
 
-/** Removes a finished job without an event. Its parent doesn't wait for a retry any more. */
+/** Removes a finished job without emitting an event. Its parent stops waiting for it to be retried. */
 export function forget(store: Store, job: BullJob): void {
   leaveParent(store, job)
   store.remove(job)
@@ -94,7 +97,7 @@ function isLocked({ run }: BullJob): boolean {
   return run?.isLocked === true
 }
 
-/** The job and its descendants, each once and after its parent. */
+/** Returns the job and its descendants, without duplicates, each after its parent. */
 function treeOf(
   store: Store,
   root: BullJob,
@@ -112,7 +115,7 @@ function treeOf(
   return [...tree]
 }
 
-/** Children first. */
+/** Removes the jobs of a tree, children first. */
 function removeTree(store: Store, tree: readonly BullJob[]): void {
   for (const name of tree.toReversed()) {
     const job = store.job(name)

@@ -1,5 +1,5 @@
-// How a run ends: the job finishes, is retried, or waits for something. The same entry may give its worker the next
-// job.
+// Handles the end of a run: the job finishes, is retried, or goes back to waiting. The same log entry may assign the
+// worker its next job.
 import type { Incarnation } from '../part.js'
 import type { Asked, Finish, OfRun, Outcome, Refusal } from './commands.js'
 import { passKeyOn } from './deduplication.js'
@@ -54,7 +54,10 @@ function waitsFor(store: Store, job: BullJob, child: string | undefined): boolea
   return open !== undefined && (child === undefined ? open.size > 0 : open.has(child))
 }
 
-/** The errors of a million jobs that wait for their retry would take more than their data: a full queue leaves them out. */
+/**
+ * Records the failure on the job, unless the queues are full: the errors of a million jobs awaiting retry would take
+ * more space than their data.
+ */
 function withFailure(store: Store, job: BullJob, command: RunEnd & OfRun): BullJob {
   const { failedReason = job.failedReason, stacktrace = job.stacktrace } = command
   const size = failedReason.length + stacktrace.length - job.failedReason.length - job.stacktrace.length
@@ -115,7 +118,7 @@ function trim(store: Store, table: BullTable, command: Finish): void {
   }
 }
 
-/** A point for each minute that has passed since the last one. */
+/** Counts a finished job, and adds a metrics data point for each minute since the last one. */
 function measure(store: Store, table: BullTable, { stage, points: wanted = 0 }: Finish): void {
   const before = table.head[stage] ?? { count: 0, lastAt: store.now, lastCount: 0, points: [] }
   const count = before.count + 1

@@ -1,5 +1,6 @@
-// Job schedulers. Each has one upcoming job, and the worker that begins it asks for the next one. Dates of a pattern
-// come with the command: time zones differ between versions of Node.js, so nothing replicated may know them.
+// Job schedulers. Each has one upcoming job, and the worker that starts it requests the next one. Dates for a cron
+// pattern are supplied in the command, because time zone data differs between Node.js versions and the replicated state
+// must not depend on it.
 import type { Outcome, Repeat, Schedule, Template } from './commands.js'
 import { type BullJob, newJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
@@ -8,7 +9,7 @@ import { drop } from './removal.js'
 import type { Store } from './store.js'
 import type { BullTable, Scheduler } from './table.js'
 
-/** How many further dates of an interval are tried when a job has the id of the first one. */
+/** How many later interval slots are tried when the first slot's job id is already in use. */
 const SPARE_DATES = 32
 
 export function schedule(store: Store, table: BullTable, command: Schedule): Outcome {
@@ -25,7 +26,7 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   if (isTaken(dueAt) && everyMs > 0) return { refused: 'slotsTaken' }
   if (isTaken(dueAt) && replaced === undefined) return { refused: 'idTaken' }
   let jobId = jobIdOf(id, dueAt)
-  // The job of that date was promoted by hand, and may still run. Redis would write over it.
+  // The job for that date was promoted manually and may still be running, so use another id. Redis would overwrite it.
   while (isTaken(dueAt) && table.jobs.has(jobId)) jobId = `${jobIdOf(id, dueAt)}-${store.number()}`
   if (replaced !== undefined) drop(store, replaced)
   const ownOffsetMs = everyMs > 0 ? first % everyMs : 0
@@ -35,7 +36,10 @@ export function schedule(store: Store, table: BullTable, command: Schedule): Out
   return [jobId, addJobOf(store, scheduler, command)]
 }
 
-/** Even when the queues are full: the scheduler would end otherwise. Its last job has begun, so jobs never pile up. */
+/**
+ * Adds a scheduler's next job, even if the queues are full, since the scheduler would otherwise stop. Its previous job
+ * has started, so jobs never pile up.
+ */
 export function repeat(store: Store, table: BullTable, command: Repeat): string | null {
   const before = table.schedulers.get(command.id)
   if (before === undefined || command.after !== before.jobId) return null
@@ -64,14 +68,20 @@ function jobIdOf(scheduler: string, dueAt: number): string {
   return `repeat:${scheduler}:${dueAt}`
 }
 
-/** Its latest job, unless that has begun. As with Redis, one that waits in a paused queue stays, too. */
+/**
+ * Returns the scheduler's latest job if it hasn't started and can be replaced. As with Redis, a job waiting in a paused
+ * queue isn't replaced.
+ */
 function replaceable(table: BullTable, { jobId }: Scheduler): BullJob | undefined {
   const job = table.jobs.get(jobId)
   const stage = job?.stage
   return stage === 'delayed' || stage === 'prioritized' || (stage === 'wait' && !table.isPaused) ? job : undefined
 }
 
-/** Each start of a program declares its schedulers again: with the same interval, that postpones no job. */
+/**
+ * Returns the first due time. Applications redeclare their schedulers on every start; if the interval is unchanged,
+ * that doesn't postpone the next job.
+ */
 function firstDate(now: number, command: Schedule, before: Scheduler | undefined, isPending: boolean): number {
   const { everyMs, offsetMs, startAt } = command
   if (everyMs === 0) return command.dueAt
@@ -80,7 +90,7 @@ function firstDate(now: number, command: Schedule, before: Scheduler | undefined
   return offsetMs > 0 ? slotAfter(now, { everyMs, offsetMs }) : now
 }
 
-/** However many were missed, it isn't in the past. */
+/** Returns the next due time. It is never in the past, however many runs were missed. */
 function dateAfter(now: number, scheduler: Scheduler): number {
   const next = scheduler.dueAt + scheduler.everyMs
   return next >= now ? next : slotAfter(now, scheduler)
@@ -91,7 +101,7 @@ function slotAfter(now: number, { everyMs, offsetMs }: Pick<Scheduler, 'everyMs'
   return slot > now ? slot : slot + everyMs
 }
 
-/** Stores both, and returns the delay of the job. */
+/** Stores the scheduler and its next job, and returns the job's delay. */
 function addJobOf(store: Store, scheduler: Scheduler, { opts, priority, isLifo }: Template): number {
   const { queue, id, name, data, dueAt } = scheduler
   const table = store.touch(queue)

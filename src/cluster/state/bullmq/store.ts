@@ -1,5 +1,5 @@
-// The stored data of BullMQ's queues. Every change goes through here, which keeps the orders, the sums for the bounds
-// and the digest in step. It knows no rule of BullMQ: those are functions in the neighbouring files.
+// Storage for the BullMQ queues. Every change goes through this class, which keeps the sorted indexes, the size totals
+// and the digest consistent. BullMQ's rules are not here but in the functions of the neighbouring files.
 import { Fingerprint } from '../fingerprint.js'
 import { ENDED_JOB_BYTES, numberAfter } from '../queues/limits.js'
 import { SortedBlocks } from '../queues/sorted-blocks.js'
@@ -10,7 +10,10 @@ import { type BullJob, endFieldsOf, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
 import { BullTable, type Head, type Key, type Scheduler } from './table.js'
 
-/** Events that a queue keeps by default, as in BullMQ, and the minimum it keeps, so that a reader gets its turn. */
+/**
+ * Number of events that a queue keeps by default (as in BullMQ), and the minimum, which gives readers a chance to see
+ * them.
+ */
 const KEPT_EVENTS = 10_000
 const LEAST_EVENTS = 100
 
@@ -20,11 +23,11 @@ export class Store {
   readonly tables: Map<string, BullTable> = new Map()
   readonly clients: Clients = new Clients()
   readonly events: EventLog = new EventLog()
-  /** Changed by this entry: they may have a job to hand out, or be empty. */
+  /** Tables changed by the current entry. They may have jobs to dispatch, or have become empty. */
   readonly touched: Set<BullTable> = new Set()
-  /** Jobs that this entry has given to a client. */
+  /** Jobs that the current entry has assigned to clients. */
   readonly given: BullJob[] = []
-  /** Keys that end by time. */
+  /** Deduplication keys that have a TTL, sorted by expiry. */
   readonly timedKeys: SortedBlocks<Key> = new SortedBlocks(
     (one, other) => one.until - other.until || one.number - other.number,
   )
@@ -33,7 +36,7 @@ export class Store {
   readonly #failed = { jobs: new SortedBlocks(byPlace), size: 0 }
   readonly #fingerprint = new Fingerprint()
   lastNumber = 0
-  /** Of the entry that is applied, in whole ms: its log time, and the date of its caller. */
+  /** The current entry's log time and its proposer's wall-clock time, in whole ms. */
   logTime = 0
   now = 0
 
@@ -42,20 +45,23 @@ export class Store {
     return [this.lastNumber, this.tables.size, ...sums, this.#fingerprint.text, this.clients.digest].join('/')
   }
 
-  /** A finished job that has to go for room: of the kind that takes more, so that a flood of one kind doesn't push out the other. */
+  /**
+   * The next finished job to evict while over the size limit. It comes from whichever of completed and failed jobs
+   * takes more space, so that a flood of one kind doesn't push out the other.
+   */
   get firstToForget(): BullJob | undefined {
     const [completed, failed] = [this.#completed, this.#failed]
     if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
     return (completed.size >= failed.size ? completed : failed).jobs.first
   }
 
-  /** Greater than all before it. */
+  /** Returns the next number of a strictly increasing sequence. */
   number(): number {
     this.lastNumber = numberAfter(this.lastNumber, this.logTime)
     return this.lastNumber
   }
 
-  /** Creates it if necessary. */
+  /** Returns the queue's table, creating it if necessary, and marks it as changed. */
   touch(name: string): BullTable {
     let table = this.tables.get(name)
     if (table === undefined) this.tables.set(name, (table = new BullTable(name)))
@@ -67,16 +73,16 @@ export class Store {
     return name === null ? undefined : this.tables.get(name.queue)?.jobs.get(name.id)
   }
 
-  /** The bound that adding this much would exceed. */
+  /** Returns the limit that adding this much would exceed, or null. */
   limitOf({ jobs = 0, size }: { readonly jobs?: number; readonly size: number }): FullBull | null {
     if (jobs > 0 && this.open.jobs + jobs > BULL_LIMITS.openJobs) return 'openJobs'
     return size > 0 && this.open.size + size > BULL_LIMITS.openSize ? 'openSize' : null
   }
 
-  /** Replaces the job with the same id, if there is one. Returns the record that is stored. */
+  /** Stores the job with the changes applied, replacing any job with the same id. Returns the stored record. */
   put(job: BullJob, changes: Partial<BullJob>): BullJob {
     const table = this.touch(job.queue)
-    // With the name of the table, so that its jobs share one string.
+    // Use the table's name, so that all its jobs share one string.
     const next = { ...job, ...changes, queue: table.name, revision: job.revision + 1 }
     this.load(table, next)
     return next
@@ -90,7 +96,7 @@ export class Store {
     if (before?.run) this.clients.forgetIfOver(before.run.process, before.run.client)
   }
 
-  /** With what it knows of its children. */
+  /** Removes a job and the records about its children. */
   remove(name: JobName): void {
     const [table, job] = [this.touch(name.queue), this.job(name)]
     if (job === undefined) return
@@ -106,7 +112,7 @@ export class Store {
     this.#countHead(table, 1)
   }
 
-  /** Null removes it. */
+  /** Stores a scheduler, or removes it if `scheduler` is null. */
   setScheduler(table: BullTable, id: string, scheduler: Scheduler | null): void {
     const before = table.schedulers.get(id)
     if (before !== undefined) this.#countScheduler(table, before, -1)
@@ -115,7 +121,7 @@ export class Store {
     this.#countScheduler(table, scheduler, 1)
   }
 
-  /** Null removes it. */
+  /** Stores a deduplication key, or removes it if `key` is null. */
   setKey(table: BullTable, name: string, key: Key | null): void {
     const before = table.keys.get(name)
     if (before !== undefined) this.#countKey(before, -1)
@@ -135,7 +141,10 @@ export class Store {
     this.emit(queue, ['event', event, 'jobId', id, ...fields])
   }
 
-  /** Right after a snapshot was loaded: makes the events of the jobs that finished after that number. Changes nothing replicated. */
+  /**
+   * Recreates the events of the jobs that finished after event number `after`. Call it right after loading a snapshot.
+   * It changes no replicated state.
+   */
   recallEnds(after: number): void {
     const ended = [this.#completed, this.#failed].flatMap(({ jobs }) => {
       const known = jobs.countOf(({ place }) => place <= after)
@@ -168,7 +177,7 @@ export class Store {
     const { lastId, meta, begun, windowEnd, completed, failed } = table.head
     this.open.size += by * POINT_SIZE * ((completed?.points.length ?? 0) + (failed?.points.length ?? 0))
     const numbers = [lastId, meta.size, begun, windowEnd, completed?.count ?? 0, failed?.count ?? 0]
-    // A new table was never counted in.
+    // Skip an all-zero head: a new table's head was never added to the fingerprint.
     if (numbers.some((number) => number !== 0)) this.#fingerprint[by === 1 ? 'add' : 'remove'](...numbers)
   }
 

@@ -1,4 +1,4 @@
-// One queue of BullMQ: its jobs in the order of each stage, its clients, schedulers and keys, and its queue-wide
+// One BullMQ queue: its jobs, sorted per stage, its clients, schedulers and deduplication keys, and its queue-wide
 // settings.
 import type { Incarnation } from '../part.js'
 import { SortedBlocks } from '../queues/sorted-blocks.js'
@@ -8,13 +8,13 @@ import type { BullJob } from './job.js'
 export interface Client extends ClientPlan {
   readonly table: BullTable
   readonly process: Incarnation
-  /** It is given jobs while it has fewer. */
+  /** Capacity: the client is assigned jobs while it has fewer than this. */
   room: number
-  /** When it came, or was last given a job. */
+  /** Sequence number of the client's registration or latest assignment, for round-robin dispatch. */
   turn: number
-  /** It is only kept until its runs have ended. */
+  /** A closed client is kept only until its runs have ended. */
   isClosed: boolean
-  /** The ids of its jobs, by the numbers of their runs. */
+  /** The ids of the client's jobs, by run number. */
   readonly runs: Map<number, string>
 }
 
@@ -22,13 +22,13 @@ export interface Scheduler extends JobName {
   readonly name: string
   readonly data: string
   readonly shown: string
-  /** 0: the dates come from the workers, which know the pattern and the time zone. */
+  /** The repeat interval, or 0 if the workers supply the dates, since they know the cron pattern and the time zone. */
   readonly everyMs: number
   readonly offsetMs: number | null
-  /** Of its latest job. */
+  /** The id and due time of the scheduler's latest job. */
   readonly jobId: string
   readonly dueAt: number
-  /** Its jobs so far. */
+  /** Number of jobs created so far. */
   readonly count: number
 }
 
@@ -37,10 +37,10 @@ export interface Key {
   readonly queue: string
   readonly key: string
   readonly jobId: string
-  /** Log time at which it ends; 0: with its job. */
+  /** Log time at which the key expires, or 0 if it lasts until its job finishes. */
   readonly until: number
   readonly number: number
-  /** Added when the job that holds the key has finished. */
+  /** A held-back duplicate, which is added when the job that holds the key finishes. */
   readonly next: BullJob | null
 }
 
@@ -48,27 +48,27 @@ export const KINDS = ['unprocessed', 'processed', 'ignored', 'failed'] as const
 export type Kind = (typeof KINDS)[number]
 
 export interface Child extends JobName {
-  /** Its result, or why it failed. */
+  /** The child's return value or failure reason. */
   readonly value: string
 }
 
-/** The children of one job, by their keys, in the order in which they took on that kind. */
+/** One job's children, by kind and then by job key, in the order in which they entered that kind. */
 export type Family = Readonly<Record<Kind, Map<string, Child>>>
 
 interface Metrics {
   readonly count: number
-  /** The date and the count at the last point. */
+  /** The time and the job count at the last data point. */
   readonly lastAt: number
   readonly lastCount: number
-  /** Jobs in each minute, the latest first. */
+  /** Jobs per minute, latest first. */
   readonly points: readonly number[]
 }
 
-/** Replaced and never changed. */
+/** The queue-wide values of a table. Replaced rather than mutated. */
 export interface Head extends Readonly<Record<EndStage, Metrics | null>> {
   readonly lastId: number
   readonly meta: ReadonlyMap<string, string>
-  /** The jobs that have begun in the window of the rate limit, and the log time at which it ends. */
+  /** The number of jobs started in the current rate-limit window, and the log time at which the window ends. */
   readonly begun: number
   readonly windowEnd: number
 }
@@ -86,12 +86,12 @@ export class BullTable {
   readonly stages = Object.fromEntries(STAGES.map((stage) => [stage, new SortedBlocks(inOrder)])) as Readonly<
     Record<Stage, SortedBlocks<BullJob>>
   >
-  /** Active jobs without a lock. */
+  /** Active jobs whose locks have expired. */
   readonly unlocked: SortedBlocks<BullJob> = new SortedBlocks(inOrder)
-  /** By the id of the parent. */
+  /** Children, by parent id. */
   readonly families: Map<string, Family> = new Map()
   readonly clients: Set<Client> = new Set()
-  /** Those with room for a job. The one that has waited longest is first. */
+  /** Clients with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Client> = new SortedBlocks((one, other) => one.turn - other.turn)
   readonly schedulers: Map<string, Scheduler> = new Map()
   readonly schedulersByDate: SortedBlocks<Scheduler> = new SortedBlocks(byDate)
@@ -110,13 +110,13 @@ export class BullTable {
     return limit !== undefined && this.stages.active.size >= Number(limit)
   }
 
-  /** The job that begins next, unless a rate limit holds it back. */
+  /** The next job to start, ignoring the rate limit. */
   get next(): BullJob | undefined {
     const job = this.stages.wait.first ?? this.stages.prioritized.first
     return job === undefined || this.isPaused || this.isMaxed ? undefined : job
   }
 
-  /** Nothing would be lost by dropping it. */
+  /** Whether the table holds no state and can be dropped. */
   get isEmpty(): boolean {
     const { lastId, meta, windowEnd } = this.head
     return (
@@ -124,18 +124,18 @@ export class BullTable {
     )
   }
 
-  /** The jobs that may begin in a window: the limit of the queue, or else that of the worker. 0 for no limit. */
+  /** Returns how many jobs may start per window: the queue's limit if set, otherwise the worker's. 0 means no limit. */
   maxOr(own: number): number {
     return Number(this.head.meta.get('max') ?? own) || 0
   }
 
-  /** For how long no job may begin under that limit, ms. */
+  /** Returns the time until a job may start under the limit `max`, in ms. */
   limitedMs(max: number, logTime: number): number {
     const { begun, windowEnd } = this.head
     return max > 0 && begun >= max ? Math.max(0, windowEnd - logTime) : 0
   }
 
-  /** Whether it is the latest job of a scheduler, which would end without it. */
+  /** Returns whether the job is a scheduler's latest, without which the scheduler would stop. */
   isScheduled({ id, scheduler }: BullJob): boolean {
     return scheduler !== null && this.schedulers.get(scheduler[0])?.jobId === id
   }

@@ -1,28 +1,28 @@
-// A key of a replicated map with its value. It never changes, only gets replaced, so that a snapshot and a watcher may
-// keep it. The bytes are what all nodes have in common; the value is decoded from them on demand.
+// A key of a replicated map with its value. Entries are immutable, so snapshots and watchers can hold on to them. The
+// replicated form is the bytes; the value is decoded from them on demand.
 import { portableCrc32 } from '../../../codec/portable-crc32.js'
 import { bytesOfKept, copyOfKept, type KeptBytes, keptBytes, storedValue } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 
-/** The map that it is in. */
+/** Identifies the map that an entry belongs to. */
 export interface MapName {
   readonly name: string
-  /** In the order in which the maps were made. */
+  /** Sequence number, in order of map creation. */
   readonly number: number
 }
 
-/** What all nodes know of an entry, besides its value. */
+/** The replicated fields of an entry, other than its value. */
 export interface EntryFields {
   readonly key: string
   /** The map's version when the key was set. */
   readonly version: number
-  /** Log time, ms since 1970; 0 for never. */
+  /** Expiry in log time (ms since the epoch); 0 for never. */
   readonly endsAt: number
-  /** It is deleted when this process ends; 0 for none. */
+  /** The incarnation whose end deletes this entry; 0 for none. */
   readonly owner: Incarnation
 }
 
-/** The value hasn't been asked for, or a caller could change it: then each call makes a new one. */
+/** Marks a value that isn't cached: it hasn't been read yet, or it is mutable and so is decoded again on each read. */
 const UNREAD = Symbol('unread')
 
 export class MapEntry implements EntryFields {
@@ -45,22 +45,22 @@ export class MapEntry implements EntryFields {
     this.#bytes = keptBytes(bytes)
   }
 
-  /** No other map has an entry of that name. */
+  /** The entry's name, unique across all maps. */
   get name(): string {
     return `${this.map.number}/${this.key}`
   }
 
-  /** Of the key and the value. */
+  /** Combined size of the key and the value. */
   get size(): number {
     return this.key.length + this.#bytes.length
   }
 
-  /** A copy. */
+  /** A copy of the encoded value. */
   get bytes(): Uint8Array {
     return copyOfKept(this.#bytes)
   }
 
-  /** Frozen, or made for this call alone. */
+  /** The decoded value: either frozen and shared, or a fresh copy. */
   get value(): unknown {
     return this.#value === UNREAD ? this.#read() : this.#value
   }

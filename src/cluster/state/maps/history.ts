@@ -1,26 +1,29 @@
-// The latest changes of one map, as this node applied them: what a watcher can go back to. Not part of the replicated
-// state, and bounded: the oldest are dropped first. A watcher has a position in it and no queue of its own, so slow
-// readers cost nothing.
+// A bounded log of one map's recent changes as applied on this node, from which watchers read. It isn't replicated, and
+// the oldest changes are dropped first. A watcher keeps only a position in it, not its own queue, so slow readers cost
+// nothing.
 import type { MapEntry } from './entry.js'
 
 export interface MapChange {
   readonly type: 'set' | 'delete' | 'expire'
   readonly key: string
-  /** What was set; null when the key is gone. */
+  /** The new entry, or null if the key was removed. */
   readonly entry: MapEntry | null
   readonly previous: MapEntry | null
 }
 
-/** What this node remembers of the changes of all maps. Each gets an equal share. */
+/** Total history budget of this node, shared equally among all maps. */
 export const HISTORY_BYTES: number = 32 * 1024 * 1024
-/** What a change costs besides keys and values, including the entry that it alone still holds. */
+/**
+ * Overhead of a change, excluding keys and values but including the entry object that only the history still
+ * references.
+ */
 const CHANGE_BYTES = 300
-/** Empty slots allowed at the front before the rest is moved up. */
+/** Number of empty slots allowed at the front of the array before it is compacted. */
 const EMPTY_PLACES = 1_024
 
 export class MapHistory {
   #changes: (MapChange | undefined)[] = []
-  /** Position of the oldest. */
+  /** Array index of the oldest change. */
   #first = 0
   #base = 0
   #bytes = 0
@@ -30,7 +33,9 @@ export class MapHistory {
     return this.#base
   }
 
-  /** The change after that version, which is `base` or a later one; undefined if there is none yet. */
+  /**
+   * Returns the change that follows `version`, or undefined if there is none yet. `version` must be at least `base`.
+   */
   after(version: number): MapChange | undefined {
     return this.#changes[this.#first + version - this.#base]
   }
@@ -55,7 +60,7 @@ export class MapHistory {
     this.#first = 0
   }
 
-  /** Forgets everything: no watcher can continue from before `base`. */
+  /** Clears the history. Watchers can then continue only from `base` onward. */
   restart(base: number): void {
     this.#changes = []
     this.#first = 0

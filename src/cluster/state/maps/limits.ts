@@ -1,16 +1,16 @@
-// The bounds of replicated maps. All nodes must enforce them identically, so changing one needs a new version of the
+// The limits of replicated maps. All nodes must enforce them identically, so changing one needs a new version of the
 // state machine.
 
 export interface MapLimits {
-  /** Maps that were ever written to. */
+  /** Maximum number of maps that have ever been written to. */
   readonly maps: number
-  /** Across all maps. */
+  /** Maximum number of keys across all maps. */
   readonly keys: number
-  /** Keys and values of all maps together. */
+  /** Maximum total size of the keys and values of all maps. */
   readonly bytes: number
-  /** Keys that one process holds by `whileAlive`. */
+  /** Maximum number of `whileAlive` keys per process. */
   readonly keysOfProcess: number
-  /** Of one value, so that its command fits the default `limits.commandBytes`. */
+  /** Maximum size of one value, chosen so that its command fits the default `limits.commandBytes`. */
   readonly valueBytes: number
 }
 
@@ -22,5 +22,8 @@ export const MAP_LIMITS: MapLimits = {
   valueBytes: 1_000_000,
 }
 
-/** Keys that expire per log entry. The rest expire at later entries, so that a million at once block nobody. */
+/**
+ * Maximum number of keys expired per log entry. The rest expire in later entries, so that a million simultaneous
+ * expiries don't block the node.
+ */
 export const MAX_ENDS_AT_ONCE: number = 1_000

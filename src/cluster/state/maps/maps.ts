@@ -1,5 +1,5 @@
-// The replicated maps: keys with values as bytes, and a counter of changes for each map. The last write to a key also
-// decides when it ends: by log time, with a process, or never. `map.ts` reads them.
+// The replicated maps: keys with byte values, and a version counter per map. The last write to a key also determines
+// when it expires: by log time, when a process ends, or never. `map.ts` reads them.
 import { DueQueue } from '../../../state-machines/due-queue.js'
 import { isBytes } from '../../../values.js'
 import type { StateEmitter } from '../events.js'
@@ -17,11 +17,11 @@ interface SetCommand {
   readonly map: string
   readonly key: string
   readonly value: Uint8Array
-  /** Only if the key has this version; 0: only if it doesn't exist. */
+  /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number
-  /** Whole ms by log time. */
+  /** Time to live in log time, in whole ms. */
   readonly ttlMs?: number
-  /** The key ends with the process that set it. */
+  /** The key is deleted when the process that set it ends. */
   readonly whileAlive?: true
   /** The key keeps its previous expiry. */
   readonly keepsEnd?: true
@@ -42,10 +42,13 @@ export type MapAnswer =
 
 export type FullLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
 
-/** What changed isn't there any more, or wasn't before. */
+/** How a key was removed. */
 type Ending = 'delete' | 'expire'
 
-/** The counter continues from log time in µs, where another cluster may have kept counting from the same backup. */
+/**
+ * When the cluster is re-created, versions continue from log time in µs, because another cluster may have kept counting
+ * from the same backup.
+ */
 const COUNTS_PER_MS = 1_000
 
 export class Maps implements StatePart<MapCommand, MapAnswer> {
@@ -56,7 +59,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   readonly #fingerprint = new Fingerprint()
   #keys = 0
   #bytes = 0
-  /** Of all maps, modulo 2^32. */
+  /** Sum of the versions of all maps, modulo 2^32. */
   #versions = 0
   /** The map that `load` fills. */
   #loading: MapTable | null = null
@@ -65,7 +68,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     this.#tell = tell
   }
 
-  /** Undefined until somebody has written to it. */
+  /** Returns the map's table, or undefined if the map has never been written to. */
   table(name: string): MapTable | undefined {
     return this.#tables.get(name)
   }
@@ -85,7 +88,10 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     return { type: 'changed', version: table.version }
   }
 
-  /** Why one of these commands, each for another key, would be refused; null if none would. Room that some of them free isn't counted. */
+  /**
+   * Returns why one of these commands would be rejected, or null if none would. Each must be for a different key. Space
+   * that some of them free isn't credited.
+   */
   refusalOf(commands: readonly MapCommand[], process: Incarnation): FullLimit | 'other' | null {
     const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
     for (const command of commands) {
@@ -104,7 +110,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   processEnded(process: Incarnation): void {
-    // By their versions, because a node that began with a snapshot has them in another order.
+    // Sort by version, because insertion order differs on a node that restored a snapshot.
     const owned = [...(this.#owned.get(process) ?? [])]
     owned.sort((one, other) => one.map.number - other.map.number || one.version - other.version)
     for (const entry of owned) this.#end(entry, 'expire')
@@ -119,8 +125,8 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   /**
-   * A watcher of another cluster, which may have started with the same data, can't continue here, so no change is
-   * missed.
+   * Advances all map versions and clears their histories. A watcher from another cluster that started with the same
+   * data then gets a reset instead of missing changes.
    */
   onClusterRecreated({ timestamp }: PartContext): void {
     for (const table of this.#tables.values()) {
@@ -206,7 +212,10 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     return entry
   }
 
-  /** It stays in its table, so that a key keeps its place there when it is set again. */
+  /**
+   * Removes an entry from the totals and indexes. It stays in its table, so that a key keeps its position when it is
+   * set again.
+   */
   #forget(entry: MapEntry): void {
     const { endsAt, owner } = entry
     this.#keys -= 1
@@ -247,7 +256,8 @@ function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | Ent
 }
 
 /**
- * Code that proposes directly through the node can send anything, and an exception here would stop all nodes for good.
+ * Validates a command's fields. Code that proposes directly through the node can send anything, and an exception here
+ * would stop all nodes permanently.
  */
 function isWhole({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
   return typeof map === 'string' && typeof key === 'string' && isBytes(value) && Number.isSafeInteger(ttlMs)

@@ -7,7 +7,7 @@ export class MapTable implements MapName {
   readonly number: number
   readonly entries: Map<string, MapEntry> = new Map()
   readonly history: MapHistory = new MapHistory()
-  /** Counts each change: no number is left out. */
+  /** Incremented on every change, without gaps. */
   version = 0
 
   constructor(name: string, number: number) {
