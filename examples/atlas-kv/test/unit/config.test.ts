@@ -11,7 +11,7 @@ const resolve = (line: string, environment: Record<string, string> = {}) => {
 }
 
 describe('resolveAtlasOptions', () => {
-  it('runs alone on loopback without any flag', () => {
+  it('without flags, the server defaults to a standalone node on loopback', () => {
     const options = resolve('')
     expect(options).toMatchObject({
       nodeId: 'node-1',
@@ -30,7 +30,7 @@ describe('resolveAtlasOptions', () => {
     expect(Object.isFrozen(options)).toBe(true)
   })
 
-  it('takes one dash or two, =value or value, and bare booleans', () => {
+  it("flags accept one or two dashes, values with or without '=', and bare booleans", () => {
     const peers = [{ id: 'node-2', address: '127.0.0.1:7001' }]
     for (const line of [
       '-listen 127.0.0.1:1 -raft -raft-node-id n1 -raft-peers node-2:127.0.0.1:7001 -insecure',
@@ -41,18 +41,18 @@ describe('resolveAtlasOptions', () => {
     }
   })
 
-  it('takes an address for clients that a client can dial', () => {
+  it('--announce accepts only an address that clients can dial', () => {
     expect(resolve('').announced).toBeNull()
     expect(resolve('--announce [fd00::1]:6379').announced).toEqual({ host: 'fd00::1', port: 6379 })
     for (const address of [':6379', '0.0.0.0:6379', 'host:0', 'host'])
       expect(() => resolve(`--announce ${address}`), address).toThrow(UsageError)
   })
 
-  it('answers -h as --help', () => {
+  it('-h and -help are aliases of --help', () => {
     for (const flag of ['-h', '--help', '-help']) expect(resolveAtlasOptions([flag], {})).toBe('help')
   })
 
-  it('reads HELIOS_RAFT_PEERS, below the flag, and splits at the first colon', () => {
+  it('HELIOS_RAFT_PEERS is split at the first colon of each entry, and --raft-peers overrides it', () => {
     const environment = { HELIOS_RAFT_PEERS: 'node-2:[::1]:7001, node-3:host.example:7002' }
     expect(resolve('--raft-node-id n1', environment).peers).toEqual([
       { id: 'node-2', address: '[::1]:7001' },
@@ -62,12 +62,12 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('--raft=false', environment).peers).toEqual([])
   })
 
-  it('leaves out the own entry of a list that all nodes share', () => {
+  it("a node's own entry is removed from a peer list shared by all nodes", () => {
     const line = '--raft-node-id n1 --raft-addr 127.0.0.1:7000 --raft-peers n1:127.0.0.1:7000,n2:127.0.0.1:7001'
     expect(resolve(line).peers).toEqual([{ id: 'n2', address: '127.0.0.1:7001' }])
   })
 
-  it('takes the store from the flag, then from ATLAS_STORE, and else leaves it to the directory', () => {
+  it('the store comes from --store, then ATLAS_STORE, and is otherwise left to the data directory', () => {
     expect(resolve('').store).toBeNull()
     expect(resolve('', { ATLAS_STORE: '' }).store).toBeNull()
     expect(resolve('', { ATLAS_STORE: 'level' }).store).toBe('level')
@@ -77,7 +77,7 @@ describe('resolveAtlasOptions', () => {
     )
   })
 
-  it('takes every setting from the environment too, below its flag', () => {
+  it('every setting can come from the environment, and its flag takes precedence', () => {
     const environment = { ATLAS_LISTEN: ':7', ATLAS_RAFT_NODE_ID: 'n9', ATLAS_LOG_LEVEL: '', ATLAS_INSECURE: 'true' }
     expect(resolve('', environment)).toMatchObject({
       resp: { port: 7 },
@@ -94,13 +94,13 @@ describe('resolveAtlasOptions', () => {
       expect(resolve(`--raft ${no} --raft-node-id a`).clusterSettings).toEqual([])
   })
 
-  it('reads the peers from ATLAS_RAFT_PEERS: a node without peers would found a cluster of its own', () => {
+  it('peers are also read from ATLAS_RAFT_PEERS, since a node without peers would bootstrap its own cluster', () => {
     const environment = { ATLAS_RAFT_PEERS: 'b:h:1', HELIOS_RAFT_PEERS: 'c:h:1' }
     expect(resolve('--raft-node-id a', environment).peers).toEqual([{ id: 'b', address: 'h:1' }])
     expect(() => resolve('--raft-node-id a --raft-join h:1', environment)).toThrow(/^ATLAS_RAFT_PEERS creates/)
   })
 
-  it('knows which of the given settings speak of a cluster, and none of a node that is to be alone', () => {
+  it('clusterSettings lists the given settings that imply a cluster, and is empty with --raft=false', () => {
     expect(resolve('--listen :1 --http :2').clusterSettings).toEqual([])
     const environment = { ATLAS_RAFT_ADDR: '127.0.0.1:7001', ATLAS_RAFT_PEERS: '', HELIOS_RAFT_PEERS: '' }
     expect(resolve('--raft-node-id n1', environment).clusterSettings).toEqual([
@@ -110,7 +110,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('', { ...environment, ATLAS_RAFT: 'false' }).clusterSettings).toEqual([])
   })
 
-  it('warns of variables that are named like settings and set nothing', () => {
+  it('unknown ATLAS_ environment variables that look like settings produce warnings', () => {
     const environment = { ATLAS_REQUIREPAS: 'x', ATLAS_PASSWORD: 'x', ATLAS_PORT_6379_TCP: 'x', ATLAS_HTTP: 'off' }
     expect(resolve('', environment).warnings).toEqual([
       '"ATLAS_REQUIREPAS" in the environment sets nothing: did you mean ATLAS_REQUIREPASS?',
@@ -118,14 +118,14 @@ describe('resolveAtlasOptions', () => {
     ])
   })
 
-  it('finds all problems at once, and names where each value stands', () => {
+  it('all invalid settings are reported together, each with its source', () => {
     const environment = { ATLAS_HTTP: '8080', ATLAS_LOG_LEVEL: 'loud' }
     expect(() => resolve('--listen 6379', environment)).toThrow(
       /^--listen is "6379", but .*\nATLAS_HTTP is "8080", but .*\nATLAS_LOG_LEVEL is "loud", but .*$/,
     )
   })
 
-  it('prints each setting with its source, once all of them are good', () => {
+  it('--print-config prints each setting with its source, and only if all are valid', () => {
     const environment = { ATLAS_STORE: 'level', HELIOS_RAFT_PEERS: 'n2:h:1' }
     const flags = ['--print-config', '--raft-node-id=n1', '--data-dir', 'd']
     const answer = resolveAtlasOptions(flags, environment) as { text: string }
@@ -147,7 +147,7 @@ describe('resolveAtlasOptions', () => {
     expect(() => resolveAtlasOptions(['--print-config', '--store=x'], {})).toThrow(UsageError)
   })
 
-  it('takes passwords from flags, files and the environment, and shows none', () => {
+  it('passwords come from flags, files or the environment, and --print-config hides them', () => {
     const none = { password: null, passwordFile: null, usersFile: null }
     expect(resolve('').passwords).toEqual(none)
     expect(resolve('', { ATLAS_REQUIREPASS: 'geheim' })).toMatchObject({
@@ -180,18 +180,21 @@ describe('resolveAtlasOptions', () => {
     [['--requirepass', 'geheim '], {}, 'the password of --requirepass begins or ends with a space'],
     [['--requirepass', 'geheim\n2'], {}, 'holds a control character'],
     [['--requirepass=geheim'], { ATLAS_REQUIREPASS_FILE: 'p' }, 'are both given: drop one of the two'],
-  ])('refuses the password of %j %j without showing it', (flags, environment, says) => {
-    let message = ''
-    try {
-      resolveAtlasOptions(flags, environment)
-    } catch (error) {
-      message = String(error)
-    }
-    expect(message).toContain(says)
-    expect(message).not.toContain('geheim')
-  })
+  ])(
+    'the invalid password in flags %j and environment %j is rejected without being shown',
+    (flags, environment, says) => {
+      let message = ''
+      try {
+        resolveAtlasOptions(flags, environment)
+      } catch (error) {
+        message = String(error)
+      }
+      expect(message).toContain(says)
+      expect(message).not.toContain('geheim')
+    },
+  )
 
-  it('warns about addresses that the network can reach', () => {
+  it('listening on a non-loopback address produces a warning', () => {
     expect(resolve('-listen :6379').warnings).toEqual([
       '--listen :6379 is open to all interfaces without password or encryption',
     ])
@@ -241,12 +244,12 @@ describe('resolveAtlasOptions', () => {
     ['--raft=false --raft-node-id n4 --raft-join h:1', '--raft=false runs a single node, but --raft-join'],
     ['--raft-node-id n4 --raft-join h:1 --raft-addr 0.0.0.0:7000 --insecure', "0.0.0.0:7000 can't be dialled"],
     ['--raft-addr 0.0.0.0:7000', 'is open to the network without encryption'],
-  ])('refuses %j', (line, message) => {
+  ])('the command line %j throws a specific UsageError', (line, message) => {
     expect(() => resolve(line)).toThrow(UsageError)
     expect(() => resolve(line)).toThrow(message)
   })
 
-  it('takes one or more members to join, with or without a scheme', () => {
+  it('--raft-join accepts one or more addresses, with or without a scheme', () => {
     expect(resolve('--raft-node-id n4 --raft-join http://h:8080,redis://[::1]:6379,i:1').join).toEqual([
       { host: 'h', port: 8080 },
       { host: '::1', port: 6379 },
@@ -254,7 +257,7 @@ describe('resolveAtlasOptions', () => {
     ])
   })
 
-  it('takes sizes with the units of redis.conf', () => {
+  it('sizes accept the units of redis.conf', () => {
     expect(resolve('')).toMatchObject({ maxMemoryBytes: null, maxValueBytes: 7 * 2 ** 20 })
     expect(resolve('--maxmemory auto --max-value 7mb')).toMatchObject({
       maxMemoryBytes: null,
@@ -273,11 +276,11 @@ describe('resolveAtlasOptions', () => {
     expect(resolve('', { ATLAS_MAXMEMORY: '1mb' }).maxMemoryBytes).toBe(2 ** 20)
   })
 
-  it('takes an election timeout of exactly three heartbeats', () => {
+  it('an election timeout of exactly three heartbeat intervals is accepted', () => {
     expect(resolve('--election-timeout 300ms').electionTimeoutMs).toBe(300)
   })
 
-  it('lets Raft listen elsewhere than the other nodes dial, and checks that address', () => {
+  it('--raft-listen can differ from --raft-addr, and is the address checked for network exposure', () => {
     const line = '--raft-addr 10.0.0.1:7000 --raft-listen'
     const { raft, raftListen } = resolve(`${line} :7001 --raft-secret-file secret`)
     expect([raft, raftListen]).toEqual([
@@ -289,7 +292,7 @@ describe('resolveAtlasOptions', () => {
     expect(resolve(`${line} :7001 --insecure`).warnings[0]).toContain('--raft-listen :7001 is open to all interfaces')
   })
 
-  it('allows an open Raft port when told to', () => {
+  it('--insecure allows an unencrypted Raft port on all interfaces, with a warning', () => {
     expect(resolve('--raft-addr 0.0.0.0:7000 --insecure').warnings[0]).toContain('--raft-addr 0.0.0.0:7000')
   })
 })
@@ -301,9 +304,10 @@ describe('parseDuration', () => {
     ['5m', 300_000],
     ['1h30m', 5_400_000],
     ['2d', 172_800_000],
-  ])('%s is %i ms', (text, ms) => expect(parseDuration(text)).toBe(ms))
+  ])('parseDuration parses %s as %i ms', (text, ms) => expect(parseDuration(text)).toBe(ms))
 
-  it.each(['', '5', 'm', '-1s', '1 s', '1s ', '1y', '1e3ms', '99999999999999999d'])('%j is none', (text) =>
-    expect(parseDuration(text)).toBeNull(),
+  it.each(['', '5', 'm', '-1s', '1 s', '1s ', '1y', '1e3ms', '99999999999999999d'])(
+    'parseDuration returns null for %j',
+    (text) => expect(parseDuration(text)).toBeNull(),
   )
 })

@@ -56,13 +56,13 @@ async function serve(
 }
 
 describe('atlasctl doctor', () => {
-  it('says that nothing is wrong with a healthy cluster', async () => {
+  it("doctor reports 'nothing is wrong' for a healthy cluster", async () => {
     const doctor = await serve(['a', 'b', 'c'])
     expect(await doctor('table')).toEqual({ text: 'nothing is wrong', isHealthy: true })
     expect(JSON.parse((await doctor('json')).text)).toEqual({ healthy: true, findings: [] })
   })
 
-  it('gives advice without calling the cluster unhealthy, in two lines or one', async () => {
+  it("doctor's advice does not make the cluster unhealthy, and the simple output omits the fix", async () => {
     const doctor = await serve(['a', 'b'])
     const cause = 'advice: There are two voters: when either of them is away, nothing can be written.'
     const text = `${cause}\n  Add a voter, or make one of them a learner.`
@@ -70,7 +70,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text: cause, isHealthy: true })
   })
 
-  it('warns for a minute of a node that has turned clients away', async () => {
+  it('doctor warns about a node that refused clients within the last minute', async () => {
     const told: Record<string, object> = {
       b: { count: 127, sinceLastMs: 59_999 },
       c: { count: 5, sinceLastMs: 60_000 },
@@ -80,7 +80,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('warns of a disk that is nearly full, as a node tells of its own', async () => {
+  it('doctor warns when a node reports a nearly full disk', async () => {
     const room = await diskRoomOf('.')()
     expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)
     expect(await diskRoomOf('no/such/directory')()).toBeNull()
@@ -91,7 +91,7 @@ describe('atlasctl doctor', () => {
     expect(isHealthy).toBe(false)
   })
 
-  it('warns of a disk that takes few more files, unless its file system counts none', async () => {
+  it('doctor warns about a disk that is low on inodes, unless its file system reports none', async () => {
     const space = { freeBytes: 1e10, sizeBytes: 1e10 }
     const disks = { a: [0, 0], b: [12, 3_000], c: [150, 3_000] } as Record<string, number[]>
     const doctor = await serve(['a', 'b', 'c'], (id, status) => {
@@ -101,7 +101,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple')).toEqual({ text, isHealthy: false })
   })
 
-  it('examines the cluster also when one of the nodes that are named is down, be it the first', async () => {
+  it('doctor examines the cluster even if one of the given addresses is down, including the first', async () => {
     const doctor = await serve(['a', 'b', 'c'])
     const place = await deadPlace()
     const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }
@@ -109,7 +109,7 @@ describe('atlasctl doctor', () => {
     expect(await doctor('simple', place, 'own')).toEqual(answer)
   })
 
-  it('hears a member that the others never reached, when it is told where that is', async () => {
+  it('doctor diagnoses a member that the others never reached, when given its HTTP address', async () => {
     const lost = new TestCluster({ ids: ['c'], options: { clusterId: 'alone', addresses: { c: 'c:2' } } })
     closes.push(() => lost.stop())
     await lost.start()
@@ -126,7 +126,7 @@ describe('atlasctl doctor', () => {
   })
 
   it.each([[{}], [null], [{ id: 'b', role: 'follower', peers: [], configuration: { members: [7] } }]])(
-    'names a member that answers %j, and believes nothing of it',
+    'doctor treats a member with the malformed status %j as not responding',
     async (strange) => {
       const doctor = await serve(['a', 'b', 'c'], (id, status) => (id === 'b' ? strange : status))
       const { text, isHealthy } = await doctor('json')

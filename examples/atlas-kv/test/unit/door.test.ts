@@ -112,7 +112,7 @@ function plain(port: number): Socket {
 }
 
 describe('Door', () => {
-  it('lets TLS in, and says to others what is wanted', async () => {
+  it('the TLS listener accepts TLS, sends its refusal text to plaintext clients, and rejects TLS 1.1', async () => {
     const { port } = await open({})
     const long = 'x'.repeat(300_000)
     expect((await echo(await secure(port), long)).length).toBe(long.length)
@@ -122,7 +122,7 @@ describe('Door', () => {
     ).rejects.toThrow()
   })
 
-  it('takes plain connections beside TLS for a change, silent ones too', async () => {
+  it('with takesPlain, plaintext connections are accepted alongside TLS, even if they are initially silent', async () => {
     const { port } = await open({ takesPlain: true })
     expect(await echo(plain(port), 'PING')).toBe('PING')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
@@ -132,7 +132,7 @@ describe('Door', () => {
     expect(await echo(late, 'PING')).toBe('PING')
   })
 
-  it('ends a connection that never gets through: silent, or stuck in its handshake', async () => {
+  it('a connection that stays silent or stalls in the TLS handshake is closed after handshakeMs', async () => {
     const { port } = await open({ handshakeMs: 20 })
     for (const sent of ['', '\x16\x03\x01']) {
       const socket = plain(port)
@@ -142,7 +142,7 @@ describe('Door', () => {
     }
   })
 
-  it('lets go at once of who was refused, or hung up in the handshake', async () => {
+  it('a refused connection, or one that hangs up during the handshake, is closed immediately', async () => {
     const { port } = await open({ handshakeMs: 1_000_000 })
     for (const sent of ['PING\r\n', '\x16\x03\x01']) {
       const socket = plain(port)
@@ -152,14 +152,14 @@ describe('Door', () => {
     }
   })
 
-  it('answers who sends nothing more, as redis-cli does in a pipe', async () => {
+  it('a TLS client that half-closes still gets its response, as redis-cli in a pipe requires', async () => {
     const { port } = await open({})
     const socket = await secure(port, { allowHalfOpen: true })
     socket.end('PING')
     expect(await new Promise((resolve) => socket.once('data', (data) => resolve(String(data))))).toBe('PING')
   })
 
-  it('makes room by ending the oldest that waits', async () => {
+  it('the oldest pending connection is closed when maxWaiting is exceeded', async () => {
     const { port } = await open({ maxWaiting: 2 })
     const oldest = [plain(port), plain(port), plain(port)][0]
     oldest?.on('error', () => {}).resume()
@@ -167,7 +167,7 @@ describe('Door', () => {
     expect(await echo(await secure(port), 'PING')).toBe('PING')
   })
 
-  it('tells of failed handshakes in one line, and survives them', async () => {
+  it('repeated TLS handshake failures are logged once, and the server keeps working', async () => {
     const { port, lines } = await open({})
     for (let i = 0; i < 5; i++) await echo(plain(port), '\x16\x03\x01\x00\x05hello, this is no TLS at all')
     expect(await echo(await secure(port), 'PING')).toBe('PING')
@@ -175,7 +175,7 @@ describe('Door', () => {
     expect(lines).toEqual([{ message: 'A client failed at TLS', fields }])
   })
 
-  it('stands in front of a server of HTTP, whose bodies come through whole', async () => {
+  it('large HTTP bodies pass through the TLS listener intact, over TLS and plaintext', async () => {
     const certificates = new Certificates({ files, logger: { debug() {}, info() {}, warn() {}, error() {} } })
     const door = new Door({
       certificates,
@@ -210,7 +210,7 @@ describe('Door', () => {
 })
 
 describe('Certificates', () => {
-  it('takes a new pair when both files fit, and keeps connections that are open', async () => {
+  it('Certificates reloads once the certificate and key match, and keeps open connections', async () => {
     const mine = { ...files, cert: join(directory, 'mine.pem'), key: join(directory, 'mine.key') }
     copyFileSync(files.cert, mine.cert)
     copyFileSync(files.key, mine.key)
@@ -236,7 +236,7 @@ describe('Certificates', () => {
     expect(await echo(before, 'PING')).toBe('PING')
   })
 
-  it('knows when the certificates end, the first of this node and the last authority', async () => {
+  it("certificateEnds returns the earliest expiry in the node's chain and the latest among the CAs", async () => {
     const soon = mkdtempSync(join(tmpdir(), 'atlas-door-soon-'))
     ends.push(() => rmSync(soon, { recursive: true, force: true }))
     await fillDirectory({ directory: soon, nodes: ['node-1'], days: 30, newKeys: false })
@@ -249,7 +249,7 @@ describe('Certificates', () => {
     expect(certificateEnds({ cert: own, key: '' })).toEqual({ cert: endOf(own), ca: null })
   })
 
-  it('refuses files at the start that are missing or do not belong together', () => {
+  it('Certificates rejects missing, mismatched or encrypted files at startup', () => {
     const logger = { debug() {}, info() {}, warn() {}, error() {} }
     const make = (changed: object) => () => new Certificates({ files: { ...files, ...changed }, logger })
     expect(make({ key: other.key })).toThrow(/do not belong together/)

@@ -8,7 +8,7 @@ function members(voters: number, learners = 0): readonly Member[] {
   return suffrages.map((suffrage, i) => ({ id: `node-${i}`, address: `h:${i}`, suffrage }))
 }
 
-it('warns of an even number of voters, once, when the change is done', () => {
+it('an even number of voters causes one warning, after the membership change completes', () => {
   const lines: string[] = []
   const observe = evenVoters({ warn: (_, message) => void lines.push(message) })
   const inForce = (configuration: Partial<Configuration>): void =>

@@ -19,7 +19,7 @@ const step = fc.oneof(
 )
 
 describe('ExpiryTree', () => {
-  it('gives exactly the keys that are due, with their totals, and knows the next', () => {
+  it('ExpiryTree.takeDue returns exactly the due keys with their totals, and next() the earliest expiry', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 800, size: 'max' }), (steps) => {
         // Small leaves, so that few keys make many branches.
@@ -52,7 +52,7 @@ describe('ExpiryTree', () => {
     )
   })
 
-  it('cuts off a hundred thousand keys in a few branches, whether they end together or one after the other', () => {
+  it('takeDue returns 100,000 keys as a few branches, whether their expiry times are equal or consecutive', () => {
     for (const spread of [0, 1]) {
       const tree = new ExpiryTree()
       const start = 1_800_000_000_000

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { readFounding, writeFounding } from '../../src/server/founding-record.js'
 
-describe('the founding record', () => {
+describe('the bootstrap record', () => {
   let directory: string
 
   beforeEach(() => {
@@ -14,7 +14,7 @@ describe('the founding record', () => {
 
   afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-  it('holds the founders, or that the node joined, and nothing before', async () => {
+  it('the bootstrap record stores the initial members or that the node joined, and is absent until written', async () => {
     expect(readFounding(directory)).toBeUndefined()
     expect(readFounding(join(directory, 'nowhere'))).toBeUndefined()
     const founders = [{ id: 'node-1', address: '127.0.0.1:7000' }]
@@ -27,17 +27,23 @@ describe('the founding record', () => {
   it.each([
     ['is empty', ''],
     ['holds zeros', '\0'.repeat(64)],
-  ])('is not there while its file %s, as a power cut may leave it, and is written anew', async (_, text) => {
-    writeFileSync(join(directory, 'founding.json'), text)
-    expect(readFounding(directory)).toBeUndefined()
-    await writeFounding(directory, null)
-    expect(readFounding(directory)).toBeNull()
-  })
+  ])(
+    'a bootstrap record whose file %s, as after a power failure, counts as absent and can be rewritten',
+    async (_, text) => {
+      writeFileSync(join(directory, 'founding.json'), text)
+      expect(readFounding(directory)).toBeUndefined()
+      await writeFounding(directory, null)
+      expect(readFounding(directory)).toBeNull()
+    },
+  )
 
-  it.each(['[]', '{}', '{"founders":[{"id":1}]}', '{"founders":{}}'])('refuses to guess what %j means', (text) => {
-    writeFileSync(join(directory, 'founding.json'), text)
-    expect(() => readFounding(directory)).toThrow(
-      /founding\.json.*remove it, and start with the flags of the first start/,
-    )
-  })
+  it.each(['[]', '{}', '{"founders":[{"id":1}]}', '{"founders":{}}'])(
+    'reading the malformed bootstrap record %j throws instead of guessing',
+    (text) => {
+      writeFileSync(join(directory, 'founding.json'), text)
+      expect(() => readFounding(directory)).toThrow(
+        /founding\.json.*remove it, and start with the flags of the first start/,
+      )
+    },
+  )
 })

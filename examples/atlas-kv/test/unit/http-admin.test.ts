@@ -46,7 +46,7 @@ describe('/admin', () => {
     return seen
   }
 
-  it('lists the members, with what the leader knows of them', async () => {
+  it("GET /admin/nodes lists the members with the leader's replication state for each", async () => {
     node.members = [
       { id: 'node-1', address: 'a:1', suffrage: 'voter', metadata: { http: 'a:80', resp: 'a:63' } },
       { id: 'node-2', address: 'b:1', suffrage: 'learner' },
@@ -66,7 +66,7 @@ describe('/admin', () => {
     ])
   })
 
-  it('says who comes and who goes in a joint change, and that their votes count', async () => {
+  it('during a joint change, GET /admin/nodes marks joining, leaving and demoting members as voters', async () => {
     const [one, two, three, four] = [1, 2, 3, 4].map((n) => {
       return { id: `node-${n}`, address: `h:${n}`, suffrage: 'voter' as const }
     })
@@ -86,7 +86,7 @@ describe('/admin', () => {
     expect((await send('GET', '/admin/nodes')).body).toMatchObject({ isJoint: false, nodes: [{ change: null }, {}] })
   })
 
-  it('shows on a follower what the leader sees, and what it knows itself when that does not answer', async () => {
+  it("GET /admin/nodes on a follower returns the leader's view, or its own if the leader fails", async () => {
     const seen = await follow(200, { nodes: ['as the leader sees them'] })
     expect((await send('GET', '/admin/nodes')).body).toEqual({ nodes: ['as the leader sees them'] })
     expect(seen[0]?.request.headers['x-forwarded-by']).toBe('node-1')
@@ -97,7 +97,7 @@ describe('/admin', () => {
     expect((await send('GET', '/admin/nodes')).body).toMatchObject({ seenBy: 'node-1', leader: 'node-2' })
   })
 
-  it('adds a node, and says so when it is there already', async () => {
+  it('POST /admin/nodes returns 201 for a new member and 200 for an existing one', async () => {
     const node4 = '{"id":"node4","address":"localhost:8084"}'
     expect(await send('POST', '/admin/nodes', node4)).toMatchObject({ status: 201, body: { id: 'node4' } })
     expect((await send('POST', '/admin/nodes', node4)).status).toBe(200)
@@ -122,13 +122,13 @@ describe('/admin', () => {
     '{"id":"node4","address":"a:1","voter":true}',
     '{"id":"node4","address":"a:1","suffrage":"nonvoter"}',
     '{"id":"node4","address":"a:1","metadata":{"zone":7}}',
-  ])('refuses to add %s', async (body) => {
+  ])('POST /admin/nodes returns 400 for the body %s', async (body) => {
     const answer = await send('POST', '/admin/nodes', body)
     expect(answer).toMatchObject({ status: 400, body: { error: { code: 'BAD_REQUEST', outcome: 'rejected' } } })
     expect(node.wishes).toEqual([])
   })
 
-  it("does not call it rejected when a node that isn't up was added without a vote", async () => {
+  it("POST /admin/nodes reports outcome 'unknown' if an unreachable node was added only as a learner", async () => {
     const refusal = new RaftError('RAFT_TIMEOUT', "'node-5' was not heard from for 5000 ms: it stays a learner")
     node.refusals.push(refusal)
     const body = '{"id":"node-5","address":"localhost:8085"}'
@@ -143,7 +143,7 @@ describe('/admin', () => {
     expect(added).toMatchObject({ status: 504, body: { error: { outcome: 'unknown', message: refusal.message } } })
   })
 
-  it('promotes, demotes and removes a member, and says 404 of nobody', async () => {
+  it('the admin routes promote, demote and remove a member, and return 404 for an unknown one', async () => {
     expect(await send('POST', '/admin/nodes/node-2/demote')).toMatchObject({
       status: 200,
       body: { suffrage: 'learner' },
@@ -163,7 +163,7 @@ describe('/admin', () => {
     expect(node.wishes.map(([wish]) => wish)).toEqual(['demote', 'promote', 'remove'])
   })
 
-  it('changes the address of a member, and removes one by force, where that is said', async () => {
+  it("PATCH changes a member's address, and DELETE forces a removal with ?force=true", async () => {
     const moved = await send('PATCH', '/admin/nodes/node-2', '{"address":"localhost:8084"}')
     expect(moved).toMatchObject({ status: 200, body: { id: 'node-2', address: 'localhost:8084' } })
     expect((await send('PATCH', '/admin/nodes/node-9', '{"address":"localhost:8084"}')).status).toBe(404)
@@ -184,19 +184,19 @@ describe('/admin', () => {
     ['RAFT_TIMEOUT', 'rejected', 503],
     ['RAFT_TIMEOUT', 'unknown', 504],
     ['RAFT_NOT_MEMBER', 'rejected', 503],
-  ] as const)('answers %s, %s, of a change with %d', async (code, outcome, status) => {
+  ] as const)('a membership change that fails with %s (outcome %s) returns %d', async (code, outcome, status) => {
     // More refusals than it has patience for.
     node.refusals.push(...Array.from({ length: 100 }, () => new RaftError(code, 'why', { outcome })))
     expect(await send('DELETE', '/admin/nodes/node-2')).toMatchObject({ status, body: { error: { code, outcome } } })
   })
 
-  it('waits for another change that is done in a moment', async () => {
+  it('a membership change is retried while another one is briefly pending', async () => {
     node.refusals.push(new RaftError('RAFT_CONFIGURATION_PENDING', 'why'))
     expect((await send('DELETE', '/admin/nodes/node-2')).status).toBe(200)
     expect(node.wishes).toHaveLength(2)
   })
 
-  it('says that there is no leader before anything is asked for', async () => {
+  it('a membership change without a leader fails with RAFT_NO_LEADER before it is attempted', async () => {
     node.error = new RaftError('RAFT_TIMEOUT', 'late')
     node.changes = { role: 'follower', leader: null, explanation: 'it waits for node-2' }
     const answer = await send('DELETE', '/admin/nodes/node-2')
@@ -205,11 +205,11 @@ describe('/admin', () => {
     expect(node.wishes).toEqual([])
   })
 
-  it('takes a snapshot', async () => {
+  it('POST /admin/snapshot takes a snapshot', async () => {
     expect(await send('POST', '/admin/snapshot')).toMatchObject({ status: 200, body: { index: 7, term: 3 } })
   })
 
-  it('asks the leader to hand over, to a node that is named or to the best one', async () => {
+  it('POST /admin/transfer transfers leadership to the named node, or by default to the best one', async () => {
     expect((await send('POST', '/admin/transfer', '{"to":"node-2"}')).status).toBe(200)
     expect((await send('POST', '/admin/transfer')).status).toBe(200)
     expect(node.wishes).toEqual([
@@ -221,7 +221,7 @@ describe('/admin', () => {
     }
   })
 
-  it('passes a transfer on to the leader, with its answer and its error, once', async () => {
+  it('a follower forwards a transfer to the leader at most once, and relays its response or error', async () => {
     const seen = await follow(200, { leader: 'node-3' })
     expect(await send('POST', '/admin/transfer', '{"to":"node-3"}')).toMatchObject({ body: { leader: 'node-3' } })
     expect(seen[0]).toMatchObject({ body: '{"to":"node-3"}', request: { url: '/admin/transfer' } })
@@ -234,7 +234,7 @@ describe('/admin', () => {
     })
   })
 
-  it('names the leader where it can not pass a transfer on, and tells of one that does not answer', async () => {
+  it("a transfer that cannot be forwarded names the leader, and an unreachable leader gives outcome 'unknown'", async () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     const unreachable = await send('POST', '/admin/transfer')
@@ -249,7 +249,7 @@ describe('/admin', () => {
     expect(await send('POST', '/admin/transfer')).toMatchObject({ body: { error: { code: 'RAFT_NO_LEADER' } } })
   })
 
-  it('shows the addresses of the members in the status, and refuses other methods', async () => {
+  it("GET /admin/status includes the members' addresses, and unsupported admin methods return 405", async () => {
     node.members = [{ id: '__proto__', address: 'a:1', suffrage: 'voter', metadata: { http: 'a:80' } }]
     const { body } = await send('GET', '/admin/status')
     expect(Object.entries(body.addresses)).toEqual([['__proto__', { resp: '', http: 'a:80' }]])

@@ -28,7 +28,7 @@ describe('HTTP', () => {
   const put = (path: string, body: string, headers: Record<string, string> = {}) =>
     send(path, { method: 'PUT', body, headers })
 
-  it('writes, reads and deletes a key', async () => {
+  it('PUT, GET and DELETE write, read and delete a key', async () => {
     const form = { 'Content-Type': 'application/x-www-form-urlencoded' }
     const created = await put('/kv/a%20key', '{"value":"grüße"}', form)
     expect(created).toMatchObject({ status: 201, body: { key: 'a key', index: 1, created: true } })
@@ -44,7 +44,7 @@ describe('HTTP', () => {
     expect((await send('/kv/a%20key')).status).toBe(404)
   })
 
-  it('carries any bytes, and any key', async () => {
+  it('keys and values can contain arbitrary bytes', async () => {
     const raw = { 'Content-Type': 'application/octet-stream' }
     await send('/kv/a%2Fb%00', { method: 'PUT', body: Uint8Array.of(0, 255, 10), headers: raw })
     expect(node.machine.state.get('a/b\u0000')?.value).toBe('\u0000\u00ff\n')
@@ -81,14 +81,14 @@ describe('HTTP', () => {
     const get = (method = 'GET') =>
       app.request(`${LOCAL}/admin/backup`, { method, headers: { Host: '127.0.0.1:8080' } })
 
-    it('streams what the node gives, at the pace of the reader', async () => {
+    it("GET /admin/backup streams the node's backup with backpressure", async () => {
       const answer = await get()
       expect([answer.status, answer.headers.get('Content-Type')]).toEqual([200, 'application/octet-stream'])
       expect(asked).toBe(1)
       expect([...new Uint8Array(await answer.arrayBuffer())]).toEqual([1, 2, 3])
     })
 
-    it('says what failed before the first byte, and breaks off behind it', async () => {
+    it('a backup that fails before its first byte returns an error response; a later failure aborts the stream', async () => {
       failure = { at: 0, error: new RaftError('RAFT_NO_LEADER', 'nobody') }
       expect(await send('/admin/backup')).toMatchObject({ status: 503, body: { error: { code: 'RAFT_NO_LEADER' } } })
       failure = { at: 1, error: new RaftError('RAFT_STOPPED', 'stops') }
@@ -96,7 +96,7 @@ describe('HTTP', () => {
       await expect(answer.arrayBuffer()).rejects.toThrow('stops')
     })
 
-    it('lets the backup go when the reader does, and begins none for HEAD', async () => {
+    it('cancelling the response ends the backup, and HEAD does not start one', async () => {
       await (await get()).body?.cancel()
       expect(returned).toBe(1)
       expect((await get('HEAD')).status).toBe(405)
@@ -104,7 +104,7 @@ describe('HTTP', () => {
     })
   })
 
-  it('writes under conditions, and says 412 when they fail', async () => {
+  it('a conditional PUT returns 412 when its precondition fails', async () => {
     const absent = { 'If-None-Match': '*' }
     expect((await put('/kv/a', '{"value":"1"}', absent)).status).toBe(201)
     expect((await put('/kv/a', '{"value":"2"}', absent)).status).toBe(412)
@@ -133,16 +133,19 @@ describe('HTTP', () => {
     ['/kv/', 'GET', undefined, 404],
     ['/healthz', 'DELETE', undefined, 405],
     ['/nothing', 'GET', undefined, 404],
-  ])('refuses %s %s %s', async (path, method, body, status) => {
-    const answer = await send(path, { method, ...(body === undefined ? {} : { body }) })
-    expect(answer.status).toBe(status)
-    expect(answer.body.error).toMatchObject({ outcome: 'rejected', leader: { id: 'node-1', http: null } })
-    expect(answer.body.error.message).not.toBe('')
-    if (status === 405) expect(answer.headers.get('Allow')).toContain('GET')
-    expect(node.machine.state.size).toBe(0)
-  })
+  ])(
+    'the invalid request %s (%s, body %s) is rejected with an error and writes nothing',
+    async (path, method, body, status) => {
+      const answer = await send(path, { method, ...(body === undefined ? {} : { body }) })
+      expect(answer.status).toBe(status)
+      expect(answer.body.error).toMatchObject({ outcome: 'rejected', leader: { id: 'node-1', http: null } })
+      expect(answer.body.error.message).not.toBe('')
+      if (status === 405) expect(answer.headers.get('Allow')).toContain('GET')
+      expect(node.machine.state.size).toBe(0)
+    },
+  )
 
-  it('passes no write on with --follower-writes reject, and says who leads', async () => {
+  it('with --follower-writes=reject, a follower rejects HTTP writes and names the leader', async () => {
     node.followerWrites = 'reject'
     expect((await put('/kv/a', '{"value":"1"}')).status).toBe(201)
     node.isLeader = false
@@ -158,7 +161,7 @@ describe('HTTP', () => {
     expect((await put('/kv/a', '{"value":"2"}')).status).toBe(200)
   })
 
-  it('passes consistency, min_index and max_staleness on', async () => {
+  it("GET passes consistency, min_index and max_staleness to the node's read", async () => {
     await send('/kv/a?consistency=local&min_index=7&max_staleness=1s')
     await send('/kv/a?consistency=lease')
     await send('/kv/a')
@@ -177,7 +180,7 @@ describe('HTTP', () => {
     [new RaftError('RAFT_TOO_LARGE', 'large'), 413, 'rejected'],
     [new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 504, 'unknown'],
     [new RaftError('RAFT_STORAGE', 'disk'), 500, 'rejected'],
-  ])('answers %s with %i', async (error, status, outcome) => {
+  ])('a write that fails with %s returns %i', async (error, status, outcome) => {
     node.error = error
     node.leader = { id: 'node-1', address: '127.0.0.1:7000', suffrage: 'voter', metadata: { http: '127.0.0.1:8080' } }
     const answer = await put('/kv/a', '{"value":"1"}')
@@ -191,7 +194,7 @@ describe('HTTP', () => {
     expect(answer.headers.get('Retry-After')).toBe(status === 503 || status === 429 ? '1' : null)
   })
 
-  it('shows nothing of an unexpected error, and reports it', async () => {
+  it('an unexpected error is reported internally and returns 500 without details', async () => {
     node.error = new Error('secret path')
     const answer = await send('/kv/a')
     expect(answer.status).toBe(500)
@@ -199,7 +202,7 @@ describe('HTTP', () => {
     expect(reported).toEqual([node.error])
   })
 
-  it('answers probes and status', async () => {
+  it("/healthz, /readyz, /version and /admin/status reflect the node's state", async () => {
     expect(await send('/healthz')).toMatchObject({ status: 200, body: { status: 'ok' } })
     expect(await send('/readyz')).toMatchObject({ status: 200, body: { status: 'ready' } })
     expect((await send('/admin/status')).body).toMatchObject({ id: 'node-1', role: 'leader', commitIndex: 8 })
@@ -212,7 +215,7 @@ describe('HTTP', () => {
     expect(await send('/readyz?verbose')).toMatchObject({ status: 503, body: { explanation: 'the disk is gone' } })
   })
 
-  it('refuses foreign names on loopback and pages of other origins', async () => {
+  it('on loopback, a request with a foreign Host or Origin header returns 403', async () => {
     expect((await send('/kv/a', { headers: { Host: 'evil.example' } })).status).toBe(403)
     expect((await send('/kv/a', { headers: { Host: '127.0.0.1.evil.example:8080' } })).status).toBe(403)
     expect((await put('/kv/a', '{"value":"1"}', { Origin: 'http://evil.example' })).status).toBe(403)

@@ -55,7 +55,7 @@ const put = (path: string, key: string, body: string, headers: Record<string, st
   request('PUT', path, key, { body, headers })
 
 describe('Idempotency-Key', () => {
-  it('gives a PUT its first answer again, and writes nothing', async () => {
+  it('a PUT repeated with the same Idempotency-Key returns the first response and writes nothing', async () => {
     const first = await put('/kv/a', 'key-1', '{"value":"1"}')
     expect(first).toMatchObject({ status: 201, body: { key: 'a', created: true } })
     const { index } = machine.state.get('a') ?? {}
@@ -65,7 +65,7 @@ describe('Idempotency-Key', () => {
     expect(Buffer.from(machine.state.get('a')?.value ?? []).toString()).toBe('2')
   })
 
-  it('gives a DELETE and a write under a condition their first answer again', async () => {
+  it('a repeated DELETE or conditional PUT returns its first response', async () => {
     await put('/kv/b', 'key-3', '{"value":"1"}')
     expect((await request('DELETE', '/kv/b', 'key-4')).body).toEqual({ deleted: true })
     expect((await request('DELETE', '/kv/b', 'key-4')).body).toEqual({ deleted: true })
@@ -79,7 +79,7 @@ describe('Idempotency-Key', () => {
     expect(machine.state.get('b')).toBeNull()
   })
 
-  it('gives a DELETE under a condition its first answer again', async () => {
+  it('a repeated conditional DELETE returns its first response', async () => {
     const { etag } = await put('/kv/i', 'key-13', '{"value":"1"}')
     const condition = { headers: { 'If-Match': etag } }
     expect((await request('DELETE', '/kv/i', 'key-14', condition)).status).toBe(200)
@@ -91,7 +91,7 @@ describe('Idempotency-Key', () => {
     expect(Buffer.from(machine.state.get('i')?.value ?? []).toString()).toBe('2')
   })
 
-  it('runs two copies that come at once only once', async () => {
+  it('concurrent requests with the same Idempotency-Key are executed once', async () => {
     const copies = await Promise.all([1, 2, 3].map(() => put('/kv/c', 'key-9', '{"value":"1"}')))
     expect(copies.map(({ status }) => status)).toEqual([201, 201, 201])
     expect(new Set(copies.map(({ etag }) => etag)).size).toBe(1)
@@ -103,7 +103,7 @@ describe('Idempotency-Key', () => {
     ['a condition', 'PUT', '/kv/d', '{"value":"1"}', { 'If-Match': '*' }],
     ['another key', 'PUT', '/kv/e', '{"value":"1"}', {}],
     ['another method', 'DELETE', '/kv/d', undefined, {}],
-  ])('refuses the same Idempotency-Key with %s by 422', async (_, method, path, body, headers) => {
+  ])('reusing an Idempotency-Key with %s returns 422', async (_, method, path, body, headers) => {
     expect((await put('/kv/d', 'key-10', '{"value":"1"}')).status).toBe(201)
     const answer = await request(method, path, 'key-10', { ...(body === undefined ? {} : { body }), headers })
     expect(answer).toMatchObject({ status: 422, body: { error: { code: 'IDEMPOTENCY_KEY_REUSED' } } })
@@ -111,7 +111,7 @@ describe('Idempotency-Key', () => {
     expect(Buffer.from(machine.state.get('d')?.value ?? []).toString()).toBe('1')
   })
 
-  it('keeps no value of before for a day', async () => {
+  it("the result stored for an Idempotency-Key does not retain the key's previous value", async () => {
     await put('/kv/f', 'key-11', JSON.stringify({ value: 'x'.repeat(500) }))
     await put('/kv/f', 'key-12', '{"value":"1"}')
     const session = await node.openSession({ id: 'http:key-12' })
@@ -119,15 +119,18 @@ describe('Idempotency-Key', () => {
     expect(repeated.result).toMatchObject({ result: 'OK' })
   })
 
-  it.each(['', 'two words', 'a,b', 'ü', 'x'.repeat(101)])('refuses %j before anything is written', async (key) => {
-    const { commitIndex } = node.status()
-    const answer = await put('/kv/g', key, '{"value":"1"}')
-    expect(answer).toMatchObject({ status: 400, body: { error: { code: 'BAD_REQUEST', outcome: 'rejected' } } })
-    expect((await request('DELETE', '/kv/g', key)).status).toBe(400)
-    expect(node.status().commitIndex).toBe(commitIndex)
-  })
+  it.each(['', 'two words', 'a,b', 'ü', 'x'.repeat(101)])(
+    'the invalid Idempotency-Key %j returns 400 before anything is written',
+    async (key) => {
+      const { commitIndex } = node.status()
+      const answer = await put('/kv/g', key, '{"value":"1"}')
+      expect(answer).toMatchObject({ status: 400, body: { error: { code: 'BAD_REQUEST', outcome: 'rejected' } } })
+      expect((await request('DELETE', '/kv/g', key)).status).toBe(400)
+      expect(node.status().commitIndex).toBe(commitIndex)
+    },
+  )
 
-  it('takes a key of 100 characters', async () => {
+  it('an Idempotency-Key of 100 characters is accepted', async () => {
     expect((await put('/kv/h', 'x'.repeat(100), '{"value":"1"}')).status).toBe(201)
   })
 
@@ -135,7 +138,7 @@ describe('Idempotency-Key', () => {
     [new RaftError('RAFT_SESSION_EXPIRED', 'over'), 409],
     [new RaftError('RAFT_SESSION_EXPIRED', 'over', { outcome: 'unknown' }), 504],
     [new RaftError('RAFT_OVERLOADED', 'the sessions take up their whole room'), 429],
-  ])('answers %s with %i', async (error, status) => {
+  ])('an idempotent request whose session fails with %s returns %i', async (error, status) => {
     const fake = new SingleNode()
     Object.assign(fake, { openSession: () => Promise.reject(error) })
     const headers = { Host: '127.0.0.1:8080', 'Idempotency-Key': 'k' }

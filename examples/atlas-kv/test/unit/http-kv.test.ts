@@ -23,17 +23,17 @@ const statusOf = async (...request: Parameters<typeof send>): Promise<number> =>
 const put = (path: string, value: string, headers: Record<string, string> = {}) =>
   send('PUT', path, headers, JSON.stringify({ value }))
 
-describe('PUT of JSON', () => {
+describe('PUT with a JSON body', () => {
   it.each([
     [999, 'not a JSON object'],
     [1_000, 'not a JSON object'],
     [1_001, 'more than 1000 parts'],
-  ])('refuses a list of %i items, and a long one without parsing it', async (count, reason) => {
+  ])('PUT rejects a JSON array of %i items, without parsing it if there are more than 1,000', async (count, reason) => {
     const { status, text } = await send('PUT', '/kv/a', {}, JSON.stringify(Array(count).fill('\\')))
     expect([status, text]).toEqual([400, expect.stringContaining(reason)])
   })
 
-  it('counts nothing within a string, also after a quotation mark in it', async () => {
+  it('commas inside a JSON string do not count towards the item limit, even after an escaped quote', async () => {
     const value = `"${','.repeat(1_001)}`
     expect((await put('/kv/a', value)).status).toBe(201)
     expect((await send('GET', '/kv/a')).json.value).toBe(value)
@@ -41,7 +41,7 @@ describe('PUT of JSON', () => {
 })
 
 describe('DELETE of a key', () => {
-  it('leaves what somebody else has written since', async () => {
+  it('DELETE with If-Match does not delete a value that another client wrote since', async () => {
     const { json } = await put('/kv/a', 'mine')
     const mine = { 'If-Match': `"${json.index}"` }
     await put('/kv/a', 'theirs')
@@ -52,7 +52,7 @@ describe('DELETE of a key', () => {
     expect(node.machine.state.get('a')).toBeNull()
   })
 
-  it('holds to its condition while a member runs an older release', async () => {
+  it('a conditional DELETE works without transactions while a member runs an older release', async () => {
     node.version = 1
     await put('/kv/a', '1')
     expect(await statusOf('DELETE', '/kv/a', { 'If-Match': '"7"' })).toBe(412)
@@ -60,7 +60,7 @@ describe('DELETE of a key', () => {
     expect(node.calls.flat()).not.toContain('transaction')
   })
 
-  it('needs a key for If-Match: *', async () => {
+  it('DELETE with If-Match: * requires the key to exist', async () => {
     expect(await statusOf('DELETE', '/kv/a', { 'If-Match': '*' })).toBe(412)
     await put('/kv/a', '1')
     expect(await statusOf('DELETE', '/kv/a', { 'If-Match': '*' })).toBe(200)
@@ -68,10 +68,10 @@ describe('DELETE of a key', () => {
   })
 })
 
-describe('what a route does not honour', () => {
+describe('unsupported parameters and headers', () => {
   const CONDITIONS = ['If-Match', 'If-None-Match', 'If-Unmodified-Since', 'Idempotency-Key', 'Content-Range']
 
-  it('is refused on every route but the probes, and nothing is done', async () => {
+  it('an unsupported parameter or header returns 400 and has no effect, on every route except the probes', async () => {
     const routes = app.routes.filter(({ method, path }) => method !== 'ALL' && path !== '/*')
     const seen = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:\w+/, 'node-2')}`))
     expect(seen.size).toBeGreaterThan(15)
@@ -95,7 +95,7 @@ describe('what a route does not honour', () => {
     ['PUT', { 'If-Unmodified-Since': 'Sat, 19 Dec 2026 00:00:00 GMT' }],
     ['PUT', { 'Content-Range': 'bytes 0-1/9' }],
     ['GET', { 'If-Unmodified-Since': 'Sat, 19 Dec 2026 00:00:00 GMT' }],
-  ])('is refused by %s /kv/a with %j', async (method, headers) => {
+  ])('%s /kv/a with the unsupported header %j returns 400', async (method, headers) => {
     const answer = await send(method, '/kv/a', headers, method === 'PUT' ? '{"value":"1"}' : null)
     expect(answer.status).toBe(400)
     expect(answer.json.error.message).toContain(Object.keys(headers)[0])
@@ -104,7 +104,7 @@ describe('what a route does not honour', () => {
 })
 
 describe('PUT with ?ttl=', () => {
-  it('expires, for raw bytes too', async () => {
+  it('?ttl= sets an expiry for both JSON and raw values', async () => {
     expect(await statusOf('PUT', '/kv/a?ttl=5m', {}, '{"value":"1"}')).toBe(201)
     expect(await statusOf('PUT', '/kv/b?ttl=5m', { 'Content-Type': RAW }, 'raw')).toBe(201)
     expect([node.machine.state.get('a')?.expireAt, node.machine.state.get('b')?.expireAt]).toEqual([
@@ -112,12 +112,12 @@ describe('PUT with ?ttl=', () => {
     ])
   })
 
-  it.each(['ttl=', 'ttl=soon', 'ttl=0s', 'ttl=1m&ttl=5m', 'TTL=5m'])('refuses %s', async (query) => {
+  it.each(['ttl=', 'ttl=soon', 'ttl=0s', 'ttl=1m&ttl=5m', 'TTL=5m'])('PUT with ?%s returns 400', async (query) => {
     expect(await statusOf('PUT', `/kv/a?${query}`, {}, '{"value":"1"}')).toBe(400)
     expect(node.calls).toEqual([])
   })
 
-  it('refuses a second one in the body', async () => {
+  it('PUT with a TTL in both the query and the body returns 400', async () => {
     expect(await statusOf('PUT', '/kv/a?ttl=5m', {}, '{"value":"1","ttl":"5m"}')).toBe(400)
   })
 })
@@ -138,7 +138,7 @@ describe('ETags', () => {
     ['3', 400],
     ['"3', 400],
     ['', 400],
-  ])('are compared strongly by If-Match: %s', async (ifMatch, status) => {
+  ])('If-Match: %s is evaluated with strong comparison', async (ifMatch, status) => {
     const condition = { 'If-Match': ifMatch }
     expect(await statusOf('GET', '/kv/a', condition)).toBe(status)
     expect((await put('/kv/a', '4', condition)).status).toBe(status)
@@ -156,12 +156,12 @@ describe('ETags', () => {
     ['*', 304],
     ['"2"', 200],
     ['W/"33"', 200],
-  ])('are compared weakly by If-None-Match: %s', async (ifNoneMatch, status) => {
+  ])('If-None-Match: %s is evaluated with weak comparison', async (ifNoneMatch, status) => {
     const answer = await send('GET', '/kv/a', { 'If-None-Match': ifNoneMatch })
     expect([answer.status, answer.headers.get('ETag')]).toEqual([status, '"3"'])
   })
 
-  it('tell raw bytes from JSON, and mean the same write', async () => {
+  it('raw and JSON responses have different ETags, but either works in If-Match', async () => {
     const raw = await send('GET', '/kv/a', { Accept: RAW })
     const etag = raw.headers.get('ETag') ?? ''
     expect([raw.text, etag, raw.headers.get('Vary')]).toEqual(['3', '"03"', 'Accept'])
@@ -170,14 +170,14 @@ describe('ETags', () => {
     expect((await put('/kv/a', '4', { 'If-Match': etag })).status).toBe(200)
   })
 
-  it('are in the answer to a PUT only where a GET gives back what was sent', async () => {
+  it('a PUT response has an ETag only if a GET would return exactly the bytes sent', async () => {
     expect((await put('/kv/b', 'text')).headers.get('ETag')).toBeNull()
     const written = await send('PUT', '/kv/b', { 'Content-Type': RAW }, 'bytes')
     const read = await send('GET', '/kv/b', { Accept: RAW })
     expect([read.text, read.headers.get('ETag')]).toEqual(['bytes', written.headers.get('ETag')])
   })
 
-  it('are no reason for a cache to answer by itself', async () => {
+  it('responses carry Cache-Control: no-cache, so caches must revalidate', async () => {
     for (const path of ['/kv/a', '/kv/none', '/kv', '/healthz', '/admin/status'])
       expect((await send('GET', path)).headers.get('Cache-Control')).toBe('no-cache')
     expect((await send('GET', '/kv/a', { 'If-None-Match': '*' })).headers.get('Cache-Control')).toBe('no-cache')
@@ -185,7 +185,7 @@ describe('ETags', () => {
 })
 
 describe('HEAD of a key', () => {
-  it('answers like GET, without the body', async () => {
+  it('HEAD returns the same status and headers as GET, without the body', async () => {
     await put('/kv/a', 'grüße')
     const [head, get] = [await send('HEAD', '/kv/a'), await send('GET', '/kv/a')]
     expect([head.status, head.text]).toEqual([200, ''])
@@ -208,7 +208,7 @@ describe('GET /kv', () => {
     return found
   }
 
-  it('lists keys with their values in order', async () => {
+  it('GET /kv lists keys and values in key order', async () => {
     await send('PUT', '/kv/b?ttl=5m', {}, '{"value":"2"}')
     await put('/kv/a', '1')
     const { json, headers } = await send('GET', '/kv')
@@ -226,7 +226,7 @@ describe('GET /kv', () => {
     expect(await pages('/kv')).toEqual([['a']])
   })
 
-  it('gives each key once, whatever the size of its pages', async () => {
+  it('GET /kv returns each key exactly once for any page size', async () => {
     const keys = Array.from({ length: 300 }, (_, i) => `k${(i * 7919) % 1000}`)
     for (const key of [...keys, 'j', 'l']) await put(`/kv/${key}`, '1')
     const sorted = [...keys].sort()
@@ -238,7 +238,7 @@ describe('GET /kv', () => {
     expect((await pages(`/kv?prefix=k&after=${sorted[297]}`)).flat()).toEqual(sorted.slice(298))
   })
 
-  it('goes on behind keys of any bytes', async () => {
+  it('GET /kv pagination continues after keys with arbitrary bytes', async () => {
     for (const key of ['a&b=c', 'a+b', 'a/\u00c3\u00bc', 'a\u00ff', 'a\u00ff\u0000'])
       await node.propose({ type: 'setMany', pairs: [[key, Uint8Array.of(49)]] })
     const found = await pages('/kv?limit=1&prefix=a')
@@ -246,14 +246,14 @@ describe('GET /kv', () => {
     expect((await send('GET', '/kv?prefix=a%FF&limit=1')).json.keys[0]).toMatchObject({ keyEncoding: 'base64' })
   })
 
-  it('ends a page when its values are large', async () => {
+  it('GET /kv ends a page early when its values are large', async () => {
     const value = new Uint8Array(600 * 1024)
     for (const key of ['a', 'b', 'c']) await node.propose({ type: 'setMany', pairs: [[key, value]] })
     expect(await pages('/kv')).toEqual([['a', 'b'], ['c']])
   })
 
   it.each(['limit=0', 'limit=1001', 'limit=x', 'limit=', 'prefix=a&prefix=b', 'befor=a', 'consistency=x'])(
-    'refuses %s',
+    'GET /kv?%s returns 400',
     async (query) => {
       expect(await statusOf('GET', `/kv?${query}`)).toBe(400)
       expect(node.calls).toEqual([])

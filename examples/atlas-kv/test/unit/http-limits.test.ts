@@ -63,7 +63,7 @@ describe('the HTTP server', () => {
     return socket
   }
 
-  it('refuses a large body while others hold 512 MiB, and takes it when one of them has gone', async () => {
+  it('a large body gets 429 while other requests hold 512 MiB, and is accepted once one disconnects', async () => {
     const announce = async (bytes: number): Promise<Socket> => {
       const headers = `Host: localhost\r\nContent-Type: application/json\r\nContent-Length: ${bytes}\r\nExpect: 100-continue`
       const socket = await connect(`PUT /kv/a HTTP/1.1\r\n${headers}\r\n\r\n`)
@@ -94,14 +94,14 @@ describe('the HTTP server', () => {
     return response.status
   }
 
-  it('answers while more clients than it has places hold half a request', async () => {
+  it('the HTTP server stays responsive when more clients than it has slots send incomplete requests', async () => {
     const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
     for (let i = 0; i < 3 * PLACES; i++) await connect(i % 2 === 0 ? half : 'GET /')
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 404])
     expect(reported).toEqual([])
   })
 
-  it('answers probes while it is at work for as many clients as it takes, and tells others to come again', async () => {
+  it('with all slots busy, the HTTP server still responds to probes and returns 503 to other requests', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => {
       open = resolve
@@ -116,7 +116,7 @@ describe('the HTTP server', () => {
     for (const [answer] of await Promise.all(answers)) expect(String(answer)).toMatch(/^HTTP\/1\.1 404/)
   })
 
-  it('refuses a request with more headers than it looks at', async () => {
+  it('a request with more headers than the server parses returns 431', async () => {
     const many = Array.from({ length: 62 }, (_, i) => `X-${i}: 1\r\n`).join('')
     const ask = async (more: string): Promise<string> => {
       const socket = await connect(`DELETE /kv/a HTTP/1.1\r\nHost: localhost\r\n${many}${more}\r\n`)
@@ -128,12 +128,12 @@ describe('the HTTP server', () => {
     expect(node.calls).toEqual([['set']])
   })
 
-  it('answers HTTP/1.0 without a Host', async () => {
+  it('an HTTP/1.0 request without a Host header is served', async () => {
     const socket = await connect('GET /healthz HTTP/1.0\r\n\r\n')
     expect(String((await once(socket, 'data'))[0])).toMatch(/^HTTP\/1\.1 200/)
   })
 
-  it('does not call it an error of its own when a client goes away within its request', async () => {
+  it('a client that disconnects mid-request is not reported as a server error', async () => {
     for (const length of ['Content-Length: 100', 'Transfer-Encoding: chunked']) {
       const socket = await connect(`PUT /kv/a HTTP/1.1\r\nHost: localhost\r\n${length}\r\n\r\n5\r\n{`)
       await ask('/healthz')
@@ -143,7 +143,7 @@ describe('the HTTP server', () => {
     expect(reported).toEqual([])
   })
 
-  it('gives the place of a backup that nobody reads to a new one', async () => {
+  it('a backup that is not being read loses its slot to a new one', async () => {
     const request = 'GET /admin/backup HTTP/1.1\r\nHost: localhost\r\n\r\n'
     for (let i = 0; i < MAX_BACKUPS; i++) (await connect(request)).pause()
     await vi.waitFor(() => expect(backups).toBe(MAX_BACKUPS), 30_000)
