@@ -1,4 +1,4 @@
-// The settings of helios-atlasd: flags in both manners, environment, defaults, and what is refused.
+// The settings of helios-atlasd: both flag styles, environment variables, defaults and invalid values.
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { UsageError } from '../../src/config/usage-error.js'

@@ -1,4 +1,4 @@
-// The digits of INCRBYFLOAT, as redis-server prints them on x86. The differential test compares many more.
+// INCRBYFLOAT results as redis-server formats them on x86. The differential test compares many more.
 import { describe, expect, it } from 'vitest'
 import { addDecimal, isDecimal } from '../../src/state-machine/decimal.js'
 

@@ -1,4 +1,4 @@
-// What atlasctl doctor makes of the members' answers: statuses of nodes that run, served as Atlas KV serves them.
+// How atlasctl doctor interprets the members' responses: statuses of running nodes, served as Atlas KV serves them.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -14,7 +14,7 @@ afterEach(async () => {
   for (const close of closes.splice(0)) await close()
 })
 
-/** Where nobody listens. */
+/** Returns an address where nothing listens. */
 async function deadPlace(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -23,7 +23,10 @@ async function deadPlace(): Promise<string> {
   return `127.0.0.1:${port}`
 }
 
-/** A cluster whose members answer over HTTP, each with what `answer` makes of its status. @param lost - nobody hears it, nor knows where it answers */
+/**
+ * Starts a cluster whose members serve their status over HTTP, transformed by `answer`.
+ * @param lost - an isolated member whose HTTP address no other member knows
+ */
 async function serve(
   ids: readonly string[],
   answer: (id: string, status: object) => unknown = (_, status) => status,

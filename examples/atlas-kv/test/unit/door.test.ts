@@ -1,4 +1,5 @@
-// TLS in front of the servers: who gets in, who is told why not, and who holds a place for how long.
+// TLS termination in front of the servers: which connections are accepted, what refused clients are told, and how long
+// a pending connection may hold a slot.
 import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { X509Certificate } from 'node:crypto'
 import { createServer as createHttpServer } from 'node:http'
@@ -38,7 +39,7 @@ interface Line {
   readonly fields: object
 }
 
-/** An echo behind a door. */
+/** Starts an echo server behind a `Door`. */
 async function open(options: {
   takesPlain?: boolean
   handshakeMs?: number
@@ -90,7 +91,9 @@ async function secure(port: number, options = {}): Promise<TLSSocket> {
   return socket
 }
 
-/** Sends a text, and resolves with as many bytes of answer; or with what came before the end. */
+/**
+ * Sends a text, and resolves with a response of the same length, or with whatever arrived before the connection closed.
+ */
 async function echo(socket: Socket, text: string): Promise<string> {
   let seen = ''
   socket.on('error', () => {})

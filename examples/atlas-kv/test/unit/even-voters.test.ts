@@ -1,4 +1,4 @@
-// Two or four voters are one too many, or one too few.
+// The warning about an even number of voters.
 import type { Configuration, Member } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { evenVoters } from '../../src/server/even-voters.js'

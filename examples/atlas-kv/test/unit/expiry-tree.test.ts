@@ -1,4 +1,4 @@
-// Keys that expire leave together, however many they are.
+// Expired keys are removed in bulk, however many there are.
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ExpiryTree, type ExpiryBranch } from '../../src/state-machine/expiry-tree.js'

@@ -1,4 +1,4 @@
-// How a node came into its cluster, on disk.
+// The on-disk record of whether a node bootstrapped its cluster or joined it.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

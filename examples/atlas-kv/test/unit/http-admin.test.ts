@@ -1,4 +1,4 @@
-// The routes of an operator over HTTP: members, transfer, snapshot.
+// The HTTP admin routes: members, leadership transfer and snapshots.
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { RaftError } from 'helios-raft'
@@ -27,7 +27,7 @@ describe('/admin', () => {
     return { status: response.status, headers: response.headers, body: (await response.json()) as any }
   }
 
-  /** Makes this node a follower of a leader whose HTTP server gives that answer. */
+  /** Makes this node a follower of a leader whose HTTP server returns the given response. */
   async function follow(status: number, answer: object): Promise<{ request: IncomingMessage; body: string }[]> {
     const seen: { request: IncomingMessage; body: string }[] = []
     const server = createServer((request, response) => {
@@ -185,7 +185,7 @@ describe('/admin', () => {
     ['RAFT_TIMEOUT', 'unknown', 504],
     ['RAFT_NOT_MEMBER', 'rejected', 503],
   ] as const)('a membership change that fails with %s (outcome %s) returns %d', async (code, outcome, status) => {
-    // More refusals than it has patience for.
+    // More failures than the route retries.
     node.refusals.push(...Array.from({ length: 100 }, () => new RaftError(code, 'why', { outcome })))
     expect(await send('DELETE', '/admin/nodes/node-2')).toMatchObject({ status, body: { error: { code, outcome } } })
   })

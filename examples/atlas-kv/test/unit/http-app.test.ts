@@ -1,4 +1,4 @@
-// The routes of HTTP: answers, their status and their shape.
+// The HTTP routes: their status codes and response bodies.
 import { RaftError } from 'helios-raft'
 import type { Hono } from 'hono'
 import { beforeEach, describe, expect, it } from 'vitest'
@@ -207,7 +207,7 @@ describe('HTTP', () => {
     expect(await send('/readyz')).toMatchObject({ status: 200, body: { status: 'ready' } })
     expect((await send('/admin/status')).body).toMatchObject({ id: 'node-1', role: 'leader', commitIndex: 8 })
     expect((await send('/version')).body).toMatchObject({ name: 'atlas-kv', version: '0.1.0' })
-    // So a node says while it restores its state.
+    // A node reports this while it restores its state.
     node.changes = { ready: false, role: 'stopped' }
     expect([(await send('/healthz')).status, (await send('/readyz')).status]).toEqual([200, 503])
     node.changes = { ready: false, role: 'failed', explanation: 'the disk is gone' }

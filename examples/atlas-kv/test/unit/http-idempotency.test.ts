@@ -1,4 +1,4 @@
-// PUT and DELETE with an Idempotency-Key, over a real node of one voter, whose sessions do the work.
+// PUT and DELETE with an Idempotency-Key, on a real single-voter node whose sessions do the deduplication.
 import { MemoryNetwork, memoryStorage, RaftError, RaftNode } from 'helios-raft'
 import type { Hono } from 'hono'
 import { Registry } from 'prom-client'

@@ -1,4 +1,4 @@
-// What requests to /kv may ask for: conditions, parameters, lists of keys. Nothing that was asked for is left out in silence.
+// The options of /kv requests: conditions, query parameters and key listing. No option is silently ignored.
 import type { Hono } from 'hono'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { httpAppOf, SingleNode } from './single-node.js'

@@ -1,4 +1,4 @@
-// What clients may take of the HTTP server: its places, its backups, its log.
+// Limits on what clients can consume in the HTTP server: connection slots, backups and log output.
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
 import { RaftError } from 'helios-raft'
