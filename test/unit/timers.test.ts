@@ -4,7 +4,7 @@ import * as Timers from '../../src/timers.js'
 
 afterEach(() => void vi.useRealTimers())
 
-it('finds the real timers also if it is loaded while they are fake', async () => {
+it('the timers module finds the real timers even if it is loaded under fake timers', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'queueMicrotask', 'performance'] })
   // The query makes it another module than the one that other tests have loaded.
   const path = '../../src/timers.js?again'
@@ -16,7 +16,7 @@ it('finds the real timers also if it is loaded while they are fake', async () =>
   expect(monotonicNow() - beganMs).toBeCloseTo(5)
 })
 
-it('lets no fake timer wake the system clock while that is real, so that a test can skip a month', async () => {
+it('systemClock uses no fake timers while the clock itself is real, so a test can skip a month ahead', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
   const fired = new Promise<void>((resolve) => systemClock.schedule(systemClock.now() + 5, resolve))
   expect(vi.getTimerCount()).toBe(0)
@@ -24,7 +24,7 @@ it('lets no fake timer wake the system clock while that is real, so that a test 
 })
 
 // With a fraction, `now + delay - now` can be a hair more than `delay`, and a wait outlasts a test that advances by exactly that.
-it('reads whole milliseconds under fake timers, whatever the real clock read before', async () => {
+it('systemClock returns whole milliseconds under fake timers, whatever the real clock returned before', async () => {
   const real = vi.spyOn(performance, 'now').mockReturnValue(Math.ceil(performance.now()) + 0.1)
   const beforeMs = systemClock.now()
   real.mockRestore()

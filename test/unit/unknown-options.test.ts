@@ -5,13 +5,13 @@ import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 
-describe('an unknown option', () => {
+describe('unknown options', () => {
   it.each<[string, (other: object) => unknown]>([
     ['TcpTransport', (other) => new TcpTransport({ listen: '127.0.0.1:0', ...other })],
     ['MemoryNetwork', (other) => new MemoryNetwork({ ...other })],
     ['walStorage', (other) => walStorage({ directory: 'nowhere', ...other })],
     ['levelStorage', (other) => levelStorage({ directory: 'nowhere', ...other })],
-  ])('of %s is refused', (name, make) => {
+  ])('%s rejects an unknown option by name', (name, make) => {
     expect(() => make({})).not.toThrow()
     const error = {
       code: 'RAFT_INVALID_OPTION',
@@ -20,7 +20,7 @@ describe('an unknown option', () => {
     expect(() => make({ encryption: true })).toThrow(expect.objectContaining(error))
   })
 
-  it('of memoryStorage, which has none, is refused: nobody who names a directory may lose what he thinks is there', () => {
+  it('memoryStorage rejects a directory option, so that users do not assume their data is persisted', () => {
     const options = { directory: './data' }
     const make: (given: unknown) => unknown = memoryStorage
     expect(() => make(options)).toThrow(/walStorage/)

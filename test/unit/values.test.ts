@@ -5,7 +5,7 @@ import * as values from '../../src/values.js'
 /** The same value made here, and in a realm as Jest gives its tests. */
 const made = (code: string): unknown[] => [runInNewContext(code), runInNewContext(code, globalThis)]
 
-describe('a value of any realm', () => {
+describe('cross-realm type checks', () => {
   it.each([
     ['isError', "Object.assign(new Error('x'), { code: 'ENOENT' })"],
     ['isError', 'new RangeError()'],
@@ -17,7 +17,7 @@ describe('a value of any realm', () => {
     ['isPromise', '(async () => {})()'],
     ['isPlainObject', '({ a: 1 })'],
     ['isPlainObject', 'Object.create(null)'],
-  ] as const)('%s of %s, and of nothing else', (name, code) => {
+  ] as const)('%s accepts %s from another realm, and rejects other types', (name, code) => {
     const is = values[name] as (value: unknown) => boolean
     expect(made(code).map(is)).toEqual([true, true])
     const others = [
@@ -30,14 +30,14 @@ describe('a value of any realm', () => {
     expect(others.flatMap(made).filter((other) => is(other))).toEqual([])
   })
 
-  it('has the code of a system error', () => {
+  it('hasCode reads the code of a system error from another realm', () => {
     for (const error of made("Object.assign(new Error('x'), { code: 'ENOENT' })")) {
       expect([values.hasCode(error, 'EEXIST', 'ENOENT'), values.hasCode(error, 'EEXIST')]).toEqual([true, false])
     }
   })
 })
 
-describe('the name of a value in a message', () => {
+describe('describing values in error messages', () => {
   it.each([
     [undefined, 'undefined'],
     [null, 'null'],
@@ -45,11 +45,11 @@ describe('the name of a value in a message', () => {
     [{}, 'an object'],
     [[], 'an array'],
     [Promise.resolve(), 'a promise'],
-  ])('%s is %s', (value, name) => {
+  ])('kindOf(%s) is "%s"', (value, name) => {
     expect(values.kindOf(value)).toBe(name)
   })
 
-  it('has the article that is spoken', () => {
+  it('withArticle chooses "a" or "an" by pronunciation', () => {
     const nouns = ['Uint8Array', 'URL', 'Order', 'undefined', 'Error', 'Map']
     expect(nouns.map(values.withArticle).join(', ')).toBe(
       'a Uint8Array, a URL, an Order, an undefined, an Error, a Map',

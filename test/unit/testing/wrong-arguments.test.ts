@@ -78,7 +78,7 @@ const CALLS: readonly (readonly [name: string, call: () => unknown, message: Reg
 ]
 
 describe('the testing subpath', () => {
-  it.each(CALLS)('refuses %s', async (_, call, message) => {
+  it.each(CALLS)('the testing API rejects %s', async (_, call, message) => {
     const outcome = (async () => call())()
     await expect(outcome).rejects.toMatchObject({
       code: 'RAFT_INVALID_OPTION',
@@ -86,7 +86,7 @@ describe('the testing subpath', () => {
     })
   })
 
-  it('finds an empty history linearizable', () => {
+  it('checkLinearizability accepts an empty history', () => {
     expect(checkLinearizability(models.kv(), []).verdict).toBe('ok')
   })
 })

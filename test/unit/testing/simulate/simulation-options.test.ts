@@ -95,18 +95,18 @@ const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
 ]
 
 describe('simulate', () => {
-  it.each(REFUSED)('refuses %o by name', async (wrong, message) => {
+  it.each(REFUSED)('simulate rejects %o, naming the option', async (wrong, message) => {
     await expect(simulated(wrong)).rejects.toMatchObject({
       code: 'RAFT_INVALID_OPTION',
       message: expect.stringMatching(message),
     })
   })
 
-  it('refuses to run without options', async () => {
+  it('simulate rejects a call without options', async () => {
     await expect(simulate(undefined as never)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 
-  it('takes every fault that its reference lists, also one for a node that this cluster lacks', async () => {
+  it('simulate accepts the documented fault types, even for a node that is not in the cluster', async () => {
     const kinds = [
       { type: 'crash', node: 'n7', afterEffects: 0 },
       { type: 'pause', node: 'leader', forMs: 0 },
@@ -125,7 +125,7 @@ describe('simulate', () => {
     await expect(simulated({ faults: { faults } })).resolves.toMatchObject({ seed: 1n })
   })
 
-  it('says whose snapshot failed, and why', async () => {
+  it("simulate reports which node's snapshot() threw, and the error", async () => {
     class Broken extends Sum {
       override snapshot(): AsyncGenerator<Uint8Array> {
         throw new Error('no snapshot today')
@@ -146,11 +146,11 @@ describe('SimulatedCluster', () => {
     [{ stateMachine: 5 }, /^stateMachine is 5/],
     [{ voters: 3 }, /^unknown option of SimulatedCluster 'voters': use/],
     [{ cluster: { voters: 9, options: {} } }, /^cluster.voters is 9/],
-  ])('refuses %o', (wrong, message) => {
+  ])('new SimulatedCluster rejects %o', (wrong, message) => {
     expect(() => open(wrong)).toThrow(expect.objectContaining({ message: expect.stringMatching(message) }))
   })
 
-  it('refuses a fault that it does not know, a time that is none, and to settle what is no promise', async () => {
+  it('SimulatedCluster rejects an invalid fault, a non-numeric duration, and settle of a non-promise', async () => {
     const cluster = open({})
     await expect(cluster.inject({ type: 'boom' } as never)).rejects.toThrow("unknown fault 'boom' in inject.type")
     await expect(cluster.inject({ type: 'crash', node: 'n9' })).rejects.toThrow("inject.node is 'n9'")

@@ -152,7 +152,7 @@ const log = Array.from({ length: 12 }, (_, at) => ({
 
 const find = (create: () => StateMachine<Change, unknown>) => findFault({ create, log, digest: null })
 
-describe('a second look at a wrong state machine', () => {
+describe('findFault on faulty state machines', () => {
   it.each<[string, () => StateMachine<Change, unknown>, RegExp]>([
     [
       'forgets all',
@@ -224,12 +224,12 @@ describe('a second look at a wrong state machine', () => {
         }))(),
       /^`apply` threw 'no', which stops the node/,
     ],
-  ])('that %s says so', async (_, create, sentence) => {
+  ])('findFault explains the fault of a state machine that %s', async (_, create, sentence) => {
     expect((await find(create)).fault).toMatch(sentence)
   })
 })
 
-describe('a second look at a right state machine', () => {
+describe('findFault on correct state machines', () => {
   it.each<[string, () => StateMachine<Change, unknown>]>([
     ['holds no more than its snapshot', () => new Stock()],
     ['knows the last index', () => new Indexed()],
@@ -256,10 +256,10 @@ describe('a second look at a right state machine', () => {
         })(),
     ],
     ['has an instance of a class in it, whose shape is its own affair', () => new Treed()],
-  ])('that %s finds nothing', async (_, create) => {
+  ])('findFault accepts a state machine that %s', async (_, create) => {
     expect(await find(create)).toEqual({ fault: null, doubts: [] })
   })
-  it('that may have a cache by another name leaves a doubt, once for all values', async () => {
+  it('findFault reports a single doubt for a field that may be a cache under another name', async () => {
     const squares = also((self, { by }) => self.squares.set(by, by * by), {
       squares: new Map(),
     })
@@ -270,7 +270,7 @@ describe('a second look at a right state machine', () => {
     ])
   })
 
-  it('that keeps only the newest answers, also over a restore, leaves a doubt', async () => {
+  it('findFault reports a doubt, not a fault, for a cache that keeps only the latest result', async () => {
     const newest = also(
       (self, { item }) => {
         self.squares.clear()
@@ -285,7 +285,7 @@ describe('a second look at a right state machine', () => {
     expect({ fault, doubts }).toEqual({ fault: null, doubts: [expect.stringMatching(/`squares`.*right for a cache/)] })
   })
 
-  it('that has no restore yet is told so', async () => {
+  it('findFault reports a doubt, not a fault, if restore is not implemented yet', async () => {
     class Unfinished extends Stock {
       override async restore(): Promise<void> {
         throw new Error('later')

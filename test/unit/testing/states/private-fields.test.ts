@@ -15,11 +15,11 @@ const SESSIONS: Readonly<Record<string, (answer: Answer) => void>> = {
   'answers too late': (answer) => queueMicrotask(() => answer(new Error('Session was closed'), null)),
 }
 
-it('sees the private fields of an object', () => {
+it('privateFieldsOf returns the private fields of an object', () => {
   expect(privateFieldsOf(new Secretive())).toEqual([['#count', 3]])
 })
 
-it.each(Object.keys(SESSIONS))('sees none where the inspector %s', async (how) => {
+it.each(Object.keys(SESSIONS))('privateFieldsOf returns no fields if the inspector %s', async (how) => {
   class Session {
     connect(): void {}
     disconnect(): void {}

@@ -2,7 +2,7 @@ import { ManualClock } from 'helios-raft/testing'
 import { describe, expect, it } from 'vitest'
 
 describe('ManualClock', () => {
-  it('fires timers in the order of their times, each at its own, and none before', () => {
+  it('ManualClock fires timers in order, each exactly at its due time', () => {
     const clock = new ManualClock({ wallTime: 5_000 })
     const fired: string[] = []
     const timer = (name: string, atMs: number) => clock.schedule(atMs, () => void fired.push(`${name} ${clock.now()}`))
@@ -16,7 +16,7 @@ describe('ManualClock', () => {
     expect([clock.now(), clock.wallTime()]).toEqual([20, 5_020])
   })
 
-  it('never fires a timer within the call that sets it, nor one that an earlier one cancels', () => {
+  it('ManualClock never fires a timer in the advance that scheduled it, or one that was cancelled', () => {
     const clock = new ManualClock()
     const fired: number[] = []
     const second = clock.schedule(2, () => void fired.push(2))
@@ -30,7 +30,7 @@ describe('ManualClock', () => {
     expect(fired).toEqual([3])
   })
 
-  it('goes on until a promise settles, and says when nothing can settle it', async () => {
+  it('ManualClock.settle advances until the promise settles, and times out if it never does', async () => {
     const clock = new ManualClock()
     const waited = new Promise<string>((resolve) => clock.schedule(30_000, () => resolve('done')))
     expect(await clock.settle(waited)).toBe('done')

@@ -30,10 +30,10 @@ async function failures(
   return failed
 }
 
-describe('testStateMachine on right state machines', { timeout: 360_000 }, () => {
+describe('testStateMachine on correct state machines', { timeout: 360_000 }, () => {
   void testStateMachine(() => new machines.Notes(), { command: note, numRuns }, test)
 
-  it('passes with bytes as commands, with a digest, with a codec, and asynchronously', async () => {
+  it('testStateMachine supports binary commands, a digest, a codec and an async apply', async () => {
     await testStateMachine(() => new machines.Blobs(), { command: bytes, numRuns })
     await testStateMachine(() => new machines.Blobs(), { command: bytes, digest: ({ blobs }) => blobs, numRuns })
     const codec = {
@@ -50,7 +50,7 @@ describe('testStateMachine on right state machines', { timeout: 360_000 }, () =>
     await testStateMachine(() => new Slow(), { command: note, numRuns: 10 })
   })
 
-  it('leaves the clocks and random numbers of the machine as they were', async () => {
+  it('testStateMachine restores the global clocks and random number sources afterwards', async () => {
     const sources = () => [Date, Date.now, performance.now, Math.random, crypto.randomUUID, process.hrtime.bigint]
     const before = sources()
     await failures(() => new machines.WallClock() as never, { only: DETERMINISTIC })
@@ -58,7 +58,7 @@ describe('testStateMachine on right state machines', { timeout: 360_000 }, () =>
     expect(Object.hasOwn(performance, 'now')).toBe(false)
   })
 
-  it('sees nothing of what runs beside apply', async () => {
+  it('testStateMachine ignores clock and random calls made concurrently outside apply', async () => {
     class Idle extends machines.Notes {
       override async apply(one: machines.Note) {
         await new Promise((resolve) => setImmediate(resolve))
@@ -117,8 +117,8 @@ const WRONG: readonly [name: string, found: string, message: RegExp][] = [
   ['Throws', SAME, /apply threw 'a note needs a text', which stops the node: to refuse a command, return a value/],
 ]
 
-describe('testStateMachine on wrong state machines', { timeout: 360_000 }, () => {
-  it.each(WRONG)('finds %s: %s', async (name, found, message) => {
+describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () => {
+  it.each(WRONG)('testStateMachine catches %s with the case: %s', async (name, found, message) => {
     const Machine = machines[name as 'WallClock']
     const failed = await failures(() => new Machine() as never, { only: found })
     const text = failed.get(found) ?? 'passed'
@@ -129,19 +129,19 @@ describe('testStateMachine on wrong state machines', { timeout: 360_000 }, () =>
     expect(notes).toBeLessThanOrEqual(3)
   })
 
-  it('finds a machine that keeps the bytes of its commands', async () => {
+  it("testStateMachine catches a state machine that retains its command's buffer", async () => {
     const failed = await failures(() => new machines.KeepsBytes() as never, { command: bytes })
     expect([...failed.keys()]).toEqual(['apply keeps no bytes of its command'])
     expect([...failed.values()][0]).toMatch(/"log":\[Uint8Array\.from\(\[0\]\)\],"next":\[\]/)
   })
 
-  it('finds nothing else in a machine with one defect of its snapshots', async () => {
+  it('a state machine with one snapshot defect fails only the relevant cases', async () => {
     expect([...(await failures(() => new machines.ForgetsField() as never)).keys()]).not.toContain(SAME)
     expect([...(await failures(() => new machines.Lazy() as never)).keys()]).toEqual([AS_OF_CALL])
     expect([...(await failures(() => new machines.Appends() as never)).keys()]).toContain(REPLACES)
   })
 
-  it('rejects at once without a runner, with the name of the case, and again with the printed seed', async () => {
+  it('without a test runner, testStateMachine rejects with the case name and a seed that reproduces it', async () => {
     const attempt = (seed?: number) => {
       const tested = testStateMachine(() => new machines.Lazy(), { command: note, seed })
       return tested.then(
@@ -155,7 +155,7 @@ describe('testStateMachine on wrong state machines', { timeout: 360_000 }, () =>
     expect(await attempt(seed)).toBe(first)
   })
 
-  it('refuses what it can not copy, and numbers that make no sense', async () => {
+  it('testStateMachine rejects commands that it cannot copy, and numRuns: 0', async () => {
     const command = fc.constant({ key: 'a', text: 'b', run: () => {} })
     await expect(testStateMachine(() => new machines.Notes(), { command })).rejects.toThrow(/give the `codec`/)
     await expect(testStateMachine(() => new machines.Notes(), { command: note, numRuns: 0 })).rejects.toThrow(

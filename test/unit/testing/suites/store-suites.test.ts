@@ -167,11 +167,11 @@ class StaleTermRuns extends Changed {
 }
 
 describe('testLogStore', () => {
-  test('runs at once without a runner and accepts a good store', async () => {
+  test('testLogStore runs immediately without a test runner, and accepts a correct store', async () => {
     await testLogStore(freshLogs(() => new MemoryLogStore()))
   })
 
-  test('declares every case to a runner, each with a factory of its own', async () => {
+  test('testLogStore registers each case with the runner, and gives each a fresh store', async () => {
     const bodies: (() => Promise<void>)[] = []
     let factories = 0
     let destroyed = 0
@@ -210,12 +210,15 @@ describe('testLogStore', () => {
     ForgetsConfigurations,
     StaleTermRuns,
   ]
-  test.each(defects.map((defect) => [defect.name, defect] as const))('finds a store that %s', async (_, Defect) => {
-    const found = await message(testLogStore(freshLogs(() => new Defect())))
-    expect(found).toMatch(/^Error: LogStore: .+: /)
-  })
+  test.each(defects.map((defect) => [defect.name, defect] as const))(
+    'testLogStore catches the defect %s',
+    async (_, Defect) => {
+      const found = await message(testLogStore(freshLogs(() => new Defect())))
+      expect(found).toMatch(/^Error: LogStore: .+: /)
+    },
+  )
 
-  test('the random case names its seed, and the same seed fails at the same step', async () => {
+  test('the random log store case prints its seed, and the same seed fails at the same step', async () => {
     const failures: string[] = []
     const run = async (seed?: number) => {
       const bodies: [string, () => Promise<void>][] = []
@@ -311,13 +314,16 @@ function changedSink(sink: SnapshotSink, commit: () => Promise<StoredSnapshot>):
 }
 
 describe('testSnapshotStore', () => {
-  test('runs at once without a runner and accepts a good store', async () => {
+  test('testSnapshotStore runs immediately without a test runner, and accepts a correct store', async () => {
     await testSnapshotStore(freshSnapshots(() => new MemorySnapshotStore()))
   })
 
   const defects = [IgnoresDigest, LastCommitWins, VisibleTooEarly, ReadsFromTheStart, LosesMembers]
-  test.each(defects.map((defect) => [defect.name, defect] as const))('finds a store that %s', async (_, Defect) => {
-    const found = await message(testSnapshotStore(freshSnapshots(() => new Defect())))
-    expect(found).toMatch(/^Error: SnapshotStore: .+: /)
-  })
+  test.each(defects.map((defect) => [defect.name, defect] as const))(
+    'testSnapshotStore catches the defect %s',
+    async (_, Defect) => {
+      const found = await message(testSnapshotStore(freshSnapshots(() => new Defect())))
+      expect(found).toMatch(/^Error: SnapshotStore: .+: /)
+    },
+  )
 })

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { runSeed } from '../../../tools/src/sim/run-seed.js'
 import { replay } from '../../../../src/testing/flight/replay.js'
 
-it('a replay takes the same steps again in 20 seeds', async () => {
+it('the traces of 20 seeds replay without diverging', async () => {
   for (let seed = 1n; seed <= 20n; seed++) {
     const lines: string[] = []
     await runSeed(seed, { onTrace: (line) => lines.push(line) })

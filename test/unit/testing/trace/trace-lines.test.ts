@@ -88,8 +88,8 @@ async function linesOf(seed: bigint): Promise<readonly Fields[]> {
   return lines
 }
 
-describe('the lines of a trace', () => {
-  it('hold every step, and each message sent and received with all of its fields', async () => {
+describe('trace lines', () => {
+  it('a trace contains every kind of step, and every sent and received message with all its fields', async () => {
     const steps = new Set<string>()
     const sent = new Map<string, Set<string>>()
     const received = new Map<string, Set<string>>()
@@ -114,7 +114,7 @@ describe('the lines of a trace', () => {
     }
   }, 600_000)
 
-  it('are numbered in the order of time, and say the state of each node that lives', async () => {
+  it('trace lines are numbered in time order, and include the state of each running node', async () => {
     const [header, ...lines] = await linesOf(RICH_SEED)
     expect(header).toMatchObject({
       format: 'helios-raft-trace',
@@ -139,7 +139,7 @@ describe('the lines of a trace', () => {
     })
   })
 
-  it('tell each entry that a follower drops, and each role with its term', async () => {
+  it('an append line that truncates the log records truncatesFrom and the new entries', async () => {
     const truncated: Fields[] = []
     for (let seed = RICH_SEED; seed < RICH_SEED + 12n && truncated.length === 0; seed++) {
       for (const line of await linesOf(seed))
@@ -153,7 +153,7 @@ describe('the lines of a trace', () => {
     )
   }, 600_000)
 
-  it('cost nothing of the hash: it is the same when nobody listens', async () => {
+  it("tracing does not change a run's result or trace hash", async () => {
     for (const seed of [3n, 4n]) {
       const lines: string[] = []
       const traced = await runSeed(seed, { onTrace: (line) => lines.push(line) })

@@ -3,20 +3,23 @@ import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
 
 describe('ProcessGate', () => {
-  it.each([0, 1, 5])('ends a process in place of the effect that follows the next %d', (effectCount) => {
-    const gate = new ProcessGate(new Timeline())
-    gate.effect()
-    gate.stopAfter(effectCount, () => gate.kill())
-    let done = 0
-    for (; done < 20; done++) {
+  it.each([0, 1, 5])(
+    'stopAfter(%d) allows that many effects, and kills the process instead of the next',
+    (effectCount) => {
+      const gate = new ProcessGate(new Timeline())
       gate.effect()
-      if (gate.isDead) break
-    }
-    expect(done).toBe(effectCount)
-    expect(gate.effectCount).toBe(1 + effectCount)
-  })
+      gate.stopAfter(effectCount, () => gate.kill())
+      let done = 0
+      for (; done < 20; done++) {
+        gate.effect()
+        if (gate.isDead) break
+      }
+      expect(done).toBe(effectCount)
+      expect(gate.effectCount).toBe(1 + effectCount)
+    },
+  )
 
-  it('counts nothing that a dead process attempts', () => {
+  it('ProcessGate does not count the effects of a dead process', () => {
     const gate = new ProcessGate(new Timeline())
     gate.kill()
     gate.effect()

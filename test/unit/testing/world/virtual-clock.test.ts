@@ -8,7 +8,7 @@ const runAll = (timeline: Timeline): void => {
 }
 
 describe('Timeline', () => {
-  it('runs events by time, and those of one time in the order of the calls', () => {
+  it('Timeline runs events in time order, and simultaneous ones in scheduling order', () => {
     const timeline = new Timeline()
     const seen: string[] = []
     const times = [5, 1, 3, 1, 4, 3, 2, 5, 1]
@@ -18,7 +18,7 @@ describe('Timeline', () => {
     expect(timeline.nowMs).toBe(5)
   })
 
-  it('runs nothing that was cancelled, and nothing beyond the limit', () => {
+  it('Timeline skips cancelled events, and runs none beyond the time limit', () => {
     const timeline = new Timeline()
     const seen: number[] = []
     const cancelled = timeline.schedule(1, () => seen.push(1))
@@ -32,7 +32,7 @@ describe('Timeline', () => {
     expect(seen).toEqual([2])
   })
 
-  it('never runs an event within the call that made it, nor in the past, and Infinity never', () => {
+  it('Timeline never runs an event synchronously, in the past, or at Infinity', () => {
     const timeline = new Timeline()
     const seen: string[] = []
     timeline.schedule(3, () => {
@@ -45,13 +45,13 @@ describe('Timeline', () => {
     expect(() => timeline.schedule(Number.NaN, () => {})).toThrow(/NaN/)
   })
 
-  it('takes as many events as its bound, and not one more', () => {
+  it('Timeline accepts MAX_SCHEDULED events and throws on the next', () => {
     const timeline = new Timeline()
     for (let at = 0; at < MAX_SCHEDULED; at++) timeline.schedule(at, () => {})
     expect(() => timeline.schedule(1, () => {})).toThrow(/1000000 events/)
   })
 
-  it('lets every promise settle between two turns', async () => {
+  it('runTurns lets all promises settle between turns', async () => {
     const seen: string[] = []
     let turn = 0
     await runTurns(() => {
@@ -74,7 +74,7 @@ describe('VirtualClock', () => {
     return { timeline, gate, clock: new VirtualClock({ timeline, gate, startsAtMs: 1_000, rate, skewMs: 25 }) }
   }
 
-  it('takes every timer that waits along when its rate changes', () => {
+  it('VirtualClock reschedules pending timers when its rate changes', () => {
     const { timeline, clock } = create(0.95)
     const fired: number[] = []
     const note = (): void => void fired.push(clock.now())
@@ -89,7 +89,7 @@ describe('VirtualClock', () => {
     expect(fired[0]).toBeLessThan(11_001)
   })
 
-  it.each([0.95, 1, 1.07])('fires at its own time and never early, at rate %d', (rate) => {
+  it.each([0.95, 1, 1.07])('VirtualClock fires timers on time by its own clock, never early, at rate %d', (rate) => {
     const { timeline, clock } = create(rate)
     const lateness: number[] = []
     for (let at = 0; at < 500; at++) {
@@ -102,7 +102,7 @@ describe('VirtualClock', () => {
     expect(Math.max(...lateness)).toBeLessThan(0.01)
   })
 
-  it('runs what is due now in the order of the calls, behind nothing that comes later', () => {
+  it('VirtualClock runs overdue timers in scheduling order, before any later event', () => {
     const { timeline, clock } = create(1.03)
     const seen: string[] = []
     timeline.schedule(7.3, () => {
@@ -114,14 +114,14 @@ describe('VirtualClock', () => {
     expect(seen).toEqual(['one', 'two', 'three'])
   })
 
-  it('has a wall clock that is wrong by its skew', () => {
+  it("a skewed VirtualClock's wall time advances with the timeline", () => {
     const { timeline, clock } = create(1)
     const before = clock.wallTime()
     timeline.step(100)
     expect(clock.wallTime() - before).toBe(100)
   })
 
-  it('has no timer left when the process is dead', () => {
+  it('VirtualClock fires no timer after its process is killed', () => {
     const { timeline, gate, clock } = create(1)
     const seen: number[] = []
     clock.schedule(1_010, () => seen.push(1))
@@ -130,7 +130,7 @@ describe('VirtualClock', () => {
     expect(seen).toEqual([])
   })
 
-  it('fires nothing that was cancelled while the process was paused', () => {
+  it('VirtualClock does not fire a timer that was cancelled while the process was paused', () => {
     const { timeline, gate, clock } = create(1)
     const seen: string[] = []
     const timer = clock.schedule(1_010, () => seen.push('cancelled'))
@@ -146,7 +146,7 @@ describe('VirtualClock', () => {
 })
 
 describe('ProcessGate', () => {
-  it('gives a woken process all its late timers before what lies in the sockets, or all in order', () => {
+  it('a resumed process gets either all overdue timers before its messages, or everything in arrival order', () => {
     for (const timersFirst of [true, false]) {
       const timeline = new Timeline()
       const gate = new ProcessGate(timeline)
@@ -161,7 +161,7 @@ describe('ProcessGate', () => {
     }
   })
 
-  it('gives nothing to a process that died while it slept, or between waking and the event', () => {
+  it('ProcessGate delivers no more held events once the process has died', () => {
     const timeline = new Timeline()
     const gate = new ProcessGate(timeline)
     const seen: string[] = []
@@ -177,7 +177,7 @@ describe('ProcessGate', () => {
     expect(gate.isDead).toBe(true)
   })
 
-  it('holds as much as its bound, and not one more', () => {
+  it('ProcessGate holds MAX_HELD events for a paused process and throws on the next', () => {
     const gate = new ProcessGate(new Timeline())
     gate.pause()
     for (let at = 0; at < MAX_HELD; at++) gate.enter('message', () => {})

@@ -66,7 +66,7 @@ class Lab {
 const messagesOf = (seen: readonly string[]): string[] => seen.filter((line) => line.includes('>'))
 
 describe('VirtualNetwork', () => {
-  it('lets both ends check each other before the first message, once for each connection', () => {
+  it('VirtualNetwork performs one handshake per connection, before the first message', () => {
     const lab = new Lab()
     const [a] = [lab.join('a'), lab.join('b')]
     lab.send(a as VirtualTransport, 'b', vote(1))
@@ -75,7 +75,7 @@ describe('VirtualNetwork', () => {
     expect(lab.run()).toEqual(['a>b 2'])
   })
 
-  it('opens no connection to an address that leads astray, and keeps those that are open', () => {
+  it('a bad address prevents new connections, but existing ones stay open', () => {
     const lab = new Lab()
     const [a, c] = [lab.join('a'), lab.join('c')]
     lab.join('b')
@@ -91,7 +91,7 @@ describe('VirtualNetwork', () => {
     expect(messagesOf(lab.run())).toEqual(['c>b 4'])
   })
 
-  it('delivers nothing over a connection that one end refuses', () => {
+  it('VirtualNetwork delivers nothing if one end refuses the handshake', () => {
     const lab = new Lab()
     const a = lab.join('a')
     lab.join('b', () => {
@@ -102,7 +102,7 @@ describe('VirtualNetwork', () => {
     expect(lab.refused).toEqual(['b refused a'])
   })
 
-  it('carries messages by value', () => {
+  it('VirtualNetwork copies messages when they are sent', () => {
     const timeline = new Timeline()
     const network = new VirtualNetwork({ timeline, random: new SimulationRandom(1n) })
     const received: Message[] = []
@@ -125,7 +125,7 @@ describe('VirtualNetwork', () => {
     expect(received).toMatchObject([{ commands: [Uint8Array.of(1, 2, 3)] }])
   })
 
-  it('answers without an address on the connection by which the peer last spoke, and not without one', () => {
+  it("a message without an address uses the peer's last connection, and is dropped if there is none", () => {
     const lab = new Lab()
     const [a, b] = [lab.join('a'), lab.join('b')]
     b.send({ id: 'a' }, vote(1))
@@ -136,7 +136,7 @@ describe('VirtualNetwork', () => {
     expect(lab.run()).toEqual(['b>a 3'])
   })
 
-  it('keeps the order of a link when told so, and mixes it up otherwise', () => {
+  it('VirtualNetwork preserves message order with keepsOrder, and reorders messages otherwise', () => {
     const numbers = Array.from({ length: 30 }, (_, at) => at + 1)
     const orderOf = (keepsOrder: boolean): number[] => {
       const lab = new Lab({ keepsOrder, latencyMs: [1, 50] })
@@ -149,7 +149,7 @@ describe('VirtualNetwork', () => {
     expect(orderOf(false).sort((one, other) => one - other)).toEqual(numbers)
   })
 
-  it('loses and duplicates about as many messages as drawn, and never one that it was not given', () => {
+  it('VirtualNetwork drops and duplicates messages at about the configured ratios', () => {
     const lab = new Lab({ lossRatio: 0.3, duplicateRatio: 0.2 })
     const [a] = [lab.join('a'), lab.join('b')]
     for (let number = 1; number <= 1_000; number++) lab.send(a as VirtualTransport, 'b', vote(number))
@@ -159,7 +159,7 @@ describe('VirtualNetwork', () => {
     expect(new Set(arrived).size).toBeLessThan(arrived.length)
   })
 
-  it('loses messages with entries more often when told so, and no others', () => {
+  it('bulkLossRatio drops only messages that carry entries', () => {
     const lab = new Lab({ bulkLossRatio: 1 })
     const [a] = [lab.join('a'), lab.join('b')]
     const entry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(0) } as const
@@ -177,7 +177,7 @@ describe('VirtualNetwork', () => {
     expect(lab.faults).toEqual(['bulkLoss'])
   })
 
-  it('cuts one way only, and lets what is under way arrive', () => {
+  it('cut blocks one direction only, and in-flight messages still arrive', () => {
     const lab = new Lab()
     const [a, b] = [lab.join('a'), lab.join('b')]
     lab.send(a, 'b', vote(1))
@@ -190,7 +190,7 @@ describe('VirtualNetwork', () => {
     expect(messagesOf(lab.run())).toEqual(['a>b 4'])
   })
 
-  it('lets only nodes of one group reach each other, and a node in no group nobody', () => {
+  it('partition lets nodes reach only their own group, and isolates a node in no group', () => {
     const lab = new Lab()
     const nodes = ['a', 'b', 'c', 'd'].map((id) => lab.join(id))
     lab.network.partition([['a', 'b'], ['c']])
@@ -198,7 +198,7 @@ describe('VirtualNetwork', () => {
     expect(messagesOf(lab.run()).sort()).toEqual(['a>b 1', 'b>a 1'])
   })
 
-  it('tells both ends of a reset, and connects anew with the next message', () => {
+  it('reset notifies both ends, and the next message reconnects', () => {
     const lab = new Lab()
     const [a] = [lab.join('a'), lab.join('b')]
     lab.send(a as VirtualTransport, 'b', vote(1))
@@ -209,7 +209,7 @@ describe('VirtualNetwork', () => {
     expect(lab.run()).toEqual(['b: a up', 'a>b 2', 'a: b up'])
   })
 
-  it('keeps packets of a dead process from opening a connection, but not from arriving by an open one', () => {
+  it("a crashed process's in-flight packets may arrive on an open connection, but cannot open one", () => {
     const lab = new Lab({ latencyMs: [5, 5] })
     const [a] = [lab.join('a'), lab.join('b'), lab.join('c')]
     lab.send(a as VirtualTransport, 'b', vote(1))
@@ -227,7 +227,7 @@ describe('VirtualNetwork', () => {
     expect(arrived.length).toBeLessThan(33)
   })
 
-  it('sends and receives nothing after stop', async () => {
+  it('a stopped VirtualTransport sends and receives nothing', async () => {
     const lab = new Lab()
     const [a, b] = [lab.join('a'), lab.join('b')]
     lab.send(a, 'b', vote(1))
@@ -239,7 +239,7 @@ describe('VirtualNetwork', () => {
     expect(lab.run()).toEqual([])
   })
 
-  it('says who is at an address, unless somebody refuses or nothing leads there', async () => {
+  it('whoIsAt returns the node at an address, and rejects if it is refused or unreachable', async () => {
     const lab = new Lab()
     const a = lab.join('a')
     lab.join('b')

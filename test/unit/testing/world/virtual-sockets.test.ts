@@ -51,7 +51,7 @@ class Lab {
 }
 
 describe('virtual sockets', () => {
-  it('carry bytes in order, however late some are, and the end behind them', () => {
+  it('a virtual socket delivers bytes in order despite delays, followed by end', () => {
     const lab = new Lab({ lossRatio: 0.5, straggleRatio: 0.5, straggleMs: 300 })
     lab.listen('b')
     const socket = lab.dial('a', 'b')
@@ -62,7 +62,7 @@ describe('virtual sockets', () => {
     expect(lab.run(60_000)).toEqual([...numbers.map((number) => `b got ${number}`), 'b end'])
   })
 
-  it('hold back what a cut link would carry, and lose nothing of it', () => {
+  it('a virtual socket buffers data while the link is cut, and delivers it after healing', () => {
     const lab = new Lab()
     lab.listen('b')
     const socket = lab.dial('a', 'b')
@@ -74,7 +74,7 @@ describe('virtual sockets', () => {
     expect(lab.run(1000)).toEqual(['b got 1'])
   })
 
-  it('hang while an address is silent, fail while a name is unknown, and reach whoever took an address', () => {
+  it('connect hangs on a silent address, fails on an unknown name, and reaches the new owner of a reused one', () => {
     const lab = new Lab()
     lab.listen('b')
     lab.listen('c')
@@ -93,7 +93,7 @@ describe('virtual sockets', () => {
     expect(lab.run(500)).toEqual(['c got 2'])
   })
 
-  it('say nothing of a machine without power, until it is back and knows nothing', () => {
+  it('a socket to a powered-off machine stays silent, and is reset once the machine is back', () => {
     const lab = new Lab()
     const gate = lab.listen('b')
     const socket = lab.dial('a', 'b')
@@ -107,7 +107,7 @@ describe('virtual sockets', () => {
     expect(lab.run(1000)).toEqual(['a ECONNRESET'])
   })
 
-  it('tell of a process that died on a machine that lives', () => {
+  it('a process crash resets its sockets, and new connections are refused', () => {
     const lab = new Lab()
     const gate = lab.listen('b')
     lab.dial('a', 'b')
