@@ -6,7 +6,7 @@ afterEach(() => void vi.useRealTimers())
 
 it('the timers module finds the real timers even if it is loaded under fake timers', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'queueMicrotask', 'performance'] })
-  // The query makes it another module than the one that other tests have loaded.
+  // The query string makes this a fresh module instance, separate from the one that other tests loaded.
   const path = '../../src/timers.js?again'
   const { after, immediately, microtask, monotonicNow } = (await import(path)) as typeof Timers
   const beganMs = monotonicNow()
@@ -23,7 +23,8 @@ it('systemClock uses no fake timers while the clock itself is real, so a test ca
   await fired
 })
 
-// With a fraction, `now + delay - now` can be a hair more than `delay`, and a wait outlasts a test that advances by exactly that.
+// With fractional times, `now + delay - now` can be slightly more than `delay`, so a wait could outlast a test that
+// advances by exactly `delay`.
 it('systemClock returns whole milliseconds under fake timers, whatever the real clock returned before', async () => {
   const real = vi.spyOn(performance, 'now').mockReturnValue(Math.ceil(performance.now()) + 0.1)
   const beforeMs = systemClock.now()
@@ -31,7 +32,7 @@ it('systemClock returns whole milliseconds under fake timers, whatever the real 
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'performance'] })
   const fakeMs = systemClock.now()
   expect(fakeMs).toBe(Math.ceil(beforeMs))
-  // The real timer ends this wait, and moves the frozen clock.
+  // A real timer ends this wait and advances the frozen clock.
   await new Promise<void>((resolve) => Timers.after(1.5, resolve))
   expect(systemClock.now()).toBe(fakeMs + 2)
 })

@@ -1,4 +1,5 @@
-// An option that nobody knows is refused, by name, wherever options are given: who mistypes one must not believe that it holds.
+// Every options object rejects unknown options by name, so that a user who mistypes one doesn't assume that it is in
+// effect.
 import { describe, expect, it } from 'vitest'
 import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'

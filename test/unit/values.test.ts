@@ -2,7 +2,7 @@ import { runInNewContext } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import * as values from '../../src/values.js'
 
-/** The same value made here, and in a realm as Jest gives its tests. */
+/** Evaluates `code` in other realms, like the ones in which Jest runs tests. */
 const made = (code: string): unknown[] => [runInNewContext(code), runInNewContext(code, globalThis)]
 
 describe('cross-realm type checks', () => {

@@ -1,5 +1,5 @@
-// What the rest of the testing subpath refuses: each wrong call is told by name, and never passes for a broken contract, a
-// history without fault, or a default.
+// Argument validation in the rest of the testing subpath. Each error names the bad argument, which is never mistaken
+// for a contract violation, a valid history or a default.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
@@ -17,7 +17,7 @@ import {
   testTransport,
 } from '../../../src/testing/index.js'
 
-/** As from JavaScript, where no compiler looks. */
+/** A function without type checking, as called from plain JavaScript. */
 type Loose = (...args: readonly unknown[]) => unknown
 const loose = (call: unknown): Loose => call as Loose
 

@@ -1,4 +1,4 @@
-// What `simulate` and SimulatedCluster refuse: by name, with the value, before anything runs.
+// `simulate` and SimulatedCluster reject invalid options before anything runs, naming the option and its value.
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster, simulate } from '../../../../src/testing/index.js'
 
@@ -17,7 +17,7 @@ const shared = new Sum()
 const STEP = { atMs: 3_000, client: 0, on: 'any', action: { type: 'propose', command: 1 } }
 const READ = { ...STEP, action: { type: 'read', query: 'sum' } }
 
-/** As from JavaScript, where no compiler looks. */
+/** Calls `simulate` without type checking, as plain JavaScript would. */
 function simulated(options: object): Promise<unknown> {
   return simulate({ stateMachine: () => new Sum(), seed: 1, shrink: false, ...options } as never)
 }

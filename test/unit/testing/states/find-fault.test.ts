@@ -1,4 +1,5 @@
-// What is told of wrong state machines, and that right ones are left alone, whatever they keep for themselves.
+// `findFault` explains what is wrong with a faulty state machine, and accepts a correct one whatever local data it
+// keeps.
 import { randomUUID } from 'node:crypto'
 import type { ApplyContext, StateMachine } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
@@ -40,7 +41,7 @@ interface Fields {
   readonly squares: Map<number, number>
 }
 
-/** Also does this at each apply. */
+/** Returns a Stock subclass with extra `fields` that also runs `act` on each apply. */
 const also = (act: (machine: Fields, change: Change) => void, fields: object = {}) =>
   class extends Stock {
     constructor() {
@@ -130,7 +131,7 @@ class Indexed extends Stock {
   }
 }
 
-/** No fields that could be seen. */
+/** A state machine whose state is in a closure, so it has no visible fields. */
 const closure = (isRight: boolean) => (): StateMachine<Change, unknown> => {
   let sum = 0
   return {

@@ -1,4 +1,4 @@
-// What the inspector can't show must not stop a test of a state machine.
+// A runtime whose inspector can't show private fields must not break a state machine test.
 import { expect, it, vi } from 'vitest'
 import { privateFieldsOf } from '../../../../src/testing/states/private-fields.js'
 
@@ -9,7 +9,7 @@ class Secretive {
 
 type Answer = (error: Error | null, result: unknown) => void
 
-/** As that of Bun, which refuses, and that of Deno, which answers later. */
+/** Mimics the inspectors of Bun, which rejects the call, and Deno, which responds asynchronously. */
 const SESSIONS: Readonly<Record<string, (answer: Answer) => void>> = {
   refuses: (answer) => answer(new Error("'Runtime.evaluate' wasn't found"), null),
   'answers too late': (answer) => queueMicrotask(() => answer(new Error('Session was closed'), null)),

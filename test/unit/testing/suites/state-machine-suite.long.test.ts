@@ -1,2 +1,2 @@
-// The same tests at their full size: see `sized`.
+// Runs the same tests at full size; see `sized`.
 import './state-machine-suite.test.js'

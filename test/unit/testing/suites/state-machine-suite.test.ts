@@ -1,4 +1,5 @@
-// testStateMachine has teeth: each wrong state machine is found by the case that says what is wrong, with a small log.
+// Checks that testStateMachine detects bugs: each faulty state machine fails the case that describes its fault, with a
+// small counterexample.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
@@ -10,10 +11,10 @@ import * as machines from './wrong-machines.js'
 const note = fc.record({ key: fc.constantFrom('a', 'b', 'c'), text: fc.string({ maxLength: 3 }) })
 const bytes = fc.uint8Array({ maxLength: 4 })
 const SEED = 7
-/** Of each case, where all cases run. A single case that is to find a defect keeps the default. */
+/** Runs per case when all cases run. A single case that is expected to find a defect uses the default. */
 const numRuns = sized({ quick: 25, long: 100 })
 
-/** The cases that fail, by name, with their messages; of all, or of one. */
+/** Runs all cases, or `only` one, and returns the failure messages by case name. */
 async function failures(
   create: () => StateMachine<never, unknown>,
   { command = note, only }: { command?: fc.Arbitrary<unknown>; only?: string } = {},
@@ -89,7 +90,7 @@ const BROKEN = 'a restore whose chunks fail half way rejects and leaves the stat
 const SHORT = 'a restore that rejects a stream that ends too early leaves the state as it was'
 const CHUNKS = 'a chunk is a Uint8Array that is not touched any more once it is handed out'
 
-/** The machine, the case that finds it, and what its message says. */
+/** Each faulty machine, the case that detects it, and the expected message. */
 const WRONG: readonly [name: string, found: string, message: RegExp][] = [
   ['WallClock', DETERMINISTIC, /apply read the wall clock \(Date\.now\)/],
   ['NewDate', DETERMINISTIC, /apply read the wall clock \(new Date\(\)\)/],

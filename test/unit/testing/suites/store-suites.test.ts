@@ -1,5 +1,5 @@
-// The published store suites have teeth: each defect below, a small change of a good store, is found by a case; and
-// they run without any test library.
+// Checks that the published store suites detect bugs: each defect below is a small change to a correct store, and some
+// case must catch it. The suites must also run without a test framework.
 import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../../src/core/types.js'
 import type { LogStore, LogWrite, RestoredLog } from '../../../../src/interfaces/log-store.js'
@@ -21,7 +21,7 @@ const message = async (promise: Promise<unknown>) =>
     (error: unknown) => String(error),
   )
 
-/** A good log store whose calls a defect may change. */
+/** A correct log store, whose methods each defect overrides. */
 class Changed implements LogStore {
   protected readonly inner = new MemoryLogStore()
   open(): Promise<RestoredLog> {
@@ -238,7 +238,7 @@ describe('testLogStore', () => {
   })
 })
 
-/** A good snapshot store whose calls a defect may change. */
+/** A correct snapshot store, whose methods each defect overrides. */
 class ChangedSnapshots implements SnapshotStore {
   protected readonly inner = new MemorySnapshotStore()
   create(

@@ -1,4 +1,4 @@
-// A right state machine in several chunks, and wrong ones: each a small change that a rule of StateMachine forbids.
+// A correct state machine with a multi-chunk snapshot, and faulty variants that each break one rule of StateMachine.
 import { randomUUID } from 'node:crypto'
 import type { StateMachine } from 'helios-raft'
 
@@ -17,7 +17,7 @@ async function linesOf(chunks: AsyncIterable<Uint8Array>): Promise<unknown[]> {
     .map((line) => JSON.parse(line) as unknown)
 }
 
-/** Notes by key, and how many were ever written. One chunk for the count and one for each note. */
+/** Stores notes by key, and the total number written. Its snapshot has one chunk for the counts and one per note. */
 export class Notes implements StateMachine<Note, unknown> {
   notes = new Map<string, string>()
   written = 0
@@ -129,7 +129,7 @@ export class SwallowsFailure extends Notes {
     await super.restore(chunks).catch(() => {})
   }
 }
-/** Answers with the first key in the order of insertion, which a restore from sorted notes does not keep. */
+/** Returns the first key in insertion order, which a restore from sorted notes doesn't preserve. */
 export class MapOrder extends Notes {
   override apply(note: Note) {
     super.apply(note)
@@ -162,7 +162,7 @@ export class ChangesBySnapshot extends Notes {
     return super.snapshot()
   }
 }
-/** Collects writes beside the map while a snapshot runs, and loses them when it is given up. */
+/** Buffers writes while a snapshot is in progress, and loses them if the snapshot is abandoned. */
 export class LockedBySnapshot extends Notes {
   #waiting: Note[] | null = null
   override apply(note: Note) {
@@ -178,7 +178,7 @@ export class LockedBySnapshot extends Notes {
     for (const note of waiting) super.apply(note)
   }
 }
-/** Takes each chunk for whole lines, as it gave them. */
+/** Assumes that `restore` receives the same chunk boundaries that `snapshot` produced. */
 export class ChunkIsLine extends Notes {
   override async restore(chunks: AsyncIterable<Uint8Array>) {
     const lines: unknown[] = []
@@ -198,7 +198,7 @@ export class Throws extends Notes {
   }
 }
 
-/** Commands of bytes; the state is the last one of each length. */
+/** Takes binary commands, and stores the last one of each length. */
 export class Blobs implements StateMachine<Uint8Array, number> {
   blobs = new Map<number, Uint8Array>()
   apply(bytes: Uint8Array): number {

@@ -5,7 +5,7 @@ import { LIBRARY_VERSION } from '../../../../src/testing/trace/library-version.j
 
 type Fields = Record<string, unknown>
 
-/** Every field of every message: the compiler holds this table against `messages.ts`. */
+/** Every field of every message. The compiler checks this table against `messages.ts`. */
 const MESSAGE_FIELDS: { readonly [Type in Message['type']]: readonly (keyof Extract<Message, { type: Type }>)[] } = {
   preVote: ['type', 'term', 'round', 'lastLogIndex', 'lastLogTerm'],
   preVoteResponse: ['type', 'term', 'round', 'voteGranted'],
@@ -65,17 +65,17 @@ const STATE_FIELDS = [
   ...['voters', 'votersOutgoing', 'grants', 'preVotes', 'peers'],
 ]
 
-/** In these runs nobody hands over, changes the membership, counts replicas or raises a version, and no log is compacted. */
+/** These runs have no leadership transfer, membership change, replica count, version upgrade or log compaction. */
 function isExpected(type: string): boolean {
   return !/^(timeoutNow|membership|replicas|stateVersion|digest|traceContext|unanswered|channel|installSnapshot)/.test(
     type,
   )
 }
 
-/** Its run is short and has all kinds of steps and messages. */
+/** A seed whose run is short and contains every kind of step and message. */
 const RICH_SEED = 22n
 
-/** Several tests read the same runs. */
+/** Cached, because several tests read the same runs. */
 const traces = new Map<bigint, readonly Fields[]>()
 afterAll(() => traces.clear())
 

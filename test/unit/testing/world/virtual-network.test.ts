@@ -223,7 +223,7 @@ describe('VirtualNetwork', () => {
     const arrived = messagesOf(lab.run())
     expect(arrived.every((line) => line.startsWith('a>b'))).toBe(true)
     expect(arrived.length).toBeGreaterThan(5)
-    // The tail of the connection is lost in part.
+    // Some of the last packets on the connection are lost.
     expect(arrived.length).toBeLessThan(33)
   })
 

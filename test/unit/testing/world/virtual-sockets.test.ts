@@ -1,4 +1,4 @@
-// TCP as the simulator has it: bytes in order, dials that hang, and ends that vanish.
+// The simulator's TCP: in-order bytes, connection attempts that hang, and peers that vanish.
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
