@@ -156,44 +156,52 @@ const find = (create: () => StateMachine<Change, unknown>) => findFault({ create
 describe('findFault on faulty state machines', () => {
   it.each<[string, () => StateMachine<Change, unknown>, RegExp]>([
     [
-      'forgets all',
+      'restores nothing',
       () => new ForgetsAll(),
       /^after `restore` the state differs: `items` was Map\(2\) .* and is empty$/,
     ],
     [
-      'forgets a number',
+      'does not restore a number',
       () => new (also((self) => void self.count++, { count: 0 }))(),
       /: `count` was 6 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
     ],
     [
-      'forgets a private number',
+      'does not restore a private field',
       () => new Hidden(),
       /: `#count` was 6 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
     ],
     [
-      'forgets a map',
+      'does not restore a map',
       () => new (also((self, { item, by }) => self.last.set(item, by), { last: new Map() }))(),
       /: `last` was Map\(2\) .* and is empty \(if that is no state/,
     ],
     [
-      'forgets all in a closure',
+      'does not restore state held in a closure',
       closure(false),
       /^after `restore` the state differs: what `snapshot` gives was '21' and is '0'$/,
     ],
     [
-      'adds to an older state',
+      'merges a snapshot into its old state',
       () => new Appends(),
       /^after `restore` over an older state.*: `items.get\('nuts'\)` was \d+ and is \d+$/,
     ],
-    ['gives text for bytes', () => new YieldsText(), /^`snapshot` must yield Uint8Array, and yielded a string$/],
-    ['takes each chunk for the whole', () => new WholeChunks(), /^`restore` failed on what `snapshot` gave: .*JSON/],
+    [
+      'yields strings instead of bytes',
+      () => new YieldsText(),
+      /^`snapshot` must yield Uint8Array, and yielded a string$/,
+    ],
+    [
+      'treats each chunk as the whole snapshot',
+      () => new WholeChunks(),
+      /^`restore` failed on what `snapshot` gave: .*JSON/,
+    ],
     [
       'depends on the order of a map',
       () => new FirstItem(),
       /^after `restore` and further commands .* is 'nuts' without the restore and 'bolts' with it$/,
     ],
     [
-      'shares a variable',
+      'shares a module variable between instances',
       () => new Shared(),
       /^two state machines that applied the same commands differ: .*a variable of the module\?$/,
     ],
@@ -203,17 +211,17 @@ describe('findFault on faulty state machines', () => {
       /^`apply` reads the wall clock \(Date\.now\), .*: `at` is \d+ on one node and \d+ on another. Instead, use `context.timestamp`$/,
     ],
     [
-      'makes a date',
+      'calls new Date()',
       () => new (also((self) => Object.assign(self, { at: new Date() })))(),
       /^`apply` reads the wall clock \(new Date\(\)\)/,
     ],
     [
-      'throws dice',
+      'calls Math.random',
       () => new (also((self) => Object.assign(self, { id: Math.random() })))(),
       /^`apply` reads random numbers \(Math\.random\).*draw them before you propose/,
     ],
     [
-      'throws imported dice',
+      'calls an imported randomUUID',
       () => new (also((self) => Object.assign(self, { id: randomUUID() })))(),
       /^`apply` reads random numbers \(randomUUID of node:crypto\)/,
     ],
@@ -232,8 +240,8 @@ describe('findFault on faulty state machines', () => {
 
 describe('findFault on correct state machines', () => {
   it.each<[string, () => StateMachine<Change, unknown>]>([
-    ['holds no more than its snapshot', () => new Stock()],
-    ['knows the last index', () => new Indexed()],
+    ['has all its state in its snapshot', () => new Stock()],
+    ['stores the last applied index', () => new Indexed()],
     ['is a closure', closure(true)],
     [
       'has a cache and counts its hits',
@@ -243,10 +251,10 @@ describe('findFault on correct state machines', () => {
           cacheHits: 0,
         }))(),
     ],
-    ['measures how long it takes, for nobody', () => new (also(() => void performance.now()))()],
-    ['notes its place in the log', () => new (also((self) => Object.assign(self, { place: { index: 5, term: 1 } })))()],
+    ['reads performance.now without storing it', () => new (also(() => void performance.now()))()],
+    ['stores its log position', () => new (also((self) => Object.assign(self, { place: { index: 5, term: 1 } })))()],
     [
-      'notes when it was restored',
+      'counts its restores',
       () =>
         new (class extends Stock {
           restores = 0
@@ -256,7 +264,7 @@ describe('findFault on correct state machines', () => {
           }
         })(),
     ],
-    ['has an instance of a class in it, whose shape is its own affair', () => new Treed()],
+    ['holds a class instance whose internal shape differs after a restore', () => new Treed()],
   ])('findFault accepts a state machine that %s', async (_, create) => {
     expect(await find(create)).toEqual({ fault: null, doubts: [] })
   })
