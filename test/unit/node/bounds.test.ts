@@ -59,7 +59,7 @@ describe('responses queued behind a stalled disk write', () => {
   }
 
   test.each([-1, 0, 1])(
-    'LogWriter queues up to MAX_WAITING_ANSWERS responses and drops the rest (limit offset %d) (H87)',
+    'LogWriter queues up to MAX_WAITING_RESPONSES responses and drops the rest (limit offset %d) (H87)',
     async (beside) => {
       const count = MAX_WAITING_ANSWERS + beside
       expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_ANSWERS))

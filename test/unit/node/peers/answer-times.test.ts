@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { AnswerTimes } from '../../../../src/node/peers/round-trip.js'
 
-test('AnswerTimes reports the shortest recent response time and expires old samples', () => {
+test('HeartbeatLatency reports the shortest recent response time and expires old samples', () => {
   const times = new AnswerTimes()
   const after = (sentAt: number, now: number): number | null => {
     times.answered('b', sentAt, now)
@@ -19,7 +19,7 @@ test('AnswerTimes reports the shortest recent response time and expires old samp
   expect(after(30_000, 30_050)).toBe(50)
 })
 
-test('AnswerTimes ignores responses to messages sent before this node restarted', () => {
+test('HeartbeatLatency ignores responses to messages sent before this node restarted', () => {
   const times = new AnswerTimes()
   times.answered('b', 500, 20)
   times.answered('b', -1, 20)

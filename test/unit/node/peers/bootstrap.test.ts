@@ -170,7 +170,7 @@ describe('contacting the initial members', () => {
   })
 })
 
-describe('newsOf', () => {
+describe('Bootstrap.visibleEvents', () => {
   const alone = {
     ...LIST,
     members: LIST.members.map((m) => ({ ...m, suffrage: m.id === 'a' ? m.suffrage : ('learner' as const) })),

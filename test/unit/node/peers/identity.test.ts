@@ -204,8 +204,8 @@ describe('adoptFrom', () => {
   })
 })
 
-describe('isStranger', () => {
-  test('isStranger is true for peers of another cluster that connected before this node joined its own', () => {
+describe('isFromOtherCluster', () => {
+  test('isFromOtherCluster is true for peers of another cluster that connected before this node joined its own', () => {
     const own = identityOf({ ...waiting, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, { ...member, nodeId: 'red', storeId: 'store-red', clusterId: 'red' })
     hears(own, { ...member, nodeId: 'late', storeId: 'store-late', nonce: 'second' })
@@ -216,16 +216,16 @@ describe('isStranger', () => {
   })
 })
 
-describe('isStranger for a peer that offers its own bootstrap nonce (H49)', () => {
+describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49)', () => {
   const offers = { ...hello, nonce: 'its own', storeId: 'store-b' }
 
-  test("a peer that offers its own nonce is a stranger to another cluster's member, since it may lead by now", () => {
+  test('a peer that offers its own nonce counts as from another cluster, since it may lead one by now', () => {
     const own = identityOf(founded, { inForce: voters('a') })
     hears(own, offers)
     expect(own.isStranger('b', false)).toBe(true)
   })
 
-  test('a peer that offers a nonce is no stranger if it is a member, or this node has no cluster or adopted the nonce', () => {
+  test('a peer that offers a nonce is not foreign if it is a member, or this node has no cluster or adopted the nonce', () => {
     const member = identityOf(founded, { inForce: voters('a', 'b') })
     hears(member, offers)
     expect(member.isStranger('b', false)).toBe(false)
@@ -272,8 +272,8 @@ describe('Identity.founded', () => {
   })
 })
 
-describe('heardOf', () => {
-  test('heardOf remembers 1024 peers and evicts the least recently heard', () => {
+describe('lastHelloOf', () => {
+  test('lastHelloOf remembers 1024 peers and evicts the least recently heard', () => {
     const own = identityOf(founded)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
     for (let number = 1; number <= 1_023; number++) hear(number)

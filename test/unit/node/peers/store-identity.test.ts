@@ -13,8 +13,8 @@ import {
 
 import { list, digestOf, options, voters, alone, waiting, founder, founded } from './store-identities.js'
 
-describe('founderOf', () => {
-  test('founderOf returns the voter with the smallest id, regardless of order, and never a learner', () => {
+describe('bootstrapNodeOf', () => {
+  test('bootstrapNodeOf returns the voter with the smallest id, regardless of order, and never a learner', () => {
     expect(founderOf(voters('c', 'b', 'd'))).toBe('b')
     expect(founderOf(alone('c', 'a', 'b'))).toBe('c')
   })

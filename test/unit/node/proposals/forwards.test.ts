@@ -55,7 +55,7 @@ describe('forwarded proposals', () => {
     expect(forwardAll()).toBe(3)
   })
 
-  test('a follower holds back forwards while the leader treats it as a stranger, and sends them afterwards', () => {
+  test('a follower holds back forwards while the leader takes it for a node of another cluster, then sends them', () => {
     const { peers, pushed, proposals, propose, forwardAll } = follower()
     peers.isTakenForStranger = true
     void propose(bytes(1))
@@ -182,7 +182,7 @@ describe('a refused forward', () => {
     expect(forwardAll(2)).toBe(1)
   })
 
-  test('a refused forward waits at most PATIENCE_INTERVALS heartbeat intervals for the response to a later one', async () => {
+  test('a refused forward waits at most MAX_WAIT_INTERVALS heartbeat intervals for the response to a later one', async () => {
     const { proposals, propose, forwardAll, clock } = follower()
     const first = propose(bytes(1))
     forwardAll()
