@@ -28,7 +28,7 @@ describe('HTTP with a password', () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOf({ password: 'geh:eim' }))
   })
 
-  it('leaves only the probes and the version open', async () => {
+  it('with a password set, only the probes and /version are accessible without it', async () => {
     for (const path of ['/healthz', '/readyz', '/version']) expect(await statusOf('GET', path)).toBe(200)
     for (const path of [
       '/readyz?verbose',
@@ -47,7 +47,7 @@ describe('HTTP with a password', () => {
     expect([node.calls, node.wishes]).toEqual([[], []])
   })
 
-  it('says how to come in, and not who the members are', async () => {
+  it('a 401 response lists the authentication schemes and does not reveal the members', async () => {
     const response = await ask('GET', '/kv/a')
     expect(response.headers.get('WWW-Authenticate')).toBe(
       'Basic realm="atlas-kv", charset="UTF-8", Bearer realm="atlas-kv"',
@@ -55,7 +55,7 @@ describe('HTTP with a password', () => {
     expect(await response.json()).toMatchObject({ error: { code: 'UNAUTHORIZED', outcome: 'rejected', leader: null } })
   })
 
-  it('takes it as a bearer token and by Basic', async () => {
+  it('the password is accepted as a bearer token and through Basic authentication', async () => {
     for (const headers of [
       { Authorization: 'Bearer geh:eim' },
       { Authorization: 'bearer geh:eim' },
@@ -73,7 +73,7 @@ describe('HTTP with a password', () => {
       expect(await statusOf('GET', '/admin/status', headers)).toBe(401)
   })
 
-  it('gives each user the requests of his right', async () => {
+  it('each user can make only the HTTP requests that their right allows', async () => {
     app = httpAppOf(node, (error) => expect(error).toBeUndefined(), await accessOfUsers('ann read a', 'bob write b'))
     const requests = [
       ['GET', '/kv/none', 404, 404, 404],
@@ -98,7 +98,7 @@ describe('HTTP with a password', () => {
     }
   })
 
-  it('answers to other names, because a web page has no password for them', async () => {
+  it('with a password, any Host header is accepted, but a foreign Origin still returns 403', async () => {
     const headers = { Host: 'atlas.example', Authorization: 'Bearer geh:eim' }
     expect(await statusOf('GET', '/admin/status', headers)).toBe(200)
     expect(await statusOf('GET', '/admin/status', { ...headers, Origin: 'http://evil.example' })).toBe(403)

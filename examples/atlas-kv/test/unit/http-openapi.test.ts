@@ -27,13 +27,13 @@ async function operations() {
   )
 }
 
-it('GET /openapi.json has every route and no other', async () => {
+it('GET /openapi.json lists exactly the existing routes', async () => {
   const routes = app.routes.filter(({ method, path }) => method !== 'ALL' && path !== '/*')
   const existing = new Set(routes.map(({ method, path }) => `${method} ${path.replace(/:(\w+)/g, '{$1}')}`))
   expect((await operations()).map(({ method, path }) => `${method} ${path}`).sort()).toEqual([...existing].sort())
 })
 
-it('GET /openapi.json has the parameters and conditions that each route honours', async () => {
+it('GET /openapi.json lists the parameters and conditional headers that each route supports', async () => {
   const known = (await operations()).flatMap(({ parameters }) => parameters)
   // Probes take whatever a monitor adds.
   const strict = (await operations()).filter(({ path }) => !['/healthz', '/readyz', '/version'].includes(path))
@@ -54,7 +54,7 @@ it('GET /openapi.json has the parameters and conditions that each route honours'
   }
 })
 
-it('GET /openapi.json has the fields that answers have', async () => {
+it('the response schemas in GET /openapi.json match the actual responses', async () => {
   const document = (await (await ask('GET', '/openapi.json')).json()) as any
   const write = { method: 'PUT', headers: { Host: 'localhost' }, body: '{"value":"1"}' }
   const answers = [

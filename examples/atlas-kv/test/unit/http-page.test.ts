@@ -19,8 +19,8 @@ function asked(access = OPEN) {
   }
 }
 
-describe('the page of Atlas KV', () => {
-  it('is there for browsers', async () => {
+describe('the status page of Atlas KV', () => {
+  it('GET / serves the status page to browsers', async () => {
     const ask = asked()
     const { status, headers, text } = await ask(BROWSER)
     expect([status, headers.get('Content-Type')]).toEqual([200, 'text/html; charset=utf-8'])
@@ -30,7 +30,7 @@ describe('the page of Atlas KV', () => {
     expect(await ask(BROWSER, 'HEAD')).toMatchObject({ status: 200, text: '' })
   })
 
-  it('is not there for programs, other methods and other paths', async () => {
+  it('the status page is not served to non-browser clients, for other methods or at other paths', async () => {
     const ask = asked()
     const nothing = await ask({})
     expect([nothing.status, JSON.parse(nothing.text).error]).toEqual([
@@ -43,7 +43,7 @@ describe('the page of Atlas KV', () => {
     expect((await ask(BROWSER, 'GET', '/index.html')).status).toBe(404)
   })
 
-  it('needs the right to read, which a browser asks its user for', async () => {
+  it('the status page requires the read right, and a browser is prompted for credentials', async () => {
     const ask = asked(await accessOfUsers('ann read look'))
     const refused = await ask(BROWSER)
     expect([refused.status, refused.headers.get('WWW-Authenticate')]).toEqual([
@@ -57,7 +57,7 @@ describe('the page of Atlas KV', () => {
     expect((await ask(basic('default:secret'))).status).toBe(404)
   })
 
-  it('is not shown to another name, nor to a page of another origin', async () => {
+  it('the status page returns 403 for a foreign Host or Origin', async () => {
     const ask = asked()
     expect((await ask({ ...BROWSER, Host: 'evil.example' })).status).toBe(403)
     expect((await ask({ ...BROWSER, Origin: 'http://evil.example' })).status).toBe(403)

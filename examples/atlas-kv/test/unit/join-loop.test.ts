@@ -55,7 +55,7 @@ const insideOnce = (isInside: boolean) => ({
 })
 
 describe('JoinLoop', () => {
-  it('says that the id is known with another store when it is a member of whom nothing comes, and asks again', async () => {
+  it('JoinLoop reports a store mismatch and retries if it is already a member but the cluster never contacts it', async () => {
     const seen: string[] = []
     const answers = [
       [200, {}],
@@ -75,7 +75,7 @@ describe('JoinLoop', () => {
     ])
   })
 
-  it('has joined as soon as its cluster takes it for the member that it is told to be', async () => {
+  it('JoinLoop finishes once it is told that it is already a member and the cluster contacts it', async () => {
     const seen: string[] = []
     const member = await listen(httpMember(seen, [[200, {}]]))
     const { loop, lines } = joinLoop([member], () => insideOnce(seen.length > 0))
@@ -86,33 +86,36 @@ describe('JoinLoop', () => {
   it.each([
     ['learner', 2],
     ['voter', 1],
-  ])('sees a vote under its id while it catches up, and is a %s afterwards: %i requests', async (current, requests) => {
-    const seen: string[] = []
-    const member = await listen(
-      httpMember(seen, [
-        [504, {}],
-        [200, {}],
-      ]),
-    )
-    let suffrage = 'voter'
-    const status = () => (seen.length === 0 ? STRANGER : { ...insideOnce(true), suffrage })
-    const read = async (query: () => unknown) => {
-      suffrage = current
-      return { value: query() }
-    }
-    const logger = { debug() {}, info() {}, warn() {}, error() {} }
-    await new JoinLoop({ node: { status, read } as never, members: [member], joiner: JOINER, logger }).run()
-    expect(seen).toHaveLength(requests)
-  })
+  ])(
+    'JoinLoop ignores a stale voter entry seen while catching up: if it is really a %s, it sends %i request(s)',
+    async (current, requests) => {
+      const seen: string[] = []
+      const member = await listen(
+        httpMember(seen, [
+          [504, {}],
+          [200, {}],
+        ]),
+      )
+      let suffrage = 'voter'
+      const status = () => (seen.length === 0 ? STRANGER : { ...insideOnce(true), suffrage })
+      const read = async (query: () => unknown) => {
+        suffrage = current
+        return { value: query() }
+      }
+      const logger = { debug() {}, info() {}, warn() {}, error() {} }
+      await new JoinLoop({ node: { status, read } as never, members: [member], joiner: JOINER, logger }).run()
+      expect(seen).toHaveLength(requests)
+    },
+  )
 
-  it('hints at the Raft port where the connection is closed without an answer', async () => {
+  it('JoinLoop suggests the HTTP or RESP port when a connection closes without a response, as on the Raft port', async () => {
     const raft = await listen(createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end())))
     const { loop, lines } = joinLoop([raft, await listen(httpMember([], [[201, {}]]))])
     await loop.run()
     expect(lines[1]).toMatch(/^Not joined yet it closed the connection \(\w+\): name the HTTP or RESP port of a member/)
   })
 
-  it('asks over HTTP until it is a member, and says why it is not yet', async () => {
+  it('JoinLoop retries over HTTP until it is added, and logs each failure', async () => {
     const seen: string[] = []
     const busy = { error: { message: 'another change is under way' } }
     const member = await listen(
@@ -133,7 +136,7 @@ describe('JoinLoop', () => {
     ])
   })
 
-  it('asks over RESP where that is what the member speaks', async () => {
+  it("JoinLoop falls back to RESP when the member's port speaks RESP", async () => {
     let seen = ''
     const member = await listen(
       createServer((socket) => {
@@ -153,7 +156,7 @@ describe('JoinLoop', () => {
   })
 
   it.each(['220 mail ready\r\n', 'SSH-2.0-OpenSSH_9.6\r\n', '*1\r\n'.repeat(10_000)])(
-    'says what is wrong where something else answers, and goes on: case %#',
+    'JoinLoop logs an error and tries the next member when an unrelated server responds (case %#)',
     async (greeting) => {
       const stranger = createServer((socket) => {
         socket.on('error', () => {}).resume()
@@ -168,7 +171,7 @@ describe('JoinLoop', () => {
     },
   )
 
-  it('goes on to the next member when one does not answer', async () => {
+  it('JoinLoop tries the next member when one refuses the connection', async () => {
     const gone = await listen(createServer())
     await new Promise((resolve) => servers.shift()?.close(resolve))
     const seen: string[] = []
@@ -179,7 +182,7 @@ describe('JoinLoop', () => {
     expect(lines[1]).toMatch(/^Not joined yet no answer \(ECONNREFUSED\)/)
   })
 
-  it('asks the next member, too, while one hangs', async () => {
+  it('JoinLoop also asks the next member while one hangs', async () => {
     const hung = await listen(createServer((socket) => void socket.on('error', () => {}).resume()))
     const member = await listen(httpMember([], [[201, {}]]))
     const { loop, lines } = joinLoop([hung, member], STRANGER, 1)
@@ -192,7 +195,7 @@ describe('JoinLoop', () => {
     expect(lines.at(-1)).toBe('Joined the cluster')
   })
 
-  it('asks nobody else while the leader contacts it, as it does until a large state has arrived', async () => {
+  it('JoinLoop asks no other member while the leader is in contact, as during a large state transfer', async () => {
     let looks = 0
     let catchesUp = (): void => {}
     const hasCaughtUp = new Promise<void>((resolve) => (catchesUp = resolve))
@@ -211,7 +214,7 @@ describe('JoinLoop', () => {
   })
 
   it.each(['voter', 'learner'])(
-    'has joined when somebody else added it at another address, as a %s',
+    'JoinLoop finishes if the node was already added as a %s at a different address',
     async (suffrage) => {
       const seen: string[] = []
       const refusal = { error: { message: "'node-4' is already a member at localhost:7003: update or remove it" } }
@@ -222,7 +225,7 @@ describe('JoinLoop', () => {
     },
   )
 
-  it('goes on asking while it is a learner: its promotion may have been given up', async () => {
+  it('JoinLoop keeps asking while the node is a learner, since its promotion may have been abandoned', async () => {
     const seen: string[] = []
     const givenUp = { error: { message: 'given up' } }
     const answers = [
@@ -244,7 +247,7 @@ describe('JoinLoop', () => {
   it.each([
     ['learner', 'Is a member already'],
     ['none', 'Was removed from its cluster: add it again with RAFT ADD'],
-  ])('asks nobody where a membership is known: %s', async (suffrage, line) => {
+  ])('JoinLoop sends no request if the node already has a configuration (suffrage %s)', async (suffrage, line) => {
     const { loop, lines } = joinLoop([{ host: '127.0.0.1', port: 1 }], {
       configuration: { members: [{ id: 'node-1' }] },
       suffrage,
@@ -253,7 +256,7 @@ describe('JoinLoop', () => {
     expect(lines).toEqual([line])
   })
 
-  it('ends at stop, also while it waits for an answer', async () => {
+  it('stop() ends JoinLoop even while it waits for a response', async () => {
     let asked = (): void => {}
     const hasAsked = new Promise<void>((resolve) => (asked = resolve))
     const member = await listen(createHttpServer(() => asked()))

@@ -18,7 +18,7 @@ function machineAt(): { machine: KvStateMachine; run(command: KvCommand, timesta
 }
 
 describe('log time', () => {
-  it('expires a key exactly when expireAt ≤ log time', () => {
+  it('a key expires exactly when expireAt ≤ log time', () => {
     const { machine, run } = machineAt()
     run(set('k', 'v', { expiry: { inMs: 100 } }), 1_000)
     run({ type: 'tick' }, 1_099)
@@ -29,7 +29,7 @@ describe('log time', () => {
     expect(machine.state.nextExpiry()).toBeNull()
   })
 
-  it('is not turned back by a leader whose clock is an hour behind: nothing comes back (H74, H127)', () => {
+  it('a leader whose clock is an hour behind does not rewind log time or revive expired keys (H74, H127)', () => {
     const { machine, run } = machineAt()
     const now = 10_000_000
     run(set('k', 'v', { expiry: { inMs: 50 } }), now)
@@ -43,7 +43,7 @@ describe('log time', () => {
     expect(machine.state.get('other')?.expireAt).toBe(now + 110)
   })
 
-  it('gives the same bytes when a log is applied twice, whatever the local clock says (H74)', async () => {
+  it('applying the same log twice gives identical snapshots, regardless of the local clock (H74)', async () => {
     await fc.assert(
       fc.asyncProperty(arbLog, async (log) => {
         const first = await snapshotBytes(applyAll(log))
@@ -53,7 +53,7 @@ describe('log time', () => {
     )
   })
 
-  it('has the digest of its data: the same behind a snapshot, and another one for a changed value', async () => {
+  it('the digest is unchanged by snapshot and restore, and changes when a value does', async () => {
     await fc.assert(
       fc.asyncProperty(arbLog, async (log) => {
         const machine = applyAll(log)
@@ -68,7 +68,7 @@ describe('log time', () => {
     )
   })
 
-  it('has the same digest as older releases for long keys, long values and large indexes, because nodes of both compare theirs', () => {
+  it('the digest matches older releases for long keys, long values and large indexes, so mixed clusters agree', () => {
     const machine = new KvStateMachine()
     let index = 2 ** 32 - 3
     const write = (key: string, value: string, changes: Partial<SetCommand> = {}): void => {
@@ -82,7 +82,7 @@ describe('log time', () => {
     expect(machine.digest()).toBe('8/2/1800000000000/2021570321')
   })
 
-  it('has the digest of the release before databases had numbers, so that both agree in one cluster', () => {
+  it('the digest matches the release before numbered databases, so mixed clusters agree', () => {
     const { machine, run } = machineAt()
     run(set('a', '1'), 1_000)
     run(set('b', '2'.repeat(300), { expiry: { inMs: 5_000 } }), 1_100)
@@ -91,7 +91,7 @@ describe('log time', () => {
     expect(machine.digest()).toBe('2/1/1300/2357232974')
   })
 
-  it('keeps no key that is due, and counts the volatile ones', () => {
+  it('no expired key remains in the state, and volatileCount counts the keys with an expiry', () => {
     fc.assert(
       fc.property(arbLog, (log) => {
         const machine = applyAll(log)
@@ -107,7 +107,7 @@ describe('log time', () => {
 })
 
 describe('commands', () => {
-  it('SET obeys its condition and answers with the value before when asked', () => {
+  it('SET honours its condition, and returns the previous value on request', () => {
     const { machine, run } = machineAt()
     expect(run(set('k', '1', { condition: 'present' }), 1)).toBeNull()
     expect(run(set('k', '1', { condition: 'absent' }), 1)).toBe('OK')
@@ -118,7 +118,7 @@ describe('commands', () => {
     expect(run(set('k', '4', { condition: { index } }), 1)).toBe('OK')
   })
 
-  it('a plain SET removes an expiry, KEEPTTL, INCR and a refused SET leave it', () => {
+  it('a plain SET clears the expiry, while KEEPTTL, INCR and a failed conditional SET keep it', () => {
     const { machine, run } = machineAt()
     run(set('k', '1', { expiry: { inMs: 100 } }), 1_000)
     run(set('k', '2', { expiry: 'keep' }), 1_000)
@@ -130,7 +130,7 @@ describe('commands', () => {
     expect(machine.state.get('k')?.expireAt).toBe(Number.POSITIVE_INFINITY)
   })
 
-  it('an expiry of zero or in the past removes the key at once', () => {
+  it('an expiry of zero or in the past deletes the key immediately', () => {
     for (const time of [{ inMs: 0 }, { inMs: -1 }, { atMs: 1_000 }, { atMs: 0 }]) {
       const { machine, run } = machineAt()
       run(set('k', '1'), 1_000)
@@ -140,7 +140,7 @@ describe('commands', () => {
     }
   })
 
-  it('INCR is exact to 64 bits and refuses to overflow', () => {
+  it('INCR is exact to 64 bits and rejects overflow', () => {
     const { run } = machineAt()
     run(set('k', '9223372036854775806'), 1)
     expect(run({ type: 'increment', key: 'k', by: 1n }, 1)).toBe(9_223_372_036_854_775_807n)
@@ -151,7 +151,7 @@ describe('commands', () => {
     }
   })
 
-  it('takes names of Object.prototype for keys like others (H103)', () => {
+  it('Object.prototype property names are ordinary keys (H103)', () => {
     const { machine, run } = machineAt()
     expect(machine.state.get('__proto__')).toBeNull()
     run(set('__proto__', '1'), 1)
@@ -162,7 +162,7 @@ describe('commands', () => {
 describe('many keys', () => {
   const entryOf = (context: { index: number; timestamp: number }) => ({ ...context, term: 1, version: 2 })
 
-  it('are gone for everybody at the moment they expire, and their memory is freed in later turns', async () => {
+  it('mass-expired keys disappear immediately, and their memory is freed over later event loop turns', async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 10_000; i++) run(set(`key-${i}`, 'v', { expiry: { atMs: 5_000 } }), 1_000)
     run(set('other', 'v'), 1_000)
@@ -180,7 +180,7 @@ describe('many keys', () => {
     expect(freed()).toBe(1)
   })
 
-  it('are written and deleted over several turns, with the same result', async () => {
+  it('a large write or delete is spread over several event loop turns, with the same result', async () => {
     const machine = new KvStateMachine()
     const keys = Array.from({ length: 2 * TURN_STEPS }, (_, i) => `key-${i}`)
     const pairs = keys.map((key) => [key, new Uint8Array(1)] as const)
@@ -203,7 +203,7 @@ describe('many keys', () => {
   })
 })
 
-it('keeps no view of what a command came in (H96)', () => {
+it("stored values are copied, not views of the command's buffer (H96)", () => {
   const { machine, run } = machineAt()
   const log = Buffer.from('v'.repeat(2 * SHORT_VALUE_BYTES))
   const [short, long] = [log.subarray(0, SHORT_VALUE_BYTES), log.subarray(0, SHORT_VALUE_BYTES + 1)]
@@ -215,7 +215,7 @@ it('keeps no view of what a command came in (H96)', () => {
 })
 
 describe('snapshot and restore', () => {
-  it('holds values of every size, in chunks of CHUNK_BYTES at most (H61)', async () => {
+  it('a snapshot round-trips values of every size in chunks of at most CHUNK_BYTES (H61)', async () => {
     const { machine, run } = machineAt()
     const sizes = [
       0,
@@ -239,7 +239,7 @@ describe('snapshot and restore', () => {
     for (const size of sizes) expect(textOf(restored.state.get(`of ${size}`)?.value) === valueOf(size)).toBe(true)
   })
 
-  it('restores at any cut to what applying the whole log gives', async () => {
+  it('restoring a snapshot at any index and applying the rest equals applying the whole log', async () => {
     await fc.assert(
       fc.asyncProperty(arbLog, fc.nat(60), fc.integer({ min: 1, max: 700 }), async (log, at, chunkSize) => {
         const cut = Math.min(at, log.length)
@@ -253,7 +253,7 @@ describe('snapshot and restore', () => {
     )
   })
 
-  it('is not disturbed by what is applied while it is read (H52)', async () => {
+  it('a snapshot is unaffected by commands applied while it is being read (H52)', async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 5_000; i++) run(set(`key-${i}`, 'x'.repeat(100)), 1)
     const before = await snapshotBytes(machine)
@@ -269,7 +269,7 @@ describe('snapshot and restore', () => {
     expect(chunks.length).toBeGreaterThan(5)
   })
 
-  it('refuses a stream that is damaged, cut or continued, and keeps the old state whole (H60)', async () => {
+  it('restore rejects a corrupt, truncated or overlong stream, and leaves the old state intact (H60)', async () => {
     const source = machineAt()
     for (let i = 0; i < 20; i++) source.run(set(`key-${i}`, `value-${i}`), 1_000)
     const content = await snapshotBytes(source.machine)
@@ -296,7 +296,7 @@ describe('snapshot and restore', () => {
     expect((await snapshotBytes(target.machine)).equals(content)).toBe(true)
   })
 
-  it('stops when it is given up', async () => {
+  it('a snapshot stops when its signal is aborted', async () => {
     const { machine, run } = machineAt()
     for (let i = 0; i < 3; i++) run(set(`key-${i}`, 'x'.repeat(CHUNK_BYTES)), 1)
     const ended = new AbortController()

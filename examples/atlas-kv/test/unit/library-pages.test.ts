@@ -28,14 +28,14 @@ function optionsOf(line: readonly string[]): Readonly<Record<string, unknown>> {
 describe('docs/how-to/tune.md', () => {
   const page = read('docs/how-to/tune.md')
 
-  it('names flags that Atlas KV has', () => {
+  it('every flag in the tuning guide exists in Atlas KV', () => {
     const flags = [...page.matchAll(/`--([a-z-]+)/g)].map(([, flag]) => flag)
     expect(flags.length).toBeGreaterThan(5)
     expect(flags.filter((flag) => !SETTINGS.some(({ name }) => name === flag))).toEqual([])
   })
 
   it.each(rows.filter(({ option, flag }) => option !== '' && flag !== ''))(
-    '--$flag sets $option, and nothing else of the node',
+    '--$flag sets $option and no other node option',
     ({ option, flag }) => {
       const { placeholder = '' } = SETTINGS.find(({ name }) => name === flag) ?? {}
       const value = flag === 'election-timeout' ? '7s' : (VALUES.get(placeholder) ?? '')
@@ -48,7 +48,7 @@ describe('docs/how-to/tune.md', () => {
 it.each([
   ['docs/how-to/tune.md', 9],
   ['docs/how-to/find-what-is-wrong.md', 15],
-])('%s sends nobody to a metric that does not exist', async (page, fewest) => {
+])('%s mentions only metrics that exist', async (page, fewest) => {
   const listed = ['docs/how-to/watch-a-cluster.md', 'examples/atlas-kv/docs/metrics.md'].map((each) => read(each))
   const known = [await nodeMetrics('a').register.metrics(), ...listed].join('\n')
   const found = read(page).matchAll(/`((?:raft|atlas|nodejs|process)_\w+?)(?:_count)?`/g)

@@ -31,7 +31,7 @@ class Output {
 const LINE = `${'x'.repeat(1023)}\n`
 
 describe('lineWriter', () => {
-  it('keeps what fits while the output stands still, warnings longest, and tells what it left out', () => {
+  it('lineWriter buffers while the output is stalled, drops warnings last, and reports what it dropped', () => {
     const output = new Output()
     const write = lineWriter(output, ({ lines, warnings }) => `left ${lines}, ${warnings} of them warnings\n`)
     for (let line = 0; line < 300; line++) write(LINE, false)

@@ -10,12 +10,15 @@ import { tlsOptions } from '../../src/doors/outbound.js'
 
 const target = { id: null, address: { host: 'fe80::1%br-0a1b', port: 8080 } }
 
-it.each(['eth0', 'br-0a1b', 'enp3s0.100', '12'])('takes a peer on the card %s', (card) => {
-  const address = `[fe80::1%${card}]:7000`
-  expect(peersOf(`node-2:${address}`, '--raft-peers')).toEqual([{ id: 'node-2', address }])
-})
+it.each(['eth0', 'br-0a1b', 'enp3s0.100', '12'])(
+  '--raft-peers accepts a link-local address with the zone id %s',
+  (card) => {
+    const address = `[fe80::1%${card}]:7000`
+    expect(peersOf(`node-2:${address}`, '--raft-peers')).toEqual([{ id: 'node-2', address }])
+  },
+)
 
-it('dials with the card, and names the host without it', async () => {
+it('NodeClient dials with the zone id, and omits it from the Host header', async () => {
   const server = createServer(({ headers }, response) => response.end(headers.host)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const dial = vi
@@ -34,7 +37,7 @@ it('dials with the card, and names the host without it', async () => {
   expect(dial.mock.calls[0]?.[0]).toMatchObject(target.address)
 })
 
-it('finds the address in a certificate, which has no card', () => {
+it("a link-local address matches a certificate's IP address, which has no zone id", () => {
   const { checkServerIdentity } = tlsOptions({ ca: undefined, namesNodes: false, takesPlain: false }, target)
   const problem = (subjectaltname: string) => checkServerIdentity?.('', { subjectaltname } as PeerCertificate)
   expect(problem('IP Address:FE80:0:0:0:0:0:0:1')).toBeUndefined()

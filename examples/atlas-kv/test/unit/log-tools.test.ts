@@ -77,8 +77,8 @@ async function dump(
   return { lines, warnings }
 }
 
-describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
-  it('is verified from the data directory or its own, again and again', async () => {
+describe.each(['wal', 'level'] as const)('a log in the %s store', (store) => {
+  it('log verify accepts the data directory or the log directory, and is repeatable', async () => {
     await write(store)
     for (const directory of [data, join(data, 'raft'), data]) {
       const { text, isHealthy } = await verifyLog(directory)
@@ -95,7 +95,7 @@ describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
     }
   })
 
-  it('is refused while somebody has it open', async () => {
+  it('log verify and log dump refuse a log that is open', async () => {
     await write(store)
     const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
     await logStore.open()
@@ -105,7 +105,7 @@ describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
     await logStore.close()
   })
 
-  it('that begins behind its snapshot is damaged', async () => {
+  it('log verify reports a compacted log without a snapshot as damaged', async () => {
     await write(store)
     const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
     await logStore.open()
@@ -120,7 +120,7 @@ describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
     await expect(dump({ to: 3 })).rejects.toThrow('holds the entries 4..6, and none of those asked for')
   })
 
-  it('is dumped a line for each entry, with values only when asked', async () => {
+  it('log dump prints one line per entry, with values only on request', async () => {
     await write(store)
     const { lines } = await dump({ from: 1, to: 2 })
     expect(lines).toEqual([
@@ -134,7 +134,7 @@ describe.each(['wal', 'level'] as const)('a log in the store %s', (store) => {
   })
 })
 
-it('names the place of a damaged entry, and how much is whole before it', async () => {
+it('log verify reports the file and byte offset of a corrupt entry', async () => {
   await write('wal', 40)
   const folder = join(data, 'raft', 'wal')
   const [name = ''] = readdirSync(folder).filter((each) => each.endsWith('.wal'))
@@ -147,7 +147,7 @@ it('names the place of a damaged entry, and how much is whole before it', async 
   expect(failure).toContain(name)
 })
 
-it('finds damage in a part of the log that no start reads', async () => {
+it('log verify finds corruption in a segment that startup does not read', async () => {
   await write('wal', 1)
   const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
   await logStore.open()
@@ -170,7 +170,7 @@ it('finds damage in a part of the log that no start reads', async () => {
   )
 })
 
-it('makes no log where there is none', async () => {
+it('log verify and log dump do not create a log where there is none', async () => {
   await expect(verifyLog(join(data, 'none'))).rejects.toThrow(/there is no such file or directory/)
   mkdirSync(join(data, 'raft'))
   await expect(verifyLog(data)).rejects.toThrow(/no node has a log there/)
@@ -178,7 +178,7 @@ it('makes no log where there is none', async () => {
   expect(readdirSync(data, { recursive: true })).toEqual(['raft'])
 })
 
-it('stops when nobody reads the lines any more', async () => {
+it('log dump stops when its output is no longer read', async () => {
   await write('wal', 1)
   const { logStore } = await storageFor(join(data, 'raft'), null, '--data-dir')
   await logStore.open()
@@ -191,10 +191,10 @@ it('stops when nobody reads the lines any more', async () => {
   expect((await dump({}, false)).lines.length).toBeLessThan(6)
 })
 
-describe('the line of an entry', () => {
+describe('entryLine', () => {
   const shown = (what: KvCommand, values = false) => entryLine(command(9, what), values).replace(/^(\S+ ){5}/, '')
 
-  it('says what a command does', () => {
+  it('entryLine describes each kind of command', () => {
     const expiring = { ...set('a', 'b'), condition: { index: 7 }, expiry: { inMs: 500 } } as KvCommand
     expect(shown(expiring)).toBe('set "a" (1 bytes) if at index 7 expiring in 500 ms')
     expect(shown({ type: 'increment', key: 'n', by: -2n })).toBe('increment "n" by -2')
@@ -211,13 +211,13 @@ describe('the line of an entry', () => {
     expect(shown({ type: 'setMany', pairs }, true)).toBe('set "a" "1"')
   })
 
-  it('stays one line whatever the keys are', () => {
+  it('entryLine escapes keys so that the output stays on one line', () => {
     expect(shown(set('a\nb', ''))).toBe('set "a\\nb" (0 bytes)')
     expect(shown(set('\xff\x00', ''))).toBe('set 0xff00 (0 bytes)')
     expect(shown(set(Buffer.from('é').toString('latin1'), ''))).toBe('set "é" (0 bytes)')
   })
 
-  it('looks into sessions, and takes the log of another program as it is', () => {
+  it('entryLine decodes session entries, and tolerates commands from other programs', () => {
     const facts = { id: 'me', openedAt: 4 }
     const inner = kvCommandCodec.encode(set('a', 'b'))
     const step = encodeSessionEntry({ type: 'command', ...facts, sequence: 5, acknowledged: 4, command: inner })
@@ -230,7 +230,7 @@ describe('the line of an entry', () => {
   })
 })
 
-it('tells the progress of a long run every two seconds', () => {
+it('Progress reports every two seconds during a long run', () => {
   let now = 0
   const said: string[] = []
   const progress = new Progress(

@@ -19,7 +19,7 @@ describe('DataRoom', () => {
   const used = { bytes: 500, heapBytes: 100 }
   const own = { allBytes: 1000, heapBytes: 1000 }
 
-  it('goes by the member with the least room, whether it is there or not', () => {
+  it('the memory limit is that of the smallest member, whether or not it is up', () => {
     const room = new DataRoom(own, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
     const small = limitsText({ allBytes: 400, heapBytes: Number.POSITIVE_INFINITY })
@@ -29,19 +29,19 @@ describe('DataRoom', () => {
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
   })
 
-  it('counts the heap by itself, because only that ends a process', () => {
+  it('the heap has its own limit, because only heap exhaustion crashes the process', () => {
     const room = new DataRoom({ allBytes: 1000, heapBytes: 100 }, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([true, 500])
   })
 
-  it('counts what is under way', async () => {
+  it('in-flight writes count towards the memory limit', async () => {
     const room = new DataRoom(own, () => used)
     await room.during(500, async () => expect(room.isFull).toBe(true))
     await expect(room.during(500, () => Promise.reject(new Error('lost')))).rejects.toThrow('lost')
     expect(room.isFull).toBe(false)
   })
 
-  it('has no limit when told so, and else one that fits the heap', () => {
+  it('a maxmemory of 0 means no limit, and the default is derived from the heap size', () => {
     expect(limitsOfProcess(0)).toBe(NO_LIMITS)
     expect(new DataRoom(NO_LIMITS, () => used).maxBytes).toBe(0)
     expect(limitsOfProcess(MIB).allBytes).toBe(MIB)
@@ -75,7 +75,7 @@ describe('a server whose memory is full', () => {
     await server.close()
   })
 
-  it('refuses what adds to the data, before it is proposed, and does the rest', async () => {
+  it('at the memory limit, commands that add data are rejected before being proposed, and others still work', async () => {
     const before = node.calls.length
     for (const line of ['SET a b', 'APPEND k0 x', 'INCR n', 'MSET a b', 'COPY k0 a', '*2\r\n$4\r\nINCR\r\n$1\r\nn\r'])
       expect(await client.exchange(`${line}\n`, '\r\n')).toBe(OOM)
@@ -89,16 +89,16 @@ describe('a server whose memory is full', () => {
     expect(await client.exchange('SET a b\n', '\r\n')).toBe('+OK\r\n')
   })
 
-  it('takes what comes behind a command that makes room', async () => {
+  it('at the memory limit, a write pipelined after a command that frees memory succeeds', async () => {
     expect(await client.exchange('FLUSHALL\nSET a b\nSET b c\n', 'OK\r\n+OK\r\n+OK\r\n')).not.toContain('OOM')
   })
 
-  it('runs no transaction that adds to the data', async () => {
+  it('at the memory limit, a transaction that adds data is aborted', async () => {
     const answers = await client.exchange('MULTI\nDEL k0\nSET a b\nEXEC\nEXISTS k0\n', ':1\r\n')
     expect(answers).toContain('-EXECABORT')
   })
 
-  it('answers 507 over HTTP', async () => {
+  it('at the memory limit, an HTTP PUT returns 507', async () => {
     const put = () => httpAppOf(node).request('/kv/a', { method: 'PUT', body: '{"value":"b"}' })
     const refused = await put()
     expect(refused.status).toBe(507)

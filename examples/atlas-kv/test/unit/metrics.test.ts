@@ -45,7 +45,7 @@ afterAll(async () => {
 const read = async (): Promise<Map<string, number>> => samplesIn(await (await fetch(url)).text())
 
 describe('GET /metrics', () => {
-  it('counts what clients do and what is stored', async () => {
+  it('/metrics counts client commands, connections and stored keys', async () => {
     const before = await read()
     await client.call('MSET', 'a', '1', 'b', '2', 'c', '3')
     await client.call('PEXPIRE', 'a', '0')
@@ -63,7 +63,7 @@ describe('GET /metrics', () => {
     expect(after.get('process_resident_memory_bytes{node="n1"}')).toBeGreaterThan(0)
   })
 
-  it('counts keys that expire by themselves', async () => {
+  it('/metrics counts expired keys', async () => {
     const expired = async () => (await read()).get('atlas_expired_keys_total{node="n1"}') ?? 0
     const before = await expired()
     await client.call('SET', 'short', '1', 'PX', '1')
@@ -73,7 +73,7 @@ describe('GET /metrics', () => {
     expect((await expired()) - before).toBe(1)
   })
 
-  it('counts clients that speak something else', async () => {
+  it('/metrics counts protocol errors', async () => {
     const socket = connect(respPort, '127.0.0.1')
     socket.end('GET / HTTP/1.1\r\n\r\n')
     let reply = ''
@@ -82,7 +82,7 @@ describe('GET /metrics', () => {
     expect((await read()).get('atlas_protocol_errors_total{node="n1"}')).toBe(1)
   })
 
-  it('counts commands that could not be done then, and not what was asked wrongly', async () => {
+  it('/metrics counts transient command errors, but not invalid requests', async () => {
     const errors = async () => {
       const counts = [...(await read())].filter(([name]) => name.startsWith('atlas_command_errors_total'))
       return Object.fromEntries(counts.map(([name, count]) => [/error="(\w+)"/.exec(name)?.[1], count]))
@@ -96,13 +96,13 @@ describe('GET /metrics', () => {
     expect(await errors()).toEqual({ ...none, BUSY: 1 })
   })
 
-  it('says what it is, and is for reading only', async () => {
+  it('/metrics has the Prometheus content type and rejects POST', async () => {
     const answer = await fetch(url)
     expect(answer.headers.get('Content-Type')).toMatch(/^text\/plain; version=0\.0\.4/)
     expect((await fetch(url, { method: 'POST' })).status).toBe(405)
   })
 
-  it('names and types metrics as promtool wants them', async () => {
+  it("metric names and types follow promtool's conventions", async () => {
     for (const { name, help, type } of parse(await (await fetch(url)).text())) {
       expect([name, help === '']).toEqual([name, false])
       expect([name, type === 'COUNTER']).toEqual([name, name.endsWith('_total')])
@@ -111,20 +111,23 @@ describe('GET /metrics', () => {
     }
   })
 
-  it.skipIf(!hasPrometheus('promtool on the metrics of Atlas KV'))('is clean for promtool, under load', async () => {
-    const written = Array.from({ length: 200 }, (_, at) => client.call('SET', `k${at}`, 'x'))
-    const page = await (await fetch(url)).text()
-    await Promise.all(written)
-    expect(promtool(['check', 'metrics'], page)).toEqual({ status: 0, said: '' })
-  })
+  it.skipIf(!hasPrometheus('promtool on the metrics of Atlas KV'))(
+    '/metrics passes promtool check under load',
+    async () => {
+      const written = Array.from({ length: 200 }, (_, at) => client.call('SET', `k${at}`, 'x'))
+      const page = await (await fetch(url)).text()
+      await Promise.all(written)
+      expect(promtool(['check', 'metrics'], page)).toEqual({ status: 0, said: '' })
+    },
+  )
 
-  it('has a port of its own, where nothing else is', async () => {
+  it('the --metrics port serves /metrics but no data or admin route', async () => {
     const ask = (path: string) => fetch(`http://127.0.0.1:${ownPort}${path}`)
     expect(samplesIn(await (await ask('/metrics')).text()).get('raft_state{node="n1"}')).toBe(2)
     for (const path of ['/kv', '/kv/a', '/admin/status', '/admin/backup']) expect((await ask(path)).status).toBe(404)
   })
 
-  it('has a row in the reference for each metric of Atlas, and no other', async () => {
+  it('the metrics reference lists exactly the Atlas KV metrics that exist', async () => {
     const names = parse(await (await fetch(url)).text()).map(({ name }) => name)
     const page = readFileSync(new URL('../../docs/metrics.md', import.meta.url), 'utf8')
     const cells = [...page.matchAll(/^\| (`atlas_[^|]+) \|/gm)].map(([, cell = '']) => cell)

@@ -19,32 +19,35 @@ async function begin(store: 'wal' | 'level'): Promise<void> {
 }
 
 describe('the store of a node', () => {
-  it('is wal for a new directory, unless another one is asked for', async () => {
+  it('a new directory uses the wal store unless another is requested', async () => {
     expect(await storageFor(directory, null, '--data-dir')).toMatchObject({ store: 'wal', isFound: false })
     expect(await storageFor(directory, 'level', '--data-dir')).toMatchObject({ store: 'level', isFound: false })
     expect(readdirSync(directory)).toEqual([])
   })
 
-  it.each(['wal', 'level'] as const)('stays %s where that log was begun', async (store) => {
-    await begin(store)
-    for (const storage of [await storageFor(directory, null, '--data-dir'), await storageIn(directory, 'DIR')]) {
-      expect(storage).toMatchObject({ store, isFound: true })
-      expect((await storage.logStore.open()).hardState).toEqual({ currentTerm: 3, votedFor: 'node-1' })
-      await storage.logStore.close()
-    }
-    const other = store === 'wal' ? 'level' : 'wal'
-    await expect(storageFor(directory, other, '--data-dir')).rejects.toThrow(
-      `holds a log in the store ${store}, but ${other} is asked for: leave --store`,
-    )
-  })
+  it.each(['wal', 'level'] as const)(
+    'an existing %s log keeps its store, and requesting the other one fails',
+    async (store) => {
+      await begin(store)
+      for (const storage of [await storageFor(directory, null, '--data-dir'), await storageIn(directory, 'DIR')]) {
+        expect(storage).toMatchObject({ store, isFound: true })
+        expect((await storage.logStore.open()).hardState).toEqual({ currentTerm: 3, votedFor: 'node-1' })
+        await storage.logStore.close()
+      }
+      const other = store === 'wal' ? 'level' : 'wal'
+      await expect(storageFor(directory, other, '--data-dir')).rejects.toThrow(
+        `holds a log in the store ${store}, but ${other} is asked for: leave --store`,
+      )
+    },
+  )
 
-  it('lies in a directory whose parents several nodes make at once', async () => {
+  it('several nodes can create their shared parent directories concurrently', async () => {
     const nodes = Array.from({ length: 12 }, (_, i) => join(directory, 'data', 'cluster', `node-${i}`))
     await Promise.all(nodes.map((node) => storageFor(node, null, '--data-dir')))
     expect(readdirSync(join(directory, 'data', 'cluster'))).toHaveLength(nodes.length)
   })
 
-  it('is not made up where a log must be', async () => {
+  it('storageIn fails instead of creating a log where none exists', async () => {
     await expect(storageIn(directory, 'DIR')).rejects.toThrow(/\(DIR\): no node has a log there/)
     await expect(storageIn(join(directory, 'none'), 'DIR')).rejects.toThrow(/there is no such file or directory/)
     expect(readdirSync(directory)).toEqual([])

@@ -27,7 +27,7 @@ function command(line: string, address: string): OperatorCommand {
 }
 
 describe('atlasctl status', () => {
-  it('says that the asked node is not a member, where it is not one any more', async () => {
+  it('atlasctl status reports that the queried node is no longer a member', async () => {
     const member = { id: 'node-2', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
     const nodes = [{ ...member, resp: null, replication: null, lag: null, lastContactMs: null }]
     const seen = { leader: null, term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
@@ -44,25 +44,28 @@ describe('atlasctl status', () => {
     [30, true, 'healthy: all 1 members answer'],
     [9_000, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
     [null, false, 'unhealthy: node-1 is not heard of and has told no address for clients'],
-  ])('judges a program without ports by what the leader hears: %s ms', async (lastContactMs, isWell, verdict) => {
-    const member = { id: 'node-1', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
-    const nodes = [{ ...member, resp: null, replication: 'replicate', lag: 0, lastContactMs }]
-    const seen = { leader: 'node-1', term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
-    const address = await httpNode((_request, response) => {
-      response.setHeader('Connection', 'close').end(JSON.stringify(seen))
-    })
-    const { text, isHealthy } = await runOperatorCommand(command('status', address))
-    expect(isHealthy).toBe(isWell)
-    expect(text).toContain(verdict)
-    expect(text).not.toContain('consistent')
-  })
+  ])(
+    "atlasctl status rates a member without client ports by the leader's last contact: %s ms",
+    async (lastContactMs, isWell, verdict) => {
+      const member = { id: 'node-1', address: 'h:1', suffrage: 'voter', change: null, isLeader: false, http: null }
+      const nodes = [{ ...member, resp: null, replication: 'replicate', lag: 0, lastContactMs }]
+      const seen = { leader: 'node-1', term: 3, commitIndex: 7, seenBy: 'node-1', isJoint: false, nodes }
+      const address = await httpNode((_request, response) => {
+        response.setHeader('Connection', 'close').end(JSON.stringify(seen))
+      })
+      const { text, isHealthy } = await runOperatorCommand(command('status', address))
+      expect(isHealthy).toBe(isWell)
+      expect(text).toContain(verdict)
+      expect(text).not.toContain('consistent')
+    },
+  )
 })
 
-describe('atlasctl on a port of another kind', () => {
+describe('atlasctl against a non-HTTP port', () => {
   it.each([
     ['answers in its own way', "-ERR unknown command 'GET'\r\n", /what answers there is not HTTP; name the HTTP port/],
     ['closes without a word', '', /the connection was closed without an answer; is it the HTTP port of a node\?/],
-  ])('that %s names the one that is wanted', async (_name, bytes, reason) => {
+  ])('atlasctl asks for the HTTP port when the server %s', async (_name, bytes, reason) => {
     const address = await listen(
       createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(bytes))),
     )
@@ -70,8 +73,8 @@ describe('atlasctl on a port of another kind', () => {
   })
 })
 
-describe('atlasctl without an answer', () => {
-  it('says what to look at, for a name with several addresses too', async () => {
+describe('atlasctl when nothing listens', () => {
+  it('atlasctl suggests what to check when nothing listens, also for a host name with several addresses', async () => {
     const server = createServer()
     const address = await listen(server)
     await new Promise((resolve) => server.close(resolve))
@@ -99,7 +102,7 @@ describe('atlasctl and a node that hangs', () => {
     return limits
   }
 
-  it.each(['status', 'doctor', 'members list'])('gives %s five seconds', async (line) => {
+  it.each(['status', 'doctor', 'members list'])('atlasctl %s times out after five seconds', async (line) => {
     const address = await hang()
     const limits = endLimits()
     const told = `no answer from ${address} within 5 seconds; name another node with --addr`
@@ -107,7 +110,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([5_000])
   })
 
-  it('waits longer for a key, which may be large', async () => {
+  it('atlasctl get has a longer timeout, because a value may be large', async () => {
     const address = await hang()
     const limits = endLimits()
     const get = resolveAtlasctlOptions(['get', 'key', '--addr', address]) as DataCommand
@@ -116,7 +119,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([150_000])
   })
 
-  it('gives a change the time that it needs, and says that it may still happen', async () => {
+  it('a membership change has a long timeout, and its error warns that the change may still happen', async () => {
     const address = await hang()
     const limits = endLimits()
     const told = `no answer from ${address} within 150 seconds; what was asked for may still happen`
@@ -124,7 +127,7 @@ describe('atlasctl and a node that hangs', () => {
     expect(limits).toEqual([150_000])
   })
 
-  it('asks all nodes that doctor is told of at once, and names them when none answers', async () => {
+  it('doctor queries all given nodes concurrently, and lists them if none responds', async () => {
     const places = [await hang(), await hang()]
     const limits = endLimits()
     const told = `no answer from ${places.join(', ')}: is a node up there`
@@ -133,11 +136,11 @@ describe('atlasctl and a node that hangs', () => {
   })
 })
 
-describe('atlasctl that is ended while it waits', () => {
+describe('interrupting atlasctl while it waits', () => {
   it.each([
     ['members add node-4 h:2', /^interrupted by SIGINT: the cluster is still adding node-4; .* members remove node-4 /],
     ['members remove node-4', /^interrupted by SIGINT: what was asked for may still happen: see .* status /],
-  ])('says of %s what goes on', async (line, told) => {
+  ])('an interrupted atlasctl %s reports that the change may continue', async (line, told) => {
     const abort = new AbortController()
     const address = await httpNode(() => abort.abort(new Error('interrupted by SIGINT')))
     await expect(runOperatorCommand(command(line, address), abort.signal)).rejects.toThrow(told)

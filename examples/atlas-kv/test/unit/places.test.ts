@@ -17,7 +17,7 @@ describe('Places', () => {
     server.emit('connection', socket)
   }
 
-  it('closes who holds the largest answers until a new one fits in', () => {
+  it('the connections with the largest unsent responses are closed until a new response fits', () => {
     const [server, places] = [new EventEmitter(), new Places(10)]
     places.watch(server as never)
     for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))
@@ -28,7 +28,7 @@ describe('Places', () => {
     expect(closed.splice(0)).toEqual(['large', 'middle'])
   })
 
-  it('takes a place from the address that keeps the server waiting most often', () => {
+  it('when all slots are taken, the oldest connection of the address with the most idle ones is closed', () => {
     const [server, places] = [new EventEmitter(), new Places(3)]
     places.watch(server as never)
     connect(server, 'alone', '10.0.0.1')

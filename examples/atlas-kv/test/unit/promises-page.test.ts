@@ -5,7 +5,7 @@ import { complaintsIn, read } from '../../../../test/unit/docs/named-places.js'
 const page = read('examples/atlas-kv/docs/promises.md')
 const rows = [...page.matchAll(/^\| (?!-|promise|what goes wrong)(.+) \| ([^|]+) \|$/gm)]
 
-it('each promise has a test that exists', () => {
+it('every documented promise names a test that exists', () => {
   expect(rows.length).toBeGreaterThan(30)
   const complaints = rows.flatMap(([, promise, proof = '']) => {
     if (!/^`[^`]+` "[^"]+"/.test(proof)) return [`${promise}: no test is named`]

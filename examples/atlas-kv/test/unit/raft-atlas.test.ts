@@ -34,7 +34,7 @@ async function alone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
 }
 
 describe('RaftAtlas', () => {
-  it('keeps data on one node, also across a restart', async () => {
+  it('a single RaftAtlas node keeps its data across a restart', async () => {
     const dataDir = newDirectory()
     const first = await alone(dataDir)
     await first.set('größe', 'XL')
@@ -49,7 +49,7 @@ describe('RaftAtlas', () => {
     expect(await second.get('größe')).toBeNull()
   })
 
-  it('writes and reads on each of three nodes, one of which ran alone before', async () => {
+  it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', async () => {
     const ports = await freePorts(3)
     const dataDir = newDirectory()
     const before = await create({ dataDir }, { nodeId: 'n0', bindAddr: `127.0.0.1:${ports[0]}` })
@@ -75,7 +75,7 @@ describe('RaftAtlas', () => {
     expect(new Set(nodes.map((node) => node.stats().raft_leader)).size).toBe(1)
   })
 
-  it('lets a key go when its time is over', async () => {
+  it('RaftAtlas expires a key after its ttlMs', async () => {
     const atlas = await alone()
     await atlas.set('k', 'v', { ttlMs: 1 })
     // Log time comes from the entries: a later one is past the expiry.
@@ -90,7 +90,7 @@ describe('RaftAtlas', () => {
     expect(await atlas.get('k')).toBeNull()
   })
 
-  it('refuses what is wrong by the name of the option, or says that nothing was written', async () => {
+  it('RaftAtlas names an invalid option in its error, and rejects an oversized value without writing it', async () => {
     const dataDir = newDirectory()
     await expect(RaftAtlas.create({ dataDir: '' })).rejects.toThrow('dataDir is missing')
     await expect(RaftAtlas.create({ dataDir }, { bindAddr: '7000', electionTimeout: 'soon' })).rejects.toThrow(
@@ -104,7 +104,7 @@ describe('RaftAtlas', () => {
     await expect(atlas.set('k', 'v', { ttlMs: 0.5 })).rejects.toThrow('ttlMs is 0.5: use whole milliseconds above 0')
   })
 
-  it('runs as the README shows it', async () => {
+  it("the README's embedded example runs", async () => {
     const samples = samplesOf('examples/atlas-kv/README.md')
     const [port = 0] = await freePorts(1)
     const sample = join(samples, 'embedded.mjs')
@@ -114,7 +114,7 @@ describe('RaftAtlas', () => {
     expect(code).toBe(0)
   })
 
-  it('closes what it has opened when it cannot start', async () => {
+  it('RaftAtlas.create releases its resources when it fails to start', async () => {
     const dataDir = newDirectory()
     writeFileSync(join(dataDir, 'raft'), 'a file in the place of the log')
     const [port = 0] = await freePorts(1)

@@ -37,13 +37,13 @@ function metricsIn(expression: string): readonly string[] {
 describe('dashboards and alerts', () => {
   const names = metricNames()
 
-  it.each(expressions)('%s asks for metrics that exist', (_, expression) => {
+  it.each(expressions)('%s queries only metrics that exist', (_, expression) => {
     const asked = metricsIn(expression)
     expect(asked.filter((name) => !names.has(name))).toEqual([])
     expect(asked).not.toEqual([])
   })
 
-  it('finds names in expressions, and one that does not exist', () => {
+  it('metricsIn extracts the metric names from an expression, including unknown ones', () => {
     const expression = 'sum by (job) (rate(raft_gone_total{node="n"}[5m])) / on(job) raft_state and up == bool 1'
     expect(metricsIn(expression)).toEqual(['raft_gone_total', 'raft_state', 'up'])
     expect(names.has('raft_gone_total')).toBe(false)
@@ -51,7 +51,7 @@ describe('dashboards and alerts', () => {
 })
 
 describe('dashboards', () => {
-  it('open at /d/ and the names of their files', () => {
+  it("each dashboard's uid matches its file name, so it opens at /d/NAME", () => {
     expect([...dashboards.keys()].sort()).toEqual(['raft-cluster', 'raft-node', 'raft-performance'])
     for (const [name, { uid }] of dashboards) expect(uid).toBe(name)
   })
@@ -64,7 +64,7 @@ describe('docker-compose', () => {
   }
   const nodes = Object.keys(services).filter((name) => name.startsWith('helios-'))
 
-  it('has Prometheus collect from each node, and everybody find the others', () => {
+  it("Prometheus scrapes every compose node, and Grafana's data sources point to compose services", () => {
     const { scrape_configs: jobs } = parse(read('prometheus.yml')) as {
       scrape_configs: { job_name: string; static_configs: { targets: string[] }[] }[]
     }
@@ -79,7 +79,7 @@ describe('docker-compose', () => {
     for (const { url } of datasources) expect(services[new URL(url).hostname]?.profiles).toEqual(['monitoring'])
   })
 
-  it('traces the nodes with the profile, and only then', () => {
+  it('the compose nodes send traces only with the monitoring profile', () => {
     for (const node of nodes) {
       const file = services[node]?.env_file ?? ''
       const given = (profile: string) => parseEnv(read(`../${file.replace('${COMPOSE_PROFILES:-alone}', profile)}`))
@@ -92,7 +92,7 @@ describe('docker-compose', () => {
 })
 
 describe('alerts', () => {
-  it('say what is wrong, what to do, and which page has more', () => {
+  it('every alert has a summary, a fix and a link to an existing docs section', () => {
     for (const { alert, annotations } of rules) {
       const { summary = '', mend = '', page = '' } = annotations
       expect([alert, summary.length > 30, mend.length > 30]).toEqual([alert, true, true])
@@ -104,13 +104,13 @@ describe('alerts', () => {
     }
   })
 
-  it('have a row each in the guide', () => {
+  it('every alert has a row in the monitoring guide', () => {
     const guide = readFileSync(new URL('../../../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
     const rows = [...guide.matchAll(/^\| `((?:Raft|Atlas)\w+)` \|/gm)].map(([, name = '']) => name)
     expect(rows).toEqual(rules.map(({ alert }) => alert))
   })
 
-  it.skipIf(!hasPrometheus('alerts of Atlas KV'))('fire and end, each of them, as their unit tests say', () => {
+  it.skipIf(!hasPrometheus('alerts of Atlas KV'))('every alert fires and resolves in its promtool unit tests', () => {
     const { status, said } = promtool(['test', 'rules', `${MONITORING}alerts.test.yml`])
     expect([status, said]).toEqual([0, expect.stringContaining('SUCCESS')])
     const tests = readFileSync(`${MONITORING}alerts.test.yml`, 'utf8')
