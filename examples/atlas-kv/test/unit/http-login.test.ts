@@ -1,4 +1,4 @@
-// Passwords over HTTP: what is open, what each right opens, and the answers without it.
+// HTTP authentication: which routes are public, what each right allows, and the responses without it.
 import type { Hono } from 'hono'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { accessOf, accessOfUsers } from './access.js'
@@ -7,7 +7,7 @@ import { httpAppOf, SingleNode } from './single-node.js'
 let node: SingleNode
 let app: Hono
 
-/** What the server sees of a connection. */
+/** The connection as the server sees it. */
 const connection = { incoming: { socket: { remoteAddress: '10.0.0.1' } } }
 const basic = (pair: string) => ({ Authorization: `Basic ${Buffer.from(pair).toString('base64')}` })
 

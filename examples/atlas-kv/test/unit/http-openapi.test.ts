@@ -1,4 +1,4 @@
-// The OpenAPI document says what the routes do: it has all of them, and no parameter or condition that they refuse.
+// The OpenAPI document matches the routes: it lists all of them, and no parameter or condition that they reject.
 import { expect, it } from 'vitest'
 import { httpAppOf, SingleNode } from './single-node.js'
 
@@ -11,7 +11,7 @@ const app = httpAppOf(new SingleNode(), () => {})
 const ask = (method: string, path: string, headers: Record<string, string> = {}) =>
   app.request(`http://127.0.0.1:8080${path}`, { method, headers: { Host: 'localhost', ...headers } })
 
-/** Events have no end. */
+/** Returns the response body, or cancels it if it is an endless event stream. */
 async function textOf(response: Response): Promise<string> {
   if (response.headers.get('Content-Type') !== 'text/event-stream') return await response.text()
   await response.body?.cancel()
@@ -35,7 +35,7 @@ it('GET /openapi.json lists exactly the existing routes', async () => {
 
 it('GET /openapi.json lists the parameters and conditional headers that each route supports', async () => {
   const known = (await operations()).flatMap(({ parameters }) => parameters)
-  // Probes take whatever a monitor adds.
+  // Probes accept any parameter that a monitor adds.
   const strict = (await operations()).filter(({ path }) => !['/healthz', '/readyz', '/version'].includes(path))
   for (const { method, path, parameters } of strict) {
     for (const { name, in: place } of known) {
@@ -47,7 +47,7 @@ it('GET /openapi.json lists the parameters and conditional headers that each rou
       )
       const isRefused = /unknown query parameter|has no effect/.test(await textOf(response))
       const isListed = parameters.some((parameter) => parameter.name === name)
-      // A read may be sent with any condition that only saves an answer.
+      // A GET may carry any conditional header that only serves to skip the response body.
       if (isListed || isQuery || method !== 'GET')
         expect([method, path, name, isRefused]).toEqual([method, path, name, !isListed])
     }

@@ -1,4 +1,4 @@
-// The page at `/`: for browsers with the right to read, and for nobody else.
+// The status page at `/` is served only to browsers with the read right.
 import { statusPage } from 'helios-raft/status-page'
 import { describe, expect, it } from 'vitest'
 import { accessOfUsers, OPEN } from './access.js'
@@ -52,7 +52,7 @@ describe('the status page of Atlas KV', () => {
     ])
     expect(refused.text).not.toContain('node-1')
     expect((await ask({ ...BROWSER, ...basic('ann:look') })).status).toBe(200)
-    // For a program nothing has changed: what isn't there needs all rights.
+    // Nothing changes for non-browser clients: an unknown path requires the admin right.
     expect((await ask(basic('ann:look'))).status).toBe(403)
     expect((await ask(basic('default:secret'))).status).toBe(404)
   })

@@ -1,4 +1,4 @@
-// --raft-join: which members it asks, over which protocol, how often, and when it asks nobody.
+// --raft-join: which members the node asks, over which protocol, how often, and when it doesn't ask at all.
 import { createServer as createHttpServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
@@ -17,7 +17,7 @@ async function listen(server: Server): Promise<{ host: string; port: number }> {
   return { host: '127.0.0.1', port: (server.address() as AddressInfo).port }
 }
 
-/** Gives these answers, one after the other. */
+/** Creates a member that returns these responses in order. */
 function httpMember(bodies: string[], answers: (readonly [status: number, body: object])[]): Server {
   return createHttpServer((request, response) => {
     let body = ''

@@ -39,7 +39,7 @@ describe('log time', () => {
     run(set('other', 'v', { expiry: { inMs: 50 } }), now - 3_600_000)
     expect(machine.state.get('k')).toBeNull()
     expect(machine.state.logTime).toBe(now + 60)
-    // Relative times count from log time, so the new key doesn't live an hour shorter or longer either.
+    // Relative times count from log time, so the new key's lifetime isn't off by an hour either.
     expect(machine.state.get('other')?.expireAt).toBe(now + 110)
   })
 

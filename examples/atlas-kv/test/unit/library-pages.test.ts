@@ -9,14 +9,14 @@ import { nodeMetrics } from '../../src/metrics/registry.js'
 const named = (group: string, values: object) =>
   Object.entries(values).map(([name, value]) => [`${group}.${name}`, value] as const)
 
-/** Other than the defaults, by what --help shows for a value. */
+/** Non-default values, keyed by the placeholder that --help shows. */
 const VALUES = new Map([
   ['TIME', '77ms'],
   ['N', '77'],
   ['SIZE', '2mb'],
 ])
 
-/** What a flag sets, in the words of the library. */
+/** Returns what the flags set, under the library's option names. */
 function optionsOf(line: readonly string[]): Readonly<Record<string, unknown>> {
   const options = resolveAtlasOptions(line, {})
   if (typeof options === 'string' || 'text' in options) throw new Error(JSON.stringify(options))

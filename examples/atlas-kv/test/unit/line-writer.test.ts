@@ -1,4 +1,4 @@
-// A terminal that takes nothing holds up nobody, and nothing is left out in silence.
+// A stalled terminal never blocks the process, and dropped lines are always reported.
 import { describe, expect, it } from 'vitest'
 import { lineWriter } from '../../src/log/line-writer.js'
 
@@ -19,7 +19,7 @@ class Output {
     this.#onDrain.push(listener)
   }
 
-  /** Takes all that waits. */
+  /** Consumes all buffered output. */
   drain(): readonly string[] {
     const taken = this.waiting
     this.waiting = []

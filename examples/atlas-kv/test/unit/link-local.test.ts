@@ -1,4 +1,5 @@
-// Link-local addresses of IPv6 have the name of a card. None is dialled here: the connection is replaced by one over loopback.
+// IPv6 link-local addresses include an interface name (zone id). None is really dialled here: the connection is
+// redirected to loopback.
 import { once } from 'node:events'
 import { Agent, createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'

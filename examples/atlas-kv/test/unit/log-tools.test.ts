@@ -1,4 +1,4 @@
-// `atlasctl log verify` and `log dump` on logs of both stores: what they print, and that they say where damage is.
+// `atlasctl log verify` and `log dump` on both stores: their output, and how they locate corruption.
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// What Atlas KV does at its memory limit: it refuses commands that add data, and keeps serving the rest.
+// At its memory limit, Atlas KV rejects commands that add data and keeps serving the rest.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import type { Member } from 'helios-raft'

@@ -68,7 +68,7 @@ describe('GET /metrics', () => {
     const before = await expired()
     await client.call('SET', 'short', '1', 'PX', '1')
     while ((await client.call('EXISTS', 'short')) === 1);
-    // Log time passes with the next entry.
+    // Log time advances with the next entry.
     await client.call('SET', 'c', '4')
     expect((await expired()) - before).toBe(1)
   })

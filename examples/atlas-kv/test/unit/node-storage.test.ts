@@ -1,4 +1,4 @@
-// Which store the log of a node is in: the store that it was begun in, even if the default has changed since.
+// A node's log stays in the store it was created with, even if the default has changed since.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// What atlasctl prints for a node's answers, without an answer, and when it is interrupted while it waits.
+// What atlasctl prints for a node's responses, when there is no response, and when it is interrupted while waiting.
 import { createServer as createHttpServer, type RequestListener } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterEach, describe, expect, it, vi } from 'vitest'
@@ -91,7 +91,7 @@ describe('atlasctl and a node that hangs', () => {
 
   const hang = () => listen(createServer((socket) => socket.on('error', () => {}).resume()))
 
-  /** Time limits are over at once. Returns those that were set, ms. */
+  /** Makes every timeout expire immediately. Returns the requested timeouts, in ms. */
   function endLimits(): readonly number[] {
     const limits: number[] = []
     const limitOf = AbortSignal.timeout.bind(AbortSignal)

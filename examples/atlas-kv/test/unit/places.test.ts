@@ -1,4 +1,4 @@
-// Which connection of HTTP is closed when answers that nobody takes fill the memory, or all places are taken.
+// Which HTTP connection is closed when unread responses fill the memory, or all slots are taken.
 import { EventEmitter } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { Places } from '../../src/http/places.js'

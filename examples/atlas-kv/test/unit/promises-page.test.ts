@@ -1,4 +1,4 @@
-// The page of promises names, for each, tests that exist under exactly these titles.
+// For each promise, the promises page names tests that exist under exactly those titles.
 import { expect, it } from 'vitest'
 import { complaintsIn, read } from '../../../../test/unit/docs/named-places.js'
 

@@ -1,4 +1,4 @@
-// Atlas inside a program: data on every node, without a server.
+// Atlas KV embedded in a program: replicated data without a server.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

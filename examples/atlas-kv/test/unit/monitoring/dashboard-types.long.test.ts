@@ -1,4 +1,4 @@
-// The compiler reads the dashboards as objects of Grafana's types. That takes some seconds.
+// Type-checks the dashboards against Grafana's types, which takes a few seconds.
 import { fileURLToPath } from 'node:url'
 import ts from 'typescript'
 import { expect, it } from 'vitest'
@@ -16,7 +16,7 @@ it("the dashboards type-check against Grafana's types", () => {
   expect(errors).toEqual([[`${folder}wrong.ts`, expect.stringMatching(/'"oreintation"' does not exist/)]])
 })
 
-/** What the compiler says about each file that it refuses. */
+/** Returns the compiler error for each file that has one. */
 function errorsIn(texts: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const options: ts.CompilerOptions = {
     ...{ strict: true, noEmit: true, skipLibCheck: true, types: [], target: ts.ScriptTarget.ES2022 },

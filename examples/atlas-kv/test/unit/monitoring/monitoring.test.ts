@@ -1,4 +1,4 @@
-// Dashboards and alerts against what there is: the metrics, Grafana's types, and the pages that alerts name.
+// Checks dashboards and alerts against what exists: the metrics, Grafana's types, and the pages that alerts link to.
 import { existsSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parseEnv } from 'node:util'
@@ -10,21 +10,21 @@ import { nodeMetrics } from '../../../src/metrics/registry.js'
 import { hasPrometheus, promtool } from '../../support/prometheus-tools.js'
 import { dashboards, expressions, MONITORING, rules } from './files.js'
 
-/** Of Prometheus itself. */
+/** Metrics that Prometheus itself provides. */
 const OWN = ['up', 'ALERTS']
 
 function metricNames(): ReadonlySet<string> {
   const { register } = nodeMetrics('n1')
   addAtlasMetrics(register, { version: '1' } as never)
   const names = register.getMetricsAsArray().flatMap((metric) => {
-    // The type of a metric isn't in its type.
+    // A metric's TypeScript type doesn't expose its metric type.
     const isHistogram = 'buckets' in metric
     return isHistogram ? ['_bucket', '_sum', '_count'].map((ending) => metric.name + ending) : [metric.name]
   })
   return new Set([...names, ...OWN])
 }
 
-/** What is no function, operator, label, text or time. */
+/** Returns the metric names in an expression: everything that isn't a function, operator, label, string or duration. */
 function metricsIn(expression: string): readonly string[] {
   const rest = expression
     .replaceAll(/"[^"]*"|\{[^}]*\}|\[[^\]]*\]/g, ' ')
@@ -121,7 +121,7 @@ describe('alerts', () => {
   })
 })
 
-/** As GitHub makes them. */
+/** Returns a heading's anchor as GitHub generates it. */
 function slugOf(heading: string): string {
   return heading
     .toLowerCase()
