@@ -63,8 +63,16 @@ describe('atlasctl status', () => {
 
 describe('atlasctl against a non-HTTP port', () => {
   it.each([
-    ['answers in its own way', "-ERR unknown command 'GET'\r\n", /what answers there is not HTTP; name the HTTP port/],
-    ['closes without a word', '', /the connection was closed without an answer; is it the HTTP port of a node\?/],
+    [
+      'responds in another protocol',
+      "-ERR unknown command 'GET'\r\n",
+      /what answers there is not HTTP; name the HTTP port/,
+    ],
+    [
+      'closes the connection without responding',
+      '',
+      /the connection was closed without an answer; is it the HTTP port of a node\?/,
+    ],
   ])('atlasctl asks for the HTTP port when the server %s', async (_name, bytes, reason) => {
     const address = await listen(
       createServer((socket) => socket.on('error', () => {}).once('data', () => socket.end(bytes))),
