@@ -38,8 +38,8 @@ function asked(text: string): MembershipChange {
   return { type: type as MembershipChange['type'], members: membersOf(names.join(' ')) }
 }
 
-describe('a change of one fact of a member', () => {
-  it('is a change: of its address, its vote, or anything in its metadata', () => {
+describe('isSameMembers', () => {
+  it('isSameMembers compares address, suffrage and metadata, but not key order, storeId or addedAt', () => {
     const [held] = membersOf('a') as [Member]
     const described = { ...held, metadata: { zone: 'x', rack: '1' } }
     const others: Member[] = [
@@ -60,15 +60,15 @@ describe('a change of one fact of a member', () => {
   })
 })
 
-describe('future voters', () => {
-  it('come in as learners first, by one entry, in the order of all ids (thesis §4.2.1)', () => {
+describe('withNewLearners', () => {
+  it('withNewLearners adds all future voters as learners in one configuration, sorted by id (thesis §4.2.1)', () => {
     const added = withNewLearners(simple('b d'), membersOf('a b c d e?'), 7)
     expect(textOf(added?.members ?? [])).toBe('a?!7 b c?!7 d')
     expect(withNewLearners(simple('b d'), membersOf('b d e?'), 7)).toBeNull()
   })
 })
 
-describe('what a change asks for', () => {
+describe('wantedMembers', () => {
   it.each([
     ['a b c', 'add d', 'a b c d'],
     ['a b c', 'add d?', 'a b c d?'],
@@ -82,7 +82,7 @@ describe('what a change asks for', () => {
     ['a b c', 'remove c', 'a b'],
     ['a b c', 'remove x', 'a b c'],
     ['a b c?!3 d', 'set c d e', 'c!3 d e'],
-  ])('of %s: %s makes %s', (current, change, expected) => {
+  ])('given the members "%s", the change "%s" results in "%s"', (current, change, expected) => {
     const wanted = wantedMembers(simple(current), asked(change))
     expect('members' in wanted ? textOf(wanted.members) : wanted.problem).toBe(expected)
   })
@@ -98,11 +98,11 @@ describe('what a change asks for', () => {
     ['a b', 'set a? b?', 'there is no voter'],
     ['a b', 'set a a', "member 'a' is listed twice"],
     ['a b', 'set', 'there is no voter'],
-  ])('of %s: %s is refused: %s', (current, change, problem) => {
+  ])('given the members "%s", the change "%s" is rejected: %s', (current, change, problem) => {
     expect(wantedMembers(simple(current), asked(change))).toEqual({ problem })
   })
 
-  it('refuses to add a member again at another address, and keeps what was replicated of it', () => {
+  it("wantedMembers rejects re-adding a member at another address, and an update keeps the member's other fields", () => {
     const [held] = membersOf('a')
     const current = simple('a b')
     const moved = { type: 'add', members: [{ ...held!, address: 'z:9' }] } as const
@@ -116,7 +116,7 @@ describe('what a change asks for', () => {
     expect(wantedMembers(known, facts)).toMatchObject({ members: [{ address: 'a:1', metadata: { zone: 'y' } }] })
   })
 
-  it('never makes a configuration that could not be in force, nor lets a client set what the library sets (H48)', () => {
+  it('no sequence of changes yields an invalid configuration or lets a client set addedAt or storeId (H48)', () => {
     const id = fc.constantFrom('a', 'b', 'c', 'd', 'e')
     const member: fc.Arbitrary<Member> = fc.record({
       id,
@@ -151,7 +151,7 @@ describe('what a change asks for', () => {
   })
 })
 
-describe('the way there', () => {
+describe('intermediate configurations', () => {
   it.each([
     ['a b c', 'a b c', 0],
     ['a b c', 'a b c d', 1],
@@ -159,18 +159,18 @@ describe('the way there', () => {
     ['a b c', 'a b c?', 1],
     ['a b c', 'a b d', 2],
     ['a b', 'c d', 4],
-  ])('from %s to %s %d voters differ', (from, to, count) => {
+  ])('votersThatDiffer of "%s" and "%s" is %d', (from, to, count) => {
     expect(votersThatDiffer(membersOf(from), membersOf(to))).toBe(count)
     expect(votersThatDiffer(membersOf(to), membersOf(from))).toBe(count)
   })
 
-  it('brings new voters in as learners, with the index of their entry as session', () => {
+  it("withNewLearners sets each new learner's addedAt to the index of the entry that adds it", () => {
     const learners = withNewLearners(simple('a b c'), membersOf('a d e f?'), 9)
     expect(textOf(learners?.members ?? [])).toBe('a b c d?!9 e?!9')
     expect(withNewLearners(simple('a b c d?'), membersOf('a d'), 9)).toBeNull()
   })
 
-  it('keeps the voters of before, with their addresses, while it is joint (H126)', () => {
+  it('a joint configuration keeps the outgoing voters with their addresses (H126)', () => {
     const current = simple('a b c d?!4')
     const joint = nextConfiguration(current, { wanted: membersOf('d e?'), index: 12, isJoint: true })
     expect(textOf(joint.members)).toBe('d!4 e?!12')
@@ -178,21 +178,24 @@ describe('the way there', () => {
   })
 })
 
-describe('the metadata of a member', () => {
+describe('member metadata', () => {
   const [member] = membersOf('a') as [Member]
   const current = { members: [{ ...member, metadata: { 'helios.disk': 'yes', zone: 'east' } }], votersOutgoing: [] }
 
   it.each([
     [{ rack: '' }, { 'helios.disk': 'yes', rack: '' }],
     [{ 'helios.disk': '', zone: 'west' }, { zone: 'west' }],
-  ])("are replaced by %j, except for the library's names, which an empty text removes", (metadata, expected) => {
-    const { members: wanted } = wantedMembers(current, { type: 'update', members: [{ ...member, metadata }] }) as {
-      members: Member[]
-    }
-    expect(nextConfiguration(current, { wanted, index: 2, isJoint: false }).members[0]?.metadata).toEqual(expected)
-  })
+  ])(
+    "an update with %j replaces a member's metadata, but keeps helios.* keys unless they are set to ''",
+    (metadata, expected) => {
+      const { members: wanted } = wantedMembers(current, { type: 'update', members: [{ ...member, metadata }] }) as {
+        members: Member[]
+      }
+      expect(nextConfiguration(current, { wanted, index: 2, isJoint: false }).members[0]?.metadata).toEqual(expected)
+    },
+  )
 
-  it('come with a new member', () => {
+  it('an added member keeps the metadata that it was given', () => {
     const added = { ...member, id: 'b', address: 'b:1', metadata: { zone: 'west' } }
     expect(wantedMembers(current, { type: 'add', members: [added] })).toEqual({ members: [...current.members, added] })
   })

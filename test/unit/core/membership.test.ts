@@ -5,8 +5,8 @@ import { FORSAKEN_TIMEOUTS } from '../../../src/core/membership.js'
 import { CoreCluster, ofType, type Packet } from '../../support/core-cluster.js'
 import type { SimulatedNode } from '../../support/core-node.js'
 
-describe('a change that leaves too few', () => {
-  it('is refused with words where it makes no sense', () => {
+describe('validating a membership change', () => {
+  it('the leader rejects invalid changes, such as removing the last voter or promoting a non-member', () => {
     const cluster = new CoreCluster({ voters: ['a'], learners: ['b'] })
     const leader = cluster.elect('a')
     for (const [type, id] of [
@@ -21,7 +21,7 @@ describe('a change that leaves too few', () => {
     }
   })
 
-  it('H124: is refused where the configuration could be too large for a member, and nothing else is in its way', () => {
+  it('H124: the leader rejects a change whose configuration could exceed entryBytes, and still accepts later ones', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d', 'e'], entryBytes: 400 })
     const leader = cluster.elect('a')
     leader.change('add', ['d'])
@@ -36,7 +36,7 @@ describe('a change that leaves too few', () => {
     expect(leader.voters).toBe('abc/')
   })
 
-  it('is refused where the voters that are left are not reachable, unless forced', () => {
+  it('the leader rejects a change that would leave no reachable quorum, unless it is forced', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.crash('c')
@@ -47,7 +47,7 @@ describe('a change that leaves too few', () => {
     expect(leader.voters).toBe('ac/')
   })
 
-  it('that asks for what is, is done at once and appends nothing', () => {
+  it('a no-op membership change completes immediately and appends no entry', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], learners: ['d'] })
     const leader = cluster.elect('a')
     for (const [type, id] of [
@@ -64,8 +64,8 @@ describe('a change that leaves too few', () => {
   })
 })
 
-describe('a member that was taken out', () => {
-  it('may come back before it heard that it is out: its acknowledgements count anew, from 0', () => {
+describe('a removed member', () => {
+  it('a member that is re-added before it learns of its removal starts again at matchIndex 0', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     cluster.settle()
@@ -79,8 +79,8 @@ describe('a member that was taken out', () => {
   })
 })
 
-describe('a change that is asked for elsewhere', () => {
-  it('is passed on to the leader, once, and answered with the configuration', () => {
+describe('a membership change requested on a follower', () => {
+  it('a forwarded membership change is applied once, even if the request is duplicated', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     const asking = cluster.node('b')
@@ -101,7 +101,7 @@ describe('a change that is asked for elsewhere', () => {
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
   })
 
-  it('is made for each of the nodes that come and go while one leads, however many there are', () => {
+  it('one leader accepts join requests from 300 short-lived nodes, and changeOrigins stays bounded', () => {
     const cluster = new CoreCluster({ voters: ['a'] })
     const leader = cluster.elect('a')
     const { currentTerm: term } = leader.state
@@ -115,7 +115,7 @@ describe('a change that is asked for elsewhere', () => {
     expect(leader.state.changeOrigins.size).toBeLessThanOrEqual(256)
   })
 
-  it('is asked for again when the request or the answer was lost', () => {
+  it('a follower resends a membership request that was lost', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     const asking = cluster.node('b')
@@ -125,7 +125,7 @@ describe('a change that is asked for elsewhere', () => {
     expect(asking.changes).toMatchObject([{ type: 'done', id }])
   })
 
-  it('is to be asked for again when the leader is another one', () => {
+  it('a forwarded membership change gets a retry result when the leader changes', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     cluster.elect('a')
     const asking = cluster.node('b')
@@ -136,7 +136,7 @@ describe('a change that is asked for elsewhere', () => {
     expect(asking.changes).toEqual([{ type: 'retry', id }])
   })
 
-  it('ends where it still may when whoever asked gave up', () => {
+  it('cancelling a forwarded membership change aborts it on the leader during catch-up', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'], joiners: ['d'] })
     const leader = cluster.elect('a')
     cluster.crash('d')
@@ -151,8 +151,8 @@ describe('a change that is asked for elsewhere', () => {
   })
 })
 
-describe('a leader whose last other member is gone', () => {
-  it('answers the reads that waited for it, and those that come later', () => {
+describe('a leader whose only other member is removed', () => {
+  it('a leader serves pending and later reads after removing its only other voter', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     const first = leader.read()
@@ -167,7 +167,7 @@ describe('a leader whose last other member is gone', () => {
     ])
   })
 
-  it('does not act when it comes after the word that it is given up', () => {
+  it('the leader ignores a membership request that arrives after its cancellation', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
     const leader = cluster.elect('a')
     const asking = cluster.node('b')
@@ -188,7 +188,7 @@ describe('a leader whose last other member is gone', () => {
   })
 })
 
-describe('H19: a member whose disk was wiped, and that was added again', () => {
+describe('H19: a wiped and re-added member', () => {
   /** Its log begins where every log does: with the founder alone, which it was under its old store. */
   const start = (storeId: string): RaftCore => {
     const founder = { id: 'a', address: 'a', suffrage: 'voter', storeId: 'old' } as const
@@ -203,14 +203,14 @@ describe('H19: a member whose disk was wiped, and that was added again', () => {
   it.each([
     ['old', 'candidate'],
     ['new', 'follower'],
-  ])('leads nobody by a configuration that means the store it lost: %s', (storeId, role) => {
+  ])('a sole voter campaigns only if the configuration has its current store id (%s store)', (storeId, role) => {
     const core = start(storeId)
     core.step({ type: 'tick', now: 1_000 })
     expect(core.state.role).toBe(role)
   })
 })
 
-describe('a change that nobody waits for any more', () => {
+describe('a membership change whose requester is gone', () => {
   const TIMEOUT_MS = 100
   const isAcknowledged = ({ from, message }: Packet): boolean =>
     from === 'd' && message.type === 'appendEntriesResponse' && message.outcome === 'success'
@@ -244,7 +244,7 @@ describe('a change that nobody waits for any more', () => {
     return { cluster, leader, asking, id }
   }
 
-  it('ends when the node that asked was not heard for long, and the next one may begin', () => {
+  it('the leader abandons a change after a long silence from its requester, and then accepts the next one', () => {
     const { cluster, leader } = start()
     cluster.crash('b')
     runWithoutCatchingUp(cluster, (FORSAKEN_TIMEOUTS - 2) * TIMEOUT_MS)
@@ -258,7 +258,7 @@ describe('a change that nobody waits for any more', () => {
     expect(leader.state.log.configurations.at(-1)?.configuration.members.map(({ id }) => id)).toEqual(['a', 'b', 'c'])
   })
 
-  it('does not end while that node waits, however long', () => {
+  it('the leader never abandons a change while its requester is still waiting', () => {
     const { cluster, leader, asking, id } = start()
     runWithoutCatchingUp(cluster, 5 * FORSAKEN_TIMEOUTS * TIMEOUT_MS)
     expect(leader.state.change).toMatchObject({ phase: 'catchingUp', origin: 'b', id })
@@ -267,14 +267,14 @@ describe('a change that nobody waits for any more', () => {
     expect(leader.voters).toBe('abcd/')
   })
 
-  it('does not end because the leader stood still', () => {
+  it('the leader does not abandon a change because of its own stall', () => {
     const { leader, id } = start()
     leader.clock += (FORSAKEN_TIMEOUTS + 1) * TIMEOUT_MS
     leader.tick()
     expect(leader.state.change).toMatchObject({ id })
   })
 
-  it('is to be asked for anew when that node was only cut off', () => {
+  it('a requester that was only partitioned gets a retry result for its abandoned change', () => {
     const { cluster, leader, asking, id } = start()
     cluster.cut('b', 'a')
     runWithoutCatchingUp(cluster, (FORSAKEN_TIMEOUTS + 1) * TIMEOUT_MS)
@@ -282,7 +282,7 @@ describe('a change that nobody waits for any more', () => {
     expect(asking.changes.at(-1)).toEqual({ type: 'retry', id })
   })
 
-  it('goes on once it is in the log, whoever is left to hear of it', () => {
+  it('a change that is already in the log completes even if its requester has crashed', () => {
     const { cluster, leader } = start()
     runUntilVoting(cluster, leader)
     const isAnswer = ofType('appendEntriesResponse')
@@ -299,7 +299,7 @@ describe('a change that nobody waits for any more', () => {
     expect(leader.state.change).toBeNull()
   })
 
-  it('makes room at once for what the same node asks for in its next life', () => {
+  it('a new request from a restarted requester immediately replaces its earlier change', () => {
     const { cluster, leader } = start()
     cluster.crash('b')
     cluster.restart('b')
@@ -311,7 +311,7 @@ describe('a change that nobody waits for any more', () => {
     expect(leader.voters).toBe('ab/')
   })
 
-  it('answers nothing that the same node asks for in its next life under the same number', () => {
+  it('the result of a change is not sent to a restarted requester that reuses the request number', () => {
     const { cluster, leader, id: number } = start()
     runUntilVoting(cluster, leader)
     const isAnswer = ofType('appendEntriesResponse')
@@ -330,7 +330,7 @@ describe('a change that nobody waits for any more', () => {
     expect(answer?.message).toMatchObject({ boot: 2, number, outcome: 'pending' })
   })
 
-  it('makes room for the removal of the learner that it waits for, and for nothing else', () => {
+  it('removing the learner that a pending change waits for cancels that change, but other changes are rejected', () => {
     const { cluster, leader, asking, id } = start()
     leader.change('remove', ['c'])
     leader.change('promote', ['d'])
@@ -349,7 +349,7 @@ describe('a change that nobody waits for any more', () => {
     ])
   })
 
-  it('is not called off by a removal when the learner votes already', () => {
+  it('removing a learner does not cancel a pending change once its promotion is in the log', () => {
     const { cluster, leader } = start()
     runUntilVoting(cluster, leader)
     leader.change('remove', ['d'])

@@ -52,12 +52,14 @@ function problemOf(seed: number, rules = RULES): string | null {
 const problemsOf = (count: number, rules = RULES): readonly string[] =>
   Array.from({ length: count }, (_, at) => problemOf(at + 1, rules) ?? []).flat()
 
-describe('one old disk', () => {
-  it(`loses no acknowledged write in ${RUNS} runs`, { timeout: 90_000 + 100 * RUNS }, () => {
+describe('one rolled-back disk', () => {
+  it(`one rolled-back disk loses no acknowledged write in ${RUNS} random runs`, {
+    timeout: 90_000 + 100 * RUNS,
+  }, () => {
     expect(problemsOf(RUNS)).toEqual([])
   })
 
-  it('loses some in most runs without the rule for elections', () => {
+  it('control: without the holdsKnownCommit rule, a rolled-back disk loses writes in most runs', () => {
     const problems = problemsOf(CONTROLS, { ...RULES, holdsKnownCommit: () => true })
     expect(problems.filter((text) => text.includes('leader completeness')).length).toBeGreaterThan(CONTROLS / 2)
   })

@@ -33,14 +33,14 @@ function afterPutBack(rules = RULES): { cluster: CoreCluster; repairs: Repair[] 
   return { cluster, repairs }
 }
 
-describe('a cluster with one old disk', () => {
+describe('a cluster with one rolled-back disk', () => {
   function cutOffLeader(cluster: CoreCluster): void {
     cluster.partition(['a'], ['b', 'c'])
     cluster.restart('b')
     cluster.run(600)
   }
 
-  it('elects nobody without an acknowledged write, and goes on when its holder is back', () => {
+  it('after a disk rollback, no node that lacks an acknowledged write is elected until the node with it returns', () => {
     const { cluster } = afterPutBack()
     cutOffLeader(cluster)
     expect(cluster.up.map(({ state }) => state.currentTerm)).toEqual([1, 1, 1])
@@ -51,12 +51,12 @@ describe('a cluster with one old disk', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('loses that write without the rule', () => {
+  it('control: without the holdsKnownCommit rule, a disk rollback violates leader completeness', () => {
     const { cluster } = afterPutBack({ ...RULES, holdsKnownCommit: () => true })
     expect(() => cutOffLeader(cluster)).toThrow('leader completeness')
   })
 
-  it('repairs it in place, and commits with it after one more node has died', () => {
+  it('the leader repairs a rolled-back follower in place, and commits with it while the third node is down', () => {
     const { cluster, repairs } = afterPutBack()
     cluster.crash('c')
     cluster.restart('b')
@@ -71,7 +71,7 @@ describe('a cluster with one old disk', () => {
   })
 })
 
-describe('a node that was told of a commit that it lacks', () => {
+describe('a node that knows of a committed entry that it lacks', () => {
   /** Holds two entries of term 1. The leader of term 2 has committed up to 5, with an entry of its own. */
   function told(options: { terms?: number[]; voters?: string[]; learners?: string[] } = {}): SoloCore {
     const node = new SoloCore({ terms: [1, 1], ...options })
@@ -84,16 +84,19 @@ describe('a node that was told of a commit that it lacks', () => {
     { lastLogIndex: 9, lastLogTerm: 1, voteGranted: false },
     { lastLogIndex: 5, lastLogTerm: 2, voteGranted: true },
     { lastLogIndex: 6, lastLogTerm: 3, voteGranted: true },
-  ])('answers a log up to $lastLogIndex of term $lastLogTerm with $voteGranted', ({ voteGranted, ...log }) => {
-    const node = told()
-    node.timeOut()
-    node.receive('c', preVote({ term: 4, ...log }))
-    expect(node.last('preVoteResponse').voteGranted).toBe(voteGranted)
-    node.receive('c', requestVote({ term: 4, ...log }))
-    expect(node.last('requestVoteResponse').voteGranted).toBe(voteGranted)
-  })
+  ])(
+    'a node that knows index 5 committed in term 2 grants a log ending at $lastLogIndex, term $lastLogTerm: $voteGranted',
+    ({ voteGranted, ...log }) => {
+      const node = told()
+      node.timeOut()
+      node.receive('c', preVote({ term: 4, ...log }))
+      expect(node.last('preVoteResponse').voteGranted).toBe(voteGranted)
+      node.receive('c', requestVote({ term: 4, ...log }))
+      expect(node.last('requestVoteResponse').voteGranted).toBe(voteGranted)
+    },
+  )
 
-  it('takes no term from a leader that has committed nothing of its own, whose entries may yet be replaced', () => {
+  it("a node does not infer the committed entry's term from a leader that has committed nothing in its own term", () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 2, echoMs: -1 }))
     node.timeOut()
@@ -101,7 +104,7 @@ describe('a node that was told of a commit that it lacks', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('hears it from entries that it refuses, keeps the highest, and ignores a deposed leader', () => {
+  it('knownCommitIndex is learned from rejected AppendEntries too, never decreases, and ignores a deposed leader', () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', append({ term: 2, prevLogIndex: 7, prevLogTerm: 2, leaderCommit: 6 }))
     node.receive('b', heartbeat({ term: 2, leaderCommit: 4 }))
@@ -109,7 +112,7 @@ describe('a node that was told of a commit that it lacks', () => {
     expect(node.state).toMatchObject({ knownCommitIndex: 6, knownCommitFrom: 'b', knownCommitTerm: 0 })
   })
 
-  it('learns the term from a committed entry that it is asked about', () => {
+  it("a node learns the committed entry's term from a prevLogTerm at or below leaderCommit", () => {
     const node = new SoloCore({ terms: [1, 1] })
     node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 2, leaderCommit: 5 }))
     node.timeOut()
@@ -120,14 +123,14 @@ describe('a node that was told of a commit that it lacks', () => {
   it.each([
     { what: 'too short', terms: [1, 2] },
     { what: 'long enough by entries of a deposed leader', terms: [1, 1, 1, 1, 1, 1] },
-  ])('begins no election with a log that is $what, whoever would vote for it or tells it to', ({ terms }) => {
+  ])('a node whose log is $what for the known commit never becomes a candidate, even on TimeoutNow', ({ terms }) => {
     const node = told({ terms })
     node.receive('b', { type: 'timeoutNow', term: 2 })
     node.becomeCandidate()
     expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
   })
 
-  it('does not elect itself, nor hurry, where an outdated configuration makes it the only voter', () => {
+  it('a node that lacks a known commit does not elect itself when an outdated configuration makes it the only voter', () => {
     const node = new SoloCore({ voters: ['a'], learners: ['b'], terms: [1] })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 5 }))
     expect(node.deadline).toBeGreaterThan(node.clock)
@@ -135,7 +138,7 @@ describe('a node that was told of a commit that it lacks', () => {
     expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
   })
 
-  it('campaigns as soon as it has caught up', () => {
+  it('a node can be elected as soon as it has caught up with the known commit', () => {
     const node = told()
     node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 2, 2, 2) }))
     node.becomeLeader()
@@ -143,7 +146,7 @@ describe('a node that was told of a commit that it lacks', () => {
   })
 })
 
-describe('a leader whose peer denies what it acknowledged', () => {
+describe('a leader whose peer denies entries that it acknowledged', () => {
   /** Leads term 2 of five voters, with entries up to 4. Only b has acknowledged them. */
   function leaderOfFive(): SoloCore {
     const leader = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], terms: [1, 1, 1] })
@@ -161,7 +164,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     leader.receive('b', appendResponse({ term: 2, addedAt: sessionOf(leader), ...verdict }))
   }
 
-  it('counts that no more, nor a late copy of it', () => {
+  it('the leader stops counting an acknowledgement that the peer later denies, and ignores late duplicates of it', () => {
     const leader = leaderOfFive()
     deny(leader)
     leader.acknowledge('b', 4, { addedAt: 0 })
@@ -171,7 +174,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.commitIndex).toBe(4)
   })
 
-  it('asks at once for the denied entry, and learns from the refusal what is lost', () => {
+  it('the leader immediately probes a peer that denies an entry, and derives lostEntries from the rejection', () => {
     const leader = leaderOfFive()
     deny(leader)
     expect(leader.last('appendEntries')).toMatchObject({ addedAt: 2 ** 52 + 1, prevLogIndex: 4, entries: [] })
@@ -184,7 +187,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: true })
   })
 
-  it('names no loss where a node of an earlier release only said so while it installed a snapshot', () => {
+  it('the leader reports no lost entries if an older release denied an entry only while installing a snapshot', () => {
     const leader = leaderOfFive()
     deny(leader)
     refuse(leader, 0, 0)
@@ -192,7 +195,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ matchIndex: 4, deniedIndex: 0, lostEntries: null })
   })
 
-  it('names no loss when the peer turns out to hold all that it denied', () => {
+  it('the leader reports no lost entries if the peer turns out to have everything that it denied', () => {
     const leader = leaderOfFive()
     leader.propose('5')
     deny(leader)
@@ -200,7 +203,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toBeNull()
   })
 
-  it('still names the loss after the peer has acknowledged less than it denied', () => {
+  it('the leader still reports lost entries after the peer has acknowledged only part of what it denied', () => {
     const leader = leaderOfFive()
     deny(leader)
     leader.acknowledge('b', 2, { addedAt: sessionOf(leader) })
@@ -208,7 +211,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 3, lastIndex: 4, isRepaired: false })
   })
 
-  it('starts over once for each loss, and never in a session that it had before', () => {
+  it('the leader starts one new replication session per loss, and never reuses a session number', () => {
     const leader = leaderOfFive()
     deny(leader)
     deny(leader)
@@ -219,7 +222,7 @@ describe('a leader whose peer denies what it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 2, matchIndex: 0 })
   })
 
-  describe('after the log was compacted past all that the peer had', () => {
+  describe("after compaction beyond the peer's matchIndex", () => {
     function compacted(): SoloCore {
       const leader = leaderOfFive()
       leader.propose('5', '6')
@@ -232,14 +235,14 @@ describe('a leader whose peer denies what it acknowledged', () => {
       return leader
     }
 
-    it('learns of the loss from its question about the base, and sends the snapshot in the new session', () => {
+    it('the leader detects lost entries from the probe at baseIndex, and sends the snapshot in a new session', () => {
       const leader = compacted()
       refuse(leader, 6, 1)
       const lostEntries = { firstIndex: 2, lastIndex: 4, isRepaired: false }
       expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
     })
 
-    it('takes no denial for a loss while the peer installs the snapshot, as earlier releases send one then', () => {
+    it('the leader ignores a denial during a snapshot transfer, because older releases send one while installing', () => {
       const leader = compacted()
       deny(leader)
       expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
@@ -248,21 +251,21 @@ describe('a leader whose peer denies what it acknowledged', () => {
     it.each([
       { what: 'that may be older than its acknowledgement', index: 4, hintIndex: 1 },
       { what: 'of a peer that only lags', index: 6, hintIndex: 4 },
-    ])('takes no refusal $what for a loss', ({ index, hintIndex }) => {
+    ])('the leader does not report lost entries for a rejection $what', ({ index, hintIndex }) => {
       const leader = compacted()
       refuse(leader, index, hintIndex)
       expect(leader.state.progress.get('b')).toMatchObject({ session: 0, transfer: 1, lostEntries: null })
     })
   })
 
-  it('leaves another store alone: that is a lost disk (H19)', () => {
+  it('the leader does not repair a peer with a different store id, because that is a wiped disk (H19)', () => {
     const leader = leaderOfFive()
     leader.step({ type: 'peerStatus', now: leader.clock, peer: 'b', status: 'up', storeId: 'second' })
     deny(leader)
     expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
   })
 
-  it('gives a machine that was restored with its memory no answer that was meant for a forgotten proposal', () => {
+  it('the leader does not replay a cached proposal response to a machine that was rolled back with its memory', () => {
     const leader = leaderOfFive()
     const forward = (command: string): void => {
       const request = { type: 'proposeRequest', term: 2, boot: 1, number: 1, entryType: 'command' } as const
@@ -277,8 +280,8 @@ describe('a leader whose peer denies what it acknowledged', () => {
   })
 })
 
-describe('a node that has heard the leader of a term', () => {
-  it('gives no other vote in it, also after a restart', () => {
+describe('a node that has heard from the leader of a term', () => {
+  it("a node that has heard from a term's leader votes for no other node in that term, even after a restart", () => {
     const node = new SoloCore({ disk: diskOf([1]) })
     node.receive('b', heartbeat({ term: 2 }))
     node.crash()
@@ -287,13 +290,13 @@ describe('a node that has heard the leader of a term', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(false)
   })
 
-  it('keeps the vote that it gave to the loser', () => {
+  it("a node keeps its vote for the losing candidate when it hears from the term's leader", () => {
     const node = new SoloCore({ currentTerm: 2, votedFor: 'c' })
     node.receive('b', heartbeat({ term: 2 }))
     expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'c' })
   })
 
-  it('answers heartbeats while only that vote is on its way to the disk', () => {
+  it('a node answers heartbeats while its implicit vote for the leader is still being persisted', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.persistence = 'later'
     node.receive('b', heartbeat({ term: 2 }))

@@ -97,7 +97,7 @@ function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], s
 }
 
 describe('Output', () => {
-  it('a batch of events in one Output does what the events do one by one', () => {
+  it('a batch of events merged into one Output has the same effects as the events one by one', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 })
     let merged = 0
     const property = fc.property(arbSchedule(300), sizes, fc.nat(50), (schedule, batches, seed) => {
@@ -117,7 +117,7 @@ describe('Output', () => {
     expect(merged).toBeGreaterThan(1_000)
   })
 
-  it('an event that changes term or role or truncates never lands in an Output that holds something', () => {
+  it('an event that changes the term or role, or truncates the log, is never merged into a non-empty Output', () => {
     // `step` itself asserts it; here every event of random lives goes into one Output that is never handed out before.
     const property = fc.property(arbSchedule(300), fc.nat(50), (schedule, seed) => {
       const core = newCore(seed)
@@ -138,7 +138,7 @@ describe('Output', () => {
     fc.assert(property, { numRuns: 60 })
   })
 
-  it('an own vote that becomes durable and elects, and an append that truncates, stand alone behind what is held', () => {
+  it('a durable vote that wins the election, and a truncating append, each get a new Output', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
     alone.tick()
@@ -162,7 +162,7 @@ describe('Output', () => {
     expect(answered.append).toBeUndefined()
   })
 
-  it('appends merge when contiguous and of one epoch, and never otherwise', () => {
+  it('Output.addEntries merges only contiguous appends of the same epoch', () => {
     const output = new Output()
     output.addEntries(entriesOf(1, 1, 1), 0)
     output.addEntries(entriesOf(3, 1), 0)
@@ -173,14 +173,14 @@ describe('Output', () => {
     expect(() => new Output().addEntries([], 0)).toThrow('an append has entries')
   })
 
-  it('does not keep the array that it was given', () => {
+  it('Output.addEntries does not modify the array that it was given', () => {
     const [output, entries] = [new Output(), entriesOf(1, 1)]
     output.addEntries(entries, 0)
     output.addEntries(entriesOf(2, 1), 0)
     expect(entries).toHaveLength(1)
   })
 
-  it('a later hard state replaces an earlier one, a term never falls', () => {
+  it('Output.setHardState replaces the earlier hard state, and rejects a lower term', () => {
     const output = new Output()
     output.setHardState({ currentTerm: 3, votedFor: null })
     output.setHardState({ currentTerm: 3, votedFor: 'b' })
@@ -188,7 +188,7 @@ describe('Output', () => {
     expect(() => output.setHardState({ currentTerm: 2, votedFor: null })).toThrow('currentTerm never falls')
   })
 
-  it('commitIndex only rises', () => {
+  it('Output.setCommitIndex rejects a lower commit index', () => {
     const output = new Output()
     output.setCommitIndex(4)
     output.setCommitIndex(6)
@@ -196,7 +196,7 @@ describe('Output', () => {
     expect(() => output.setCommitIndex(5)).toThrow('commitIndex never falls')
   })
 
-  it('ranges of one peer join up to the limit; another peer, session, term or a question stands between', () => {
+  it('Output.pushRange merges contiguous ranges up to the limit, but not across peers, sessions, terms or empty probes', () => {
     const range = (first: number, last: number, extra = {}) => {
       const place = { prevLogIndex: first - 1, prevLogTerm: 1, first, last, leaderCommit: first }
       return { type: 'appendRange' as const, term: 1, addedAt: 0, ...place, ...extra }
@@ -218,7 +218,7 @@ describe('Output', () => {
     expect(output.pushRange('c', range(5, 5), 4)).toBe(false)
   })
 
-  it('of the heartbeats to one peer the last one leaves', () => {
+  it('an Output keeps only the last heartbeat to each peer', () => {
     const cluster = new CoreCluster()
     const { core, clock: now } = cluster.elect('a')
     const output = new Output()
@@ -228,14 +228,14 @@ describe('Output', () => {
     expect(beats.map(({ to }) => to).sort()).toEqual(['b', 'c'])
   })
 
-  it('is empty until it asks for something', () => {
+  it('Output.isEmpty is true for a new Output, and after a tick with no effects', () => {
     expect(new Output().isEmpty).toBe(true)
     const cluster = new CoreCluster()
     const { core } = cluster.node('a')
     expect(core?.step({ type: 'tick', now: 1 }).isEmpty).toBe(true)
   })
 
-  it('is not empty when it asks for one thing alone: a driver skips what is empty', () => {
+  it('Output.isEmpty is false if any single field is set, because the driver skips empty Outputs', () => {
     const held = { index: 1, configuration: configurationOf(VOTERS) }
     const single: Partial<Output> = {
       append: { entries: entriesOf(1, 1), epoch: 0 },
@@ -264,7 +264,7 @@ describe('Output', () => {
       expect(Object.assign(new Output(), { [name]: value }).isEmpty, name).toBe(false)
   })
 
-  it('says of what happened twice what holds now', () => {
+  it('Output keeps the highest lease promise and compaction index, and allows only one snapshot decision', () => {
     const output = new Output()
     output.setLeasePromise(50)
     output.setLeasePromise(20)

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { append, entriesOf, heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
-describe('two appends under way', () => {
+describe('two overlapping appends in flight', () => {
   /** Entries 1..3 of term 1, then 2..3 of term 2 over them: two writes, neither durable. */
   function overlapping(): SoloCore {
     const node = new SoloCore({ currentTerm: 1 })
@@ -12,7 +12,7 @@ describe('two appends under way', () => {
     return node
   }
 
-  it('H26: a completion for entries that were overwritten since counts for nothing', () => {
+  it('H26: completing a write whose entries were overwritten does not advance persistedIndex', () => {
     const node = overlapping()
     node.persist(1)
     expect(node.state.persistedIndex).toBe(0)
@@ -22,7 +22,7 @@ describe('two appends under way', () => {
     expect(node.durable.log.map((entry) => entry.term)).toEqual([1, 2, 2])
   })
 
-  it('H26: completions that are told in another order never count an entry that was not written', () => {
+  it('H26: write completions reported out of order never count an unwritten entry as durable', () => {
     const node = overlapping()
     const [first, second] = node.writes
     const tell = (write: typeof first) => {
@@ -35,7 +35,7 @@ describe('two appends under way', () => {
     expect(node.state.persistedIndex).toBe(3)
   })
 
-  it('H26: the ABA case: the same indexes written, overwritten and written again', () => {
+  it('H26: persistedIndex counts only the last write when the same indexes are overwritten twice (ABA)', () => {
     const node = overlapping()
     node.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 3, 3) }))
     expect(node.state.epoch).toBe(2)
@@ -46,7 +46,7 @@ describe('two appends under way', () => {
     expect(node.durable.log.map((entry) => entry.term)).toEqual([1, 3, 3])
   })
 
-  it('a truncation takes back what was durable behind it', () => {
+  it('a truncation lowers persistedIndex to the last remaining entry', () => {
     const node = new SoloCore({ terms: [1, 1, 1], currentTerm: 1 })
     node.persistence = 'later'
     expect(node.state.persistedIndex).toBe(3)
@@ -55,8 +55,8 @@ describe('two appends under way', () => {
   })
 })
 
-describe('what may leave before the disk', () => {
-  it('H26: no acknowledgement, however often the message comes', () => {
+describe('messages sent before a write is durable', () => {
+  it('H26: a follower sends no acknowledgement before the write is durable, even for a duplicate AppendEntries', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     const message = append({ term: 1, entries: entriesOf(1, 1) })
@@ -67,7 +67,7 @@ describe('what may leave before the disk', () => {
     expect(node.sent.map(({ message }) => message.type)).toEqual(['appendEntriesResponse', 'appendEntriesResponse'])
   })
 
-  it('a refusal, and the answer to a heartbeat of the term, which says no more than is durable', () => {
+  it('a follower sends rejections and heartbeat responses during a pending write, reporting only its durable index', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
@@ -79,7 +79,7 @@ describe('what may leave before the disk', () => {
     ])
   })
 
-  it('H1: nothing of a term whose number is not durable, not even the answer to a heartbeat', () => {
+  it('H1: a node sends nothing in a new term until that term is durable, not even a heartbeat response', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', heartbeat({ term: 2 }))
@@ -91,7 +91,7 @@ describe('what may leave before the disk', () => {
     expect(types).toEqual(['heartbeatResponse', 'proposeRequest', 'readIndexRequest'])
   })
 
-  it('H118: a request for votes claims only what is durable', () => {
+  it('H118: a candidate sends RequestVote only when the log that it advertises is durable', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
@@ -104,7 +104,7 @@ describe('what may leave before the disk', () => {
     expect(node.last('requestVote')).toMatchObject({ lastLogIndex: 2, lastLogTerm: 1 })
   })
 
-  it('H118: one voter with learners sends nothing of a term that is not durable', () => {
+  it('H118: a sole voter sends its learners nothing until its term is durable', () => {
     const node = new SoloCore({ voters: ['a'], learners: ['l'] })
     node.persistence = 'later'
     node.tick()
@@ -116,7 +116,7 @@ describe('what may leave before the disk', () => {
     expect(node.state.currentTerm).toBe(1)
   })
 
-  it('H111: a grant that writes nothing waits for the write that an earlier one asked for', () => {
+  it('H111: a repeated vote grant waits for the pending write of the first one', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'
     node.receive('b', requestVote({ term: 2 }))

@@ -29,14 +29,14 @@ function bestValue(quorum: Quorum, values: ReadonlyMap<NodeId, number>): number 
 }
 
 describe('Quorum', () => {
-  it('agrees with counting for every set of supporters of 1 to 7 voters', () => {
+  it('hasQuorum matches a brute-force count for every set of supporters of 1 to 7 voters', () => {
     for (let size = 1; size <= 7; size++) {
       const quorum = { incoming: IDS.slice(0, size), outgoing: [] }
       for (const supporters of subsets(IDS)) expect(hasQuorum(quorum, supporters)).toBe(isQuorum(quorum, supporters))
     }
   })
 
-  it('agrees with counting in both halves of every joint configuration of up to 7 nodes', () => {
+  it('hasQuorum requires a majority in both halves of joint configurations of up to 7 nodes', () => {
     for (const incoming of subsets(IDS)) {
       // Disjoint, overlapping and equal halves of every size, thinned out to keep it quick.
       for (const outgoing of [IDS.slice(0, incoming.size), IDS.slice(-3), IDS.filter((id) => !incoming.has(id))]) {
@@ -51,7 +51,7 @@ describe('Quorum', () => {
     }
   })
 
-  it('finds the largest value that a quorum has reached', () => {
+  it('quorumValue returns the largest value that a quorum has reached', () => {
     const halves = fc.tuple(fc.subarray(IDS, { minLength: 1 }), fc.subarray(IDS))
     const property = fc.property(halves, fc.array(fc.nat(9), { minLength: 7, maxLength: 7 }), (voters, numbers) => {
       const quorum = { incoming: voters[0], outgoing: voters[1] }
@@ -61,7 +61,7 @@ describe('Quorum', () => {
     fc.assert(property, { numRuns: 500 })
   })
 
-  it('H31: any two quorums of a configuration, and of it and the joint one that leaves it, share a voter', () => {
+  it('H31: every quorum of a joint configuration intersects every quorum of the old and of the new configuration', () => {
     const [old, next] = [IDS.slice(0, 3), IDS.slice(3, 6)]
     const joint = { incoming: next, outgoing: old }
     for (const left of subsets(IDS)) {
@@ -74,7 +74,7 @@ describe('Quorum', () => {
     }
   })
 
-  it('H32: an even size needs more than half', () => {
+  it('H32: exactly half of an even number of voters is not a quorum', () => {
     const two = { incoming: ['a', 'b'], outgoing: [] }
     expect(hasQuorum(two, new Set(['a']))).toBe(false)
     const four = { incoming: ['a', 'b', 'c', 'd'], outgoing: [] }
@@ -82,7 +82,7 @@ describe('Quorum', () => {
     expect(hasQuorum(four, new Set(['a', 'b', 'c']))).toBe(true)
   })
 
-  it('is nobody without a configuration, and never counts learners or strangers', () => {
+  it('there is no quorum without a configuration, and learners and non-members never count', () => {
     const nobody = quorumOf(null)
     expect(hasQuorum(nobody, new Set(IDS))).toBe(false)
     expect(quorumValue(nobody, () => 9)).toBe(Number.NEGATIVE_INFINITY)
@@ -92,7 +92,7 @@ describe('Quorum', () => {
     expect(isVoter(quorum, 'c')).toBe(true)
   })
 
-  it('knows when one node is every majority', () => {
+  it('isSoleVoter is true only if the node is the only voter in both halves', () => {
     expect(isSoleVoter({ incoming: ['a'], outgoing: [] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['a'] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['b'] }, 'a')).toBe(false)

@@ -42,7 +42,7 @@ function leavingLeader(): SoloCore {
   return node
 }
 
-describe('an event stands alone', () => {
+describe('RaftCore.standsAlone', () => {
   const preVoteResponse = { type: 'preVoteResponse', term: 2, round: 1, voteGranted: false } as const
   const vote = { type: 'requestVoteResponse', term: 2, voteGranted: true } as const
   const conflict = append({ term: 2, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 2) })
@@ -71,7 +71,7 @@ describe('an event stands alone', () => {
     ['a pre-vote', follower, from(preVoteResponse), true],
     ['a vote', follower, from(vote), true],
     ['a question for its vote in this term', follower, from(requestVote({ term: 2 })), false],
-  ])('%s', (_, nodeOf, event, expected) => {
+  ])('standsAlone correctly decides whether a separate batch is needed for %s', (_, nodeOf, event, expected) => {
     expect(nodeOf().core?.standsAlone(event)).toBe(expected)
   })
 })

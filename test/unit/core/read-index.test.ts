@@ -19,7 +19,7 @@ const answer = (leader: SoloCore, from: string, round: number) =>
   leader.receive(from, heartbeatResponse({ term: leader.state.currentTerm, round, echoMs: leader.clock }))
 
 describe('a linearizable read on the leader', () => {
-  it('H62: is not answered before a quorum answered a heartbeat', () => {
+  it('H62: the leader serves a read only after a quorum has answered a heartbeat', () => {
     const leader = settledLeader()
     const id = leader.read()
     expect(leader.reads).toEqual([])
@@ -27,7 +27,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
-  it('H63: waits for the first committed entry of the term, and gets an index that covers it', () => {
+  it("H63: a read waits until an entry of the leader's term commits, and gets a read index that covers it", () => {
     const leader = new SoloCore({ terms: [1, 1, 2] })
     leader.becomeLeader()
     const id = leader.read()
@@ -41,7 +41,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toEqual([{ type: 'ready', id, readIndex: 4 }])
   })
 
-  it('H64, H121: never joins a round that was sent before it came', () => {
+  it('H64, H121: a read is never confirmed by a heartbeat round that was sent before the read arrived', () => {
     const leader = settledLeader()
     const first = leader.read()
     const { round } = leader.last('heartbeat')
@@ -56,7 +56,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads.map((read) => read.id)).toEqual([first, second])
   })
 
-  it('H64: is not confirmed by learners', () => {
+  it('H64: heartbeat responses from learners do not confirm a read', () => {
     const leader = settledLeader({ learners: ['l', 'm'] })
     leader.read()
     const { round } = leader.last('heartbeat')
@@ -67,7 +67,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(1)
   })
 
-  it('H64: is not confirmed by an answer of another term', () => {
+  it('H64: a heartbeat response from an earlier term does not confirm a read', () => {
     const leader = settledLeader({ terms: [4] })
     leader.read()
     const { round } = leader.last('heartbeat')
@@ -75,7 +75,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toEqual([])
   })
 
-  it('shares a round with all that came meanwhile', () => {
+  it('reads that arrive during a heartbeat round share the next round', () => {
     const leader = settledLeader()
     const ids = [leader.read(), leader.read(), leader.read(), leader.read()]
     const [first, ...rest] = leader.take('heartbeat').map(({ message }) => message.round)
@@ -85,7 +85,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads.map((read) => read.id)).toEqual(ids)
   })
 
-  it('opens its round again with the next heartbeat when the first was lost', () => {
+  it('the next regular heartbeat confirms pending reads if their round was lost', () => {
     const leader = settledLeader()
     leader.read()
     leader.read()
@@ -95,7 +95,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(2)
   })
 
-  it('H65: starts again, with a new id, when the leadership ends', () => {
+  it('H65: a pending read gets a retry result when the leader steps down, and late confirmations are ignored', () => {
     const leader = settledLeader()
     const id = leader.read()
     const { round } = leader.last('heartbeat')
@@ -106,14 +106,14 @@ describe('a linearizable read on the leader', () => {
     expect(leader.reads).toHaveLength(1)
   })
 
-  it('needs nobody but the disk where there is one voter', () => {
+  it('a sole voter serves a read without a heartbeat round', () => {
     const alone = new SoloCore({ voters: ['a'], learners: ['l'] })
     alone.tick()
     const id = alone.read()
     expect(alone.reads).toEqual([{ type: 'ready', id, readIndex: 1 }])
   })
 
-  it('is asked to come again at the bound of waiting reads, and not one before', () => {
+  it('the leader queues MAX_PENDING_READS reads, and asks further ones to retry', () => {
     const leader = settledLeader()
     for (let count = 0; count < MAX_PENDING_READS; count++) leader.read()
     expect(leader.reads).toEqual([])
@@ -130,7 +130,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.state.reads).toHaveLength(MAX_PENDING_READS)
   })
 
-  it('H64: is not confirmed by an answer to a heartbeat of an earlier term and an earlier boot of the leader', () => {
+  it("H64: a read is not confirmed by a response to a heartbeat from the leader's earlier term and boot", () => {
     // Given a leader whose heartbeat of round 1 is delayed on its way to b.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
@@ -166,7 +166,7 @@ describe('a linearizable read on a follower', () => {
     return node
   }
 
-  it('asks the leader of its term, with the nonce of its boot', () => {
+  it('a follower requests a read index from its leader, tagged with its term and boot', () => {
     const node = follower()
     const id = node.read()
     expect(node.sent).toEqual([
@@ -176,7 +176,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'ready', id, readIndex: 7 }])
   })
 
-  it('H66: takes no answer to an earlier boot, to another number, or twice', () => {
+  it('H66: a follower ignores a read index response for an earlier boot or another request, and a duplicate', () => {
     const node = follower()
     const id = node.read()
     const response = { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 7 } as const
@@ -188,7 +188,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it('H65: takes no answer of a term that is over', () => {
+  it('H65: a follower ignores a read index response from an earlier term', () => {
     const node = follower()
     const id = node.read()
     node.receive('c', heartbeat({ term: 3 }))
@@ -197,7 +197,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it('asks again after an election timeout without an answer', () => {
+  it("a follower's read gets a retry result after an election timeout without a response", () => {
     const node = follower()
     const id = node.read()
     node.tick(99)
@@ -206,7 +206,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it('asks again when the asked node does not lead that term', () => {
+  it("a follower's read gets a retry result if the node that it asked is not the leader of that term", () => {
     const node = follower()
     const id = node.read()
     node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: -1 })
@@ -216,13 +216,13 @@ describe('a linearizable read on a follower', () => {
     expect(notLeading.last('readIndexResponse')).toMatchObject({ boot: 3, number: 9, readIndex: -1 })
   })
 
-  it('has no one to ask without a leader', () => {
+  it('a read gets a retry result on a node that knows no leader', () => {
     const node = new SoloCore()
     const id = node.read()
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it('is answered by a round of the leader that began after it was asked, and learns the commit at once', () => {
+  it("a follower's read triggers a new heartbeat round, which also brings it the commit index", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').propose('x')
@@ -235,7 +235,7 @@ describe('a linearizable read on a follower', () => {
     expect(cluster.node('b').state.lastApplied).toBe(2)
   })
 
-  it('gets what was committed before it was asked, whatever is lost, doubled and cut off', () => {
+  it('a read index covers everything committed before the read, under random delays and elections', () => {
     const lives = fc.array(fc.tuple(fc.constantFrom('a', 'b', 'c'), fc.nat(3), fc.boolean()), { maxLength: 60 })
     const holds = fc.property(lives, (steps) => {
       const cluster = new CoreCluster()
@@ -257,7 +257,7 @@ describe('a linearizable read on a follower', () => {
 })
 
 describe('freshness of a local read', () => {
-  it('is unknown until a heartbeat came back with the clock of this boot', () => {
+  it("a follower's freshness is unknown until a heartbeat echoes a timestamp from its current boot", () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.tick(50)
     node.receive('b', heartbeat({ term: 2 }))
@@ -266,7 +266,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(13)
   })
 
-  it('H121: does not grow with the arrival of old heartbeats after a pause', () => {
+  it("H121: an old heartbeat that arrives after a pause does not make a follower's state look fresher", () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.tick(50)
     const old = heartbeat({ term: 2, echoMs: 40, echoBoot: 1, quorumAgeMs: 0 })
@@ -276,7 +276,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(1_010)
   })
 
-  it('takes no echo of a clock of an earlier boot, which may be ahead of this one', () => {
+  it('freshness ignores an echoed timestamp from an earlier boot, whose clock may have been ahead', () => {
     const cluster = new CoreCluster({ clocks: { b: 50_000 } })
     cluster.elect('a')
     cluster.run(60)
@@ -292,7 +292,7 @@ describe('freshness of a local read', () => {
     expect(freshness(cluster.node('b').state, cluster.node('b').clock)).toBeLessThan(100)
   })
 
-  it('counts from when all that the leader had committed is applied here', () => {
+  it("a follower's freshness becomes known once it has applied everything that the leader had committed", () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.applies = 'later'
     node.tick(50)
@@ -304,7 +304,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(15)
   })
 
-  it('H63: is not claimed from a leader that has committed nothing of its own term yet', () => {
+  it("H63: a follower's freshness is unknown while its leader has committed nothing in its own term", () => {
     // Given entry 2, committed and applied on a, of which b and c hold the entry but do not know that it is committed.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.campaign('a')
@@ -330,7 +330,7 @@ describe('freshness of a local read', () => {
     expect(freshness(state, clock)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  it('H121: is not claimed by a leader that knows of no moment at which a quorum followed it, as behind a suspend', () => {
+  it('H121: a leader echoes no timestamp while it has no known quorum contact, such as after a machine suspension', () => {
     const leader = settledLeader({ learners: ['d'] })
     const { currentTerm: term } = leader.state
     const tell = (from: string) => leader.receive(from, heartbeatResponse({ term, sentMs: 500, echoMs: leader.clock }))
@@ -349,7 +349,7 @@ describe('freshness of a local read', () => {
     expect(told()).toMatchObject({ echoMs: 500, quorumAgeMs: 30 })
   })
 
-  it('of a leader is the age of its own quorum contact', () => {
+  it("a leader's freshness is the time since its last confirmed quorum contact", () => {
     const leader = settledLeader()
     expect(freshness(leader.state, leader.clock)).toBe(Number.POSITIVE_INFINITY)
     leader.receive('b', heartbeatResponse({ term: leader.state.currentTerm, echoMs: leader.clock - 5 }))
@@ -358,8 +358,8 @@ describe('freshness of a local read', () => {
   })
 })
 
-describe('a read and the apply', () => {
-  it('H67: the read index may be ahead of what is applied here, and says so', () => {
+describe('the read index and lastApplied', () => {
+  it("H67: a follower reports the leader's read index even if it is ahead of its own lastApplied", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: [] }))
     const id = node.read()
@@ -369,8 +369,8 @@ describe('a read and the apply', () => {
   })
 })
 
-describe('a read that was passed on', () => {
-  it('is asked for again when its request was lost, though heartbeats go on and put off other ticks', () => {
+describe('a forwarded read', () => {
+  it('a forwarded read whose request was lost gets a retry result, even while heartbeats keep arriving', () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     const id = cluster.read('b')

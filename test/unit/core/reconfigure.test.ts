@@ -23,7 +23,7 @@ function leader(): SoloCore {
 }
 
 describe('a follower', () => {
-  it('does not campaign for a silence that was none before', () => {
+  it("lowering electionTimeoutMs restarts a follower's timer instead of triggering an immediate election", () => {
     const node = follower()
     node.tick(90)
     reconfigure(node, 20, 5)
@@ -37,7 +37,7 @@ describe('a follower', () => {
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('drops an old deadline that would end before the next heartbeat of the new timings', () => {
+  it("raising electionTimeoutMs replaces a follower's earlier election deadline", () => {
     const node = follower()
     node.tick(90)
     reconfigure(node, 1_000, 300)
@@ -48,7 +48,7 @@ describe('a follower', () => {
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('asks for its next tick by the new timeout', () => {
+  it('a reconfigured follower schedules its next tick by the new election timeout', () => {
     const node = follower()
     reconfigure(node, 1_000, 300)
     expect(node.deadline).toBe(node.clock + 500)
@@ -56,7 +56,7 @@ describe('a follower', () => {
     expect(node.deadline).toBe(node.clock + 10)
   })
 
-  it('refuses to replace its leader for as long as the new timeout says', () => {
+  it('a reconfigured follower stays sticky to its leader for the new election timeout', () => {
     const grants = (electionTimeoutMs: number): boolean => {
       const node = follower()
       reconfigure(node, electionTimeoutMs, 5)
@@ -69,7 +69,7 @@ describe('a follower', () => {
     expect(grants(50)).toBe(true)
   })
 
-  it('is not disturbed by what changes no timing', () => {
+  it("reconfiguring only the limits leaves a follower's election timer unchanged", () => {
     const node = follower()
     node.tick(40)
     const { electionDeadline, prng } = node.state
@@ -79,7 +79,7 @@ describe('a follower', () => {
 })
 
 describe('a leader', () => {
-  it('is not deposed at once by a shorter timeout: its peers have a whole one', () => {
+  it('lowering electionTimeoutMs gives the leader a full new timeout to hear from its quorum', () => {
     const node = leader()
     node.tick(90)
     reconfigure(node, 30, 10)
@@ -89,7 +89,7 @@ describe('a leader', () => {
     expect(node.state.role).toBe('follower')
   })
 
-  it('lets its next heartbeat leave after the new interval at the latest', () => {
+  it('a reconfigured leader sends its next heartbeat within the new interval at the latest', () => {
     const node = leader()
     reconfigure(node, 1_000, 300)
     const early = node.state.heartbeatDeadline
@@ -105,7 +105,7 @@ describe('a leader', () => {
     expect(node.take('heartbeat')).toHaveLength(2)
   })
 
-  it('is bound by the new bounds of what it sends', () => {
+  it('a reconfigured leader applies the new appendEntries and inflightMessages limits', () => {
     const node = leader()
     reconfigure(node, 100, 30, { appendEntries: 2, inflightMessages: 2 })
     for (const peer of ['b', 'c']) node.acknowledge(peer, 1)
@@ -117,7 +117,7 @@ describe('a leader', () => {
 })
 
 describe('reconfigure', () => {
-  it('changes nothing of the log, of the term or of the vote, and writes nothing', () => {
+  it('reconfigure leaves the log, term and vote unchanged, and writes nothing', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1) }))
     const { log, currentTerm, votedFor, commitIndex } = structuredClone(node.state)
@@ -126,7 +126,7 @@ describe('reconfigure', () => {
     expect(node.state).toMatchObject({ log, currentTerm, votedFor, commitIndex })
   })
 
-  it('is an event like any other: the same events make the same core again', () => {
+  it('replaying the same events, including reconfigure, produces the same state', () => {
     const events: CoreEvent[] = [
       { type: 'tick', now: 10 },
       { type: 'reconfigure', now: 20, electionTimeoutMs: 40, heartbeatIntervalMs: 10, ...BOUNDS },
@@ -151,11 +151,14 @@ describe('reconfigure', () => {
     [Number.NaN, 10, BOUNDS, 'timings are above 0'],
     [100, 10, { ...BOUNDS, appendEntries: 0 }, 'at least one entry and one message may be sent'],
     [100, 10, { ...BOUNDS, inflightMessages: 0 }, 'at least one entry and one message may be sent'],
-  ])('stops a core that is told nonsense: %s, %s, %o: %s', (electionTimeoutMs, heartbeatIntervalMs, bounds, why) => {
-    expect(() => reconfigure(new SoloCore(), electionTimeoutMs, heartbeatIntervalMs, bounds)).toThrow(why)
-  })
+  ])(
+    'reconfigure with timeout %s, heartbeat %s and limits %o fails the assertion "%s"',
+    (electionTimeoutMs, heartbeatIntervalMs, bounds, why) => {
+      expect(() => reconfigure(new SoloCore(), electionTimeoutMs, heartbeatIntervalMs, bounds)).toThrow(why)
+    },
+  )
 
-  it('takes the smallest bounds: one entry in one message', () => {
+  it('reconfigure accepts appendEntries and inflightMessages of 1', () => {
     const node = new SoloCore()
     reconfigure(node, 100, 10, { ...BOUNDS, appendEntries: 1, inflightMessages: 1 })
     expect(node.state.role).toBe('follower')

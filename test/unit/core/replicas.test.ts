@@ -4,8 +4,8 @@ import { heartbeat, SoloCore } from '../../support/solo-core.js'
 
 const ask = (node: SoloCore, index: number) => node.step({ type: 'replicas', now: node.clock, id: 7, index }).replicas
 
-describe('the replicas of an entry', () => {
-  it('are counted by the leader: voters alone, itself too, and only what is durable', () => {
+describe('the replica count of an entry', () => {
+  it("the leader's replica count includes only voters, itself among them, that have the entry durably", () => {
     const node = new SoloCore({ voters: ['a', 'b', 'c'], learners: ['l'] })
     node.becomeLeader()
     node.persistence = 'later'
@@ -19,7 +19,7 @@ describe('the replicas of an entry', () => {
     expect(ask(node, 3)).toEqual([{ id: 7, count: 0 }])
   })
 
-  it('are asked of the leader elsewhere, whose answer comes back; where none is known nothing happens', () => {
+  it('a follower forwards a replica count request to the leader, and does nothing if it knows no leader', () => {
     const node = new SoloCore({ currentTerm: 1 })
     expect(ask(node, 2)).toEqual([])
     expect(node.sent).toEqual([])
@@ -34,7 +34,7 @@ describe('the replicas of an entry', () => {
     expect(node.receive('b', { ...answer, boot: 0 }).replicas).toEqual([])
   })
 
-  it('are told by the leader of that term, and by nobody else', () => {
+  it("only the leader of the request's term answers a replicasRequest", () => {
     const question = { type: 'replicasRequest', term: 1, boot: 3, number: 7, index: 1 } as const
     const node = new SoloCore()
     node.becomeLeader()

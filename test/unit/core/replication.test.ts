@@ -33,7 +33,7 @@ const appendsTo = (leader: SoloCore, peer: string): AppendEntries[] =>
     .map((sent) => sent.message)
 
 describe('probe', () => {
-  it('sends one append at a time until one fits, then a window', () => {
+  it('the leader sends one probe at a time, and switches to replicate once one is accepted', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.propose('x')
     leader.propose('y')
@@ -43,7 +43,7 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 3, entries: [{ index: 4 }, { index: 5 }] }])
   })
 
-  it('H29: is made again after a heartbeat interval without an answer, not before', () => {
+  it('H29: the leader resends an unanswered probe after a heartbeat interval, and not before', () => {
     const leader = leaderOf()
     leader.tick(29)
     leader.receive('b', heartbeatResponse({ term: 1 }))
@@ -53,14 +53,14 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 0, entries: [{ index: 1 }] }])
   })
 
-  it('goes on from where it was, not from the first entry, when the connection flaps', () => {
+  it('probing resumes at nextIndex, not at the first entry, when the connection flaps', () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.peerStatus('b', 'closed')
     leader.peerStatus('b', 'up')
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 5, entries: [{ index: 6 }] }])
   })
 
-  it('goes on from where it was when the peer is busy', () => {
+  it('probing resumes at nextIndex after a busy response', () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.receive('b', appendResponse({ term: 3, outcome: 'busy', index: 5 }))
     expect(appendsTo(leader, 'b')).toEqual([])
@@ -69,7 +69,7 @@ describe('probe', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 5, entries: [{ index: 6 }] }])
   })
 
-  it('H24: takes no refusal of a probe that is over', () => {
+  it('H24: the leader ignores a rejection of an earlier probe', () => {
     const leader = leaderOf({ terms: [1, 1, 1, 2, 2] })
     leader.receive('b', appendResponse({ term: 3, outcome: 'mismatch', index: 5, hintIndex: 3, hintTerm: 1 }))
     expect(progressOf(leader, 'b').nextIndex).toBe(4)
@@ -86,7 +86,7 @@ describe('replicate', () => {
     return leader
   }
 
-  it('sends before earlier ones are answered, up to the window and no further', () => {
+  it('the leader pipelines up to inflightMessages appends without waiting for responses', () => {
     for (const inflightMessages of [1, 2, 3]) {
       const leader = streaming({ inflightMessages })
       for (let count = 0; count < 5; count++) leader.propose('x')
@@ -96,13 +96,13 @@ describe('replicate', () => {
     }
   })
 
-  it('puts at most appendEntries into one range', () => {
+  it('the leader puts at most appendEntries entries into one message', () => {
     const leader = streaming({ appendEntries: 3 })
     leader.propose('1', '2', '3', '4', '5', '6', '7')
     expect(appendsTo(leader, 'b').map(({ entries }) => entries.length)).toEqual([3, 3, 1])
   })
 
-  it('H29: a window full of lost messages is reopened by the answer to a heartbeat', () => {
+  it('H29: a heartbeat response recovers an in-flight window that is full of lost messages', () => {
     const leader = streaming({ inflightMessages: 2 })
     for (let count = 0; count < 4; count++) leader.propose('x')
     leader.tick(30)
@@ -114,7 +114,7 @@ describe('replicate', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 1 }])
   })
 
-  it('H24: an old acknowledgement moves matchIndex nowhere, and one of another term counts for nothing', () => {
+  it('H24: a stale acknowledgement or one from another term does not change matchIndex', () => {
     const leader = streaming()
     leader.propose('x')
     leader.propose('y')
@@ -126,7 +126,7 @@ describe('replicate', () => {
     expect(progressOf(leader, 'c').matchIndex).toBe(0)
   })
 
-  it('an answer of another replication session changes nothing', () => {
+  it('the leader ignores responses from another replication session', () => {
     const leader = streaming()
     leader.propose('x')
     const before = structuredClone(progressOf(leader, 'b'))
@@ -137,14 +137,14 @@ describe('replicate', () => {
     expect(progressOf(leader, 'b')).toEqual(before)
   })
 
-  it('an acknowledgement beyond its own log counts for nothing', () => {
+  it('the leader ignores an acknowledgement beyond its own log', () => {
     const leader = streaming()
     leader.acknowledge('b', 99)
     expect(progressOf(leader, 'b').matchIndex).toBe(1)
     expect(leader.state.commitIndex).toBe(1)
   })
 
-  it('goes back to probe when the connection goes down, from what is known to match', () => {
+  it('the leader falls back to probing from matchIndex when the connection resets', () => {
     const leader = streaming()
     leader.propose('x')
     leader.propose('y')
@@ -156,7 +156,7 @@ describe('replicate', () => {
     expect(appendsTo(leader, 'b')).toMatchObject([{ prevLogIndex: 1, entries: [{ index: 2 }, { index: 3 }] }])
   })
 
-  it('asks again for what the driver dropped, after the next heartbeat', () => {
+  it('the leader resends entries that the driver dropped, after the next heartbeat response', () => {
     const leader = streaming()
     for (const command of ['x', 'y', 'z']) leader.propose(command)
     leader.sent = []
@@ -169,7 +169,7 @@ describe('replicate', () => {
 })
 
 describe('heartbeats', () => {
-  it('H129: carry matchIndex, never nextIndex - 1, so that one which overtakes appends is no conflict', () => {
+  it('H129: a heartbeat carries matchIndex, not nextIndex - 1, so overtaking an append causes no conflict', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.acknowledge('b', 3)
     leader.propose('x')
@@ -180,7 +180,7 @@ describe('heartbeats', () => {
     expect(beats.find((sent) => sent.to === 'c')?.message).toMatchObject({ prevLogIndex: 0, prevLogTerm: 0 })
   })
 
-  it('move no index, unless the answer denies what was acknowledged', () => {
+  it('a heartbeat response that denies no acknowledged entry leaves matchIndex and nextIndex unchanged', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.acknowledge('b', 3)
     for (const index of [0, 3, 4]) {
@@ -190,8 +190,8 @@ describe('heartbeats', () => {
   })
 })
 
-describe('an answer to a leader of the past', () => {
-  it('tells it the new term, and judges nothing in it (H10)', () => {
+describe('a response to a stale leader', () => {
+  it('the rejection of a stale AppendEntries carries the new term, and cannot change progress in that term (H10)', () => {
     const follower = new SoloCore({ terms: [1, 1], currentTerm: 4 })
     follower.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
     const answer = follower.last('appendEntriesResponse')
@@ -211,7 +211,7 @@ describe('backtracking', () => {
     fc.array(fc.nat(5), { maxLength: 16 }).map((terms) => terms.map((term) => low + 2 * term).sort((x, y) => x - y))
   const logs = fc.tuple(fc.array(fc.constant(1), { maxLength: 8 }), rising(2), rising(3))
 
-  it('H28: meets in at most one probe for each term of either log', () => {
+  it('H28: backtracking takes about one probe per distinct term in the two logs', () => {
     const property = fc.property(logs, ([prefix, left, right]) => {
       const [ours, theirs] = [
         [...prefix, ...left],
@@ -239,7 +239,7 @@ describe('backtracking', () => {
 })
 
 describe("the leader's own log", () => {
-  it('leaves for the followers before it is durable here, and counts here only when it is', () => {
+  it('the leader sends an entry before it is durable locally, but counts its own copy only afterwards', () => {
     const leader = leaderOf({ voters: ['a', 'b'] })
     leader.acknowledge('b', 1)
     leader.persistence = 'later'
@@ -252,7 +252,7 @@ describe("the leader's own log", () => {
     expect(leader.state.commitIndex).toBe(2)
   })
 
-  it('a commit may leave the leader out, but nothing is applied before it is durable here', () => {
+  it("an entry can commit without the leader's own disk, but the leader applies it only once it is durable", () => {
     const leader = leaderOf()
     leader.acknowledge('b', 1)
     leader.persistence = 'later'
@@ -264,7 +264,7 @@ describe("the leader's own log", () => {
     expect(leader.state.lastApplied).toBe(2)
   })
 
-  it('a follower over its budget takes nothing and says so; what it holds already costs nothing', () => {
+  it("a follower responds 'busy' to entries beyond its byte budget, but entries that it already has cost nothing", () => {
     const follower = new SoloCore({ currentTerm: 1 })
     const entries = entriesOf(1, 1, 1)
     const sizeBytes = entries.reduce((sum, entry) => sum + entry.data.length, 0)
@@ -280,7 +280,7 @@ describe("the leader's own log", () => {
     expect(follower.last('appendEntriesResponse')).toMatchObject({ outcome: 'success', index: 2 })
   })
 
-  it('forwarded commands beyond the budget are refused as overloaded', () => {
+  it("the leader rejects forwarded commands beyond its byte budget as 'overloaded'", () => {
     const leader = leaderOf()
     const command = new Uint8Array(10)
     leader.budgetBytes = 19
@@ -291,14 +291,14 @@ describe("the leader's own log", () => {
     expect(leader.last('proposeResponse').refusal).toBeNull()
   })
 
-  it('H102: works at terms beyond 32 bits', () => {
+  it('H102: election and commit work with terms beyond 32 bits', () => {
     const node = new SoloCore({ terms: [2 ** 40], currentTerm: 2 ** 40 })
     node.becomeLeader()
     node.acknowledge('b', 2)
     expect(node.state).toMatchObject({ currentTerm: 2 ** 40 + 1, commitIndex: 2 })
   })
 
-  it('H127: entries of a duplicate append do not move log time back', () => {
+  it('H127: a duplicate AppendEntries does not move log time backwards', () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('x')
     const packet = cluster.network.find(both(ofType('appendEntries'), to('b')))

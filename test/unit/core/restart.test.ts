@@ -24,21 +24,21 @@ describe('after a restart', () => {
   const start = (more: Partial<RestoredState> = {}) =>
     new RaftCore({ ...new SoloCore().options, boot: 2 }, { ...restored, ...more }, 0).state
 
-  it('the configuration of the snapshot counts, and of the log only those after it', () => {
+  it("a restarted core uses the snapshot's configuration and only the log's configurations after it", () => {
     expect(start().log.configurations.map(({ index }) => index)).toEqual([5, 8])
     expect(start().quorum.incoming).toEqual(['a', 'b', 'c', 'd'])
   })
 
-  it('without one, all of the log count', () => {
+  it('a restarted core without a snapshot configuration uses all configurations in the log', () => {
     expect(start({ configuration: null }).log.configurations.map(({ index }) => index)).toEqual([2, 5, 8])
     expect(start({ configuration: null, configurationEntries: undefined }).log.configurations).toEqual([])
   })
 
-  it('nobody waits for anything', () => {
+  it('a restarted core has no pending reads or membership changes', () => {
     expect(start()).toMatchObject({ reads: [], forwardedReads: new Map(), forwardedChange: null, change: null })
   })
 
-  it('log time goes on from the newest entry, whatever the clock of the new process says', () => {
+  it("after a restart, log time continues from the latest entry, regardless of the new process's monotonic clock", () => {
     const node = new SoloCore({ voters: ['a'] })
     node.receive('b', append({ term: 1, entries: [{ ...entriesOf(1, 1)[0]!, timestamp: 900 }] }))
     node.start(500_000)
@@ -48,8 +48,8 @@ describe('after a restart', () => {
   })
 })
 
-describe('a node that learned who the members are only now', () => {
-  it('knows of none again when the next leader takes that entry back (H43)', () => {
+describe('a joining node with its first configuration', () => {
+  it('a joining node loses its only configuration when the next leader truncates that entry (H43)', () => {
     const node = new CoreCluster({ joiners: ['d'] }).node('d')
     node.receive('a', append({ term: 1, entries: [entryOf(1, 1, configurationOf(['a', 'd']))] }))
     expect(node.voters).toBe('ad/')
@@ -57,7 +57,7 @@ describe('a node that learned who the members are only now', () => {
     expect(node.voters).toBe('/')
   })
 
-  it('does not campaign as a learner, although it is not settled yet that it is one', () => {
+  it('a joining learner does not campaign, even while the configuration that adds it is uncommitted', () => {
     const node = new CoreCluster({ joiners: ['d'] }).node('d')
     const [before, after] = [configurationOf(['a']), configurationOf(['a'], ['d'])]
     node.receive('a', append({ term: 1, entries: [entryOf(1, 1, before), entryOf(2, 1, after)] }))
@@ -67,7 +67,7 @@ describe('a node that learned who the members are only now', () => {
 })
 
 describe('a follower', () => {
-  it('puts its own election off for its leader and for a vote, and not for a later term alone (H15)', () => {
+  it('a follower does not reset its election timer merely because it sees a higher term (H15)', () => {
     const node = new SoloCore()
     node.receive('b', heartbeat({ term: 1 }))
     const { electionDeadline } = node.state

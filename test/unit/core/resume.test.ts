@@ -38,7 +38,7 @@ const grant: CoreEvent = {
 }
 
 describe('RaftCore.resume', () => {
-  it('goes on as the core would have gone on whose state it was given', () => {
+  it('a resumed core behaves exactly like the core whose state it was given', () => {
     const core = new RaftCore(options, restored, 0)
     core.step({ type: 'tick', now: 60 })
     core.step({ type: 'tick', now: 150 })
@@ -52,7 +52,7 @@ describe('RaftCore.resume', () => {
     expect(resumed.state).toEqual(core.state)
   })
 
-  it('takes the state as it is: no timer is drawn anew, nothing is forgotten', () => {
+  it('RaftCore.resume uses the given state unchanged, without resetting any timer', () => {
     const { state } = new RaftCore(options, restored, 0)
     const copy = structuredClone(state)
     const resumed = RaftCore.resume(options, state)
@@ -60,7 +60,7 @@ describe('RaftCore.resume', () => {
     expect(state).toEqual(copy)
   })
 
-  it('refuses a state that breaks an invariant', () => {
+  it('RaftCore.resume rejects a state that violates an invariant', () => {
     const { state } = new RaftCore(options, restored, 0)
     expect(() => RaftCore.resume(options, { ...state, commitIndex: 9 })).toThrow(/commitIndex 9/)
   })

@@ -14,7 +14,7 @@ const shapes = fc.record({
 })
 
 describe('random schedules', () => {
-  it('keep every rule of figure 3 and every promise of a message, and end in progress', () => {
+  it('random schedules violate no safety property of figure 3, and the healed cluster makes progress', () => {
     const life = fc.property(shapes, arbSchedule(400), (shape, schedule) => {
       const cluster = new CoreCluster(shape)
       for (const step of schedule) play(cluster, step)
@@ -31,7 +31,7 @@ describe('random schedules', () => {
     fc.assert(life, { numRuns: 150 })
   })
 
-  it('H13, H14: with a minority broken for ever, one-way links too, there is progress under one stable leader', () => {
+  it('H13, H14: the cluster commits under a stable leader while a minority has permanently broken or one-way links', () => {
     const cuts = fc.array(fc.tuple(fc.nat(4), fc.nat(4)), { maxLength: 8 })
     const life = fc.property(shapes, arbSchedule(200), fc.nat(4), cuts, (shape, schedule, first, links) => {
       const cluster = new CoreCluster(shape)

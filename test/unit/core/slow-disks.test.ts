@@ -27,13 +27,13 @@ function lateCandidate(voters: readonly NodeId[]): SoloCore {
 }
 
 describe('a candidate whose election timed out', () => {
-  it('leads by the votes that come late, in the term that they are for', () => {
+  it('a candidate whose election timed out still wins that term when late votes arrive', () => {
     const core = lateCandidate(['a', 'b', 'c'])
     vote(core, 'b')
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
-  it('counts the early and the late votes of the term together, and pre-votes never as votes (H4)', () => {
+  it('a candidate adds up early and late votes of its term, but never counts pre-votes as votes (H4)', () => {
     const core = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'] })
     core.tick(200)
     preVotes(core, 'b', 'c')
@@ -45,7 +45,7 @@ describe('a candidate whose election timed out', () => {
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 1 })
   })
 
-  it('forgets the votes of the term when it stands for the next one', () => {
+  it('a candidate discards the votes of a term when it campaigns in the next one', () => {
     const core = lateCandidate(['a', 'b', 'c', 'd', 'e'])
     vote(core, 'b')
     preVotes(core, 'd', 'e')
@@ -57,7 +57,7 @@ describe('a candidate whose election timed out', () => {
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 2 })
   })
 
-  it('counts no votes of a candidacy before its restart: it may have led that term, and lost entries of it', () => {
+  it('a restarted node ignores votes from a candidacy before the restart, because it may have led that term', () => {
     const core = new SoloCore({ voters: ['a', 'b', 'c'], currentTerm: 4, votedFor: 'a' })
     core.timeOut()
     expect(core.state).toMatchObject({ role: 'preCandidate', currentTerm: 4, votedFor: 'a' })
@@ -66,7 +66,7 @@ describe('a candidate whose election timed out', () => {
     expect(core.state).toMatchObject({ role: 'preCandidate', currentTerm: 4 })
   })
 
-  it('never leads a term twice, however many vote for it late', () => {
+  it('a node never becomes leader twice in one term, however many late votes arrive', () => {
     const core = lateCandidate(['a', 'b', 'c', 'd', 'e'])
     for (const id of ['b', 'c']) vote(core, id)
     expect(core.state).toMatchObject({ role: 'leader', currentTerm: 1 })
@@ -79,7 +79,7 @@ describe('a candidate whose election timed out', () => {
 })
 
 describe('a voter whose vote is not durable yet', () => {
-  it('refuses pre-votes until it is, and then agrees again', () => {
+  it('a voter rejects pre-votes while its vote is being persisted, and grants them afterwards', () => {
     const core = new SoloCore()
     const ask = (term: number): boolean | undefined => {
       core.receive('c', { type: 'preVote', term, round: 1, lastLogIndex: 0, lastLogTerm: 0 })
@@ -95,7 +95,7 @@ describe('a voter whose vote is not durable yet', () => {
 
 describe('a cluster', () => {
   it.each([1, 2, 3, 4, 5])(
-    'elects a leader although each write takes ten election timeouts, seed %d (H125)',
+    'a cluster elects a leader even if each write takes ten election timeouts, seed %d (H125)',
     (seed) => {
       const cluster = new CoreCluster({ seed })
       for (const node of cluster.nodes.values()) node.persistence = 'later'

@@ -44,7 +44,7 @@ function failAndWait(node: SoloCore, stepMs = 10, boot = 1): number {
 }
 
 describe('a peer that needs a snapshot', () => {
-  it('is sent the newest one as soon as it is heard, once', () => {
+  it('the leader starts a single snapshot transfer as soon as a peer turns out to need one', () => {
     const node = leader()
     const { sendSnapshots } = node.receive('b', BEHIND)
     expect(sendSnapshots).toEqual([{ to: 'b', term: 4, addedAt: 0, transfer: 1 }])
@@ -53,14 +53,14 @@ describe('a peer that needs a snapshot', () => {
     expect(hears(node, 'b').sendSnapshots).toEqual([])
   })
 
-  it('gets no entries meanwhile', () => {
+  it('the leader sends a peer no entries during a snapshot transfer', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.propose('x')
     expect(node.take('appendEntries').filter(({ to }) => to === 'b')).toEqual([])
   })
 
-  it('has its answers told to the sender, and is live by them', () => {
+  it('responses to the current snapshot transfer are passed to the driver and count as contact with the peer', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.tick(40)
@@ -71,7 +71,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.receive('b', answer({ addedAt: 2 })).snapshotAnswers).toEqual([])
   })
 
-  it('gets what follows when it has installed it, and counts for what is committed', () => {
+  it('after a peer installs a snapshot, it gets the following entries and counts toward commits', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.propose('x')
@@ -83,14 +83,14 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.commitIndex).toBe(7)
   })
 
-  it('that installed one of which the answer was lost shows it by the next append that it takes', () => {
+  it('a successful append ends a snapshot transfer whose final response was lost', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.acknowledge('b', 5)
     expect(node.state.progress.get('b')).toMatchObject({ state: 'replicate', transfer: 0 })
   })
 
-  it('needs another one when the log was compacted beyond it meanwhile, and goes on with it at once', () => {
+  it('the leader immediately sends another snapshot if the installed one is older than its baseIndex', () => {
     const node = leader()
     node.receive('b', BEHIND)
     const output = node.receive('b', answer({ outcome: 'installed', index: 4 }))
@@ -100,7 +100,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.receive('b', answer({ outcome: 'installed', index: 4 })).sendSnapshots).toEqual([])
   })
 
-  it('is sent another one after a pause when it refused, or the driver could not send it (H57)', () => {
+  it('the leader retries a snapshot after a pause if the peer refused it or the driver could not send it (H57)', () => {
     for (const fail of ['refused', 'unsent'] as const) {
       const node = leader()
       node.receive('b', BEHIND)
@@ -119,21 +119,21 @@ describe('a peer that needs a snapshot', () => {
     }
   })
 
-  it('waits twice as long after each failure in a row, up to a minute (H57)', () => {
+  it('the pause between failed snapshot transfers doubles each time, up to a minute (H57)', () => {
     const node = leader()
     node.receive('b', BEHIND)
     const pauses = Array.from({ length: 12 }, () => failAndWait(node))
     expect(pauses).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 12_800, 25_600, 51_200, 60_000, 60_000])
   })
 
-  it('waits an election timeout where that is longer than a minute', () => {
+  it('the pause between failed snapshot transfers is the election timeout if that exceeds a minute', () => {
     const node = new SoloCore({ disk: BASE, electionTimeoutMs: 70_000 })
     node.becomeLeader()
     node.receive('b', BEHIND)
     expect([failAndWait(node, 7000), failAndWait(node, 7000)]).toEqual([70_000, 70_000])
   })
 
-  it('is not made to wait longer for having been away', () => {
+  it('a snapshot transfer that ends because the peer is unreachable does not increase the backoff', () => {
     const node = leader()
     node.receive('b', BEHIND)
     failAndWait(node)
@@ -145,7 +145,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')?.transferAt).toBeLessThanOrEqual(node.clock + 100)
   })
 
-  it('has its failures forgotten when it installed one, and when it is another process', () => {
+  it('the snapshot backoff resets when the peer installs a snapshot or restarts', () => {
     const installed = leader()
     installed.receive('b', BEHIND)
     for (let failure = 0; failure < 3; failure++) failAndWait(installed)
@@ -164,7 +164,7 @@ describe('a peer that needs a snapshot', () => {
     expect(failAndWait(restarted, 10, 2)).toBe(100)
   })
 
-  it('ignores what is said of an earlier transfer', () => {
+  it('the leader ignores failures reported for another snapshot transfer or an unknown peer', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.receive('b', answer({ outcome: 'refused', transfer: 9 }))
@@ -173,7 +173,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')?.transfer).toBe(1)
   })
 
-  it('that is away is sent nothing, and another one when it is heard again', () => {
+  it('the leader abandons a snapshot transfer to an unresponsive peer, and starts another when the peer responds', () => {
     const node = leader()
     node.receive('b', BEHIND)
     for (let at = 0; at < 120; at += 30) {
@@ -187,7 +187,7 @@ describe('a peer that needs a snapshot', () => {
     expect(hears(node, 'b').sendSnapshots).toMatchObject([{ to: 'b', transfer: 2 }])
   })
 
-  it('keeps its transfer across a connection that is made anew', () => {
+  it('a snapshot transfer survives a reconnect', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.peerStatus('b', 'closed')
@@ -195,7 +195,7 @@ describe('a peer that needs a snapshot', () => {
     expect(node.state.progress.get('b')).toMatchObject({ state: 'snapshot', transfer: 1 })
   })
 
-  it('has the entries behind its snapshot kept until it is there (H58)', () => {
+  it('the leader retains the entries after a snapshot in transfer until the peer has caught up (H58)', () => {
     const node = leader()
     node.receive('b', BEHIND)
     node.propose('x', 'y')

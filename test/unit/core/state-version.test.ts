@@ -27,8 +27,8 @@ function round(leader: SoloCore, versions: Readonly<Record<string, number>>): vo
 
 const inForce = ({ state }: SoloCore): number => state.log.configurations.at(-1)?.configuration.stateVersion ?? 1
 
-describe('the next version of the state machine', () => {
-  it('comes when every member can apply it', () => {
+describe('activating the next state machine version', () => {
+  it('the leader activates the next state machine version once every member supports it', () => {
     const leader = newLeader()
     round(leader, { b: 2, c: 1 })
     expect(inForce(leader)).toBe(1)
@@ -36,7 +36,7 @@ describe('the next version of the state machine', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('waits for a member that holds it back since it was asked first', () => {
+  it('the leader does not activate a version that a member supported earlier but has since withdrawn', () => {
     const leader = newLeader()
     round(leader, { b: 2, c: 1 })
     round(leader, { b: 1, c: 2 })
@@ -44,7 +44,7 @@ describe('the next version of the state machine', () => {
   })
 
   it.each(['a heartbeat', 'the question'])(
-    'does not come by what a member said before a restart, once its next life answered %s',
+    'a version that a member reported before a restart is ignored once its new boot has answered %s',
     (answered) => {
       const leader = newLeader()
       const says = (peer: string, boot: number, version: number): void => {
@@ -65,7 +65,7 @@ describe('the next version of the state machine', () => {
     },
   )
 
-  it('comes while reads never pause', () => {
+  it('the leader activates the next state machine version even under continuous reads', () => {
     const leader = newLeader()
     for (let passed = 0; passed < 3 * HEARTBEAT_MS; passed += 10) {
       leader.read()
@@ -80,14 +80,14 @@ describe('the next version of the state machine', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('H124: finds room in every configuration that was let in', () => {
+  it('H124: largestConfigurationBytes reserves space for the state version', () => {
     const member = { id: 'a', address: 'a', suffrage: 'voter', storeId: 's'.repeat(32), addedAt: 1 } as const
     const configuration = { members: [member], votersOutgoing: [] }
     const raised = encodeConfiguration({ ...configuration, stateVersion: 2 })
     expect(largestConfigurationBytes(configuration)).toBe(raised.length)
   })
 
-  it('is not sent to a member that was removed and has yet to hear of it', () => {
+  it('the leader delays a new version until a removed member that lacks it has received its removal', () => {
     const leader = newLeader()
     leader.change('remove', ['c'])
     leader.acknowledge('b', 2)
@@ -99,7 +99,7 @@ describe('the next version of the state machine', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('stays in force when the members change', () => {
+  it('the active state machine version carries over a membership change', () => {
     const leader = newLeader()
     round(leader, { b: 2, c: 2 })
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
@@ -110,8 +110,8 @@ describe('the next version of the state machine', () => {
   })
 })
 
-describe('a member that is asked which versions it can apply', () => {
-  it('tells the leader of its term the newest, and the first where it knows of none', () => {
+describe('a member that receives a stateVersionRequest', () => {
+  it('a member reports its highest supported version, 1 by default, and ignores a request from an earlier term', () => {
     const question = { type: 'stateVersionRequest', term: 1, addedAt: 4 } as const
     for (const [stateVersion, version] of [
       [3, 3],

@@ -28,8 +28,8 @@ function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c'
 
 const told = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
 
-describe('a leader whose disk takes too long', () => {
-  it('hands over to a voter that holds durably what itself does not (H87)', () => {
+describe('a leader with a stalled disk', () => {
+  it('a leader with a stalled disk transfers leadership to a voter that has more durable entries (H87)', () => {
     const leader = writingLeader()
     leader.acknowledge('c', 2)
     pass(leader, LIMIT_MS)
@@ -39,7 +39,7 @@ describe('a leader whose disk takes too long', () => {
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'c' }])
   })
 
-  it('stays while nobody is ahead of it, and hands over with the next heartbeat after somebody is', () => {
+  it('a leader with a stalled disk stays until a voter is ahead of it, and then transfers at the next heartbeat', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 1)
     pass(leader, LIMIT_MS)
@@ -51,7 +51,7 @@ describe('a leader whose disk takes too long', () => {
     expect(told(leader)).toEqual(['b'])
   })
 
-  it('stays where the others are no quorum without it: its own vote would wait for that disk', () => {
+  it('a leader with a stalled disk stays if the others are not a quorum, because its own vote would need that disk', () => {
     const leader = writingLeader()
     leader.acknowledge('b', 2)
     pass(leader, LIMIT_MS, ['b'])
@@ -63,7 +63,7 @@ describe('a leader whose disk takes too long', () => {
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'b' }])
   })
 
-  it.each([[['a']], [['a', 'b']]])('stays where the voters are %j', (voters) => {
+  it.each([[['a']], [['a', 'b']]])('a leader with a stalled disk starts no transfer if the voters are %j', (voters) => {
     const leader = writingLeader({ voters, learners: ['d'] })
     for (const peer of ['b', 'd']) if (leader.state.progress.has(peer)) leader.acknowledge(peer, 2)
     pass(leader, LIMIT_MS, ['b', 'd'])
@@ -73,7 +73,7 @@ describe('a leader whose disk takes too long', () => {
     expect(leader.state.role).toBe('leader')
   })
 
-  it('goes on when a disk that recovers overtakes the others, and hands over if that comes too late', () => {
+  it('a leader whose disk recovers in time starts no transfer, and resumes after a transfer that times out', () => {
     const inTime = writingLeader()
     inTime.persist()
     for (const peer of ['b', 'c']) inTime.acknowledge(peer, 2)
@@ -94,7 +94,7 @@ describe('a leader whose disk takes too long', () => {
     expect(late.state.log.lastIndex).toBe(3)
   })
 
-  it('leaves a transfer alone that is under way already', () => {
+  it('a disk stall does not interrupt a leadership transfer that is already in progress', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
     const id = leader.transfer('c')
@@ -103,7 +103,7 @@ describe('a leader whose disk takes too long', () => {
   })
 })
 
-describe('the next hand-over', () => {
+describe('repeated transfers because of a stalled disk', () => {
   /** When each was begun, ms after the write. */
   function handOvers(limitMs: number, untilMs: number): { readonly at: number[]; readonly to: (string | undefined)[] } {
     const leader = writingLeader()
@@ -126,7 +126,7 @@ describe('the next hand-over', () => {
     return { at, to }
   }
 
-  it('waits twice as long each time, and tells another voter', () => {
+  it('a leader with a stalled disk doubles its wait between transfers, and alternates between targets', () => {
     const { at, to } = handOvers(LIMIT_MS, 40 * LIMIT_MS)
     const waits = at.map((time, index) => time - (at[index - 1] ?? 0))
     expect(waits).toHaveLength(5)
@@ -143,11 +143,11 @@ describe('the next hand-over', () => {
     [MAX_STALL_PATIENCE_MS / 2, MAX_STALL_PATIENCE_MS],
     [MAX_STALL_PATIENCE_MS / 2 + 1, MAX_STALL_PATIENCE_MS],
     [2 * MAX_STALL_PATIENCE_MS, 2 * MAX_STALL_PATIENCE_MS],
-  ])('waits a minute at most, or as long as the limit says: after %d ms %d', (patienceMs, next) => {
+  ])('nextStallPatience(%d) is %d: it doubles up to a minute, but never decreases', (patienceMs, next) => {
     expect(RULES.nextStallPatience(patienceMs)).toBe(next)
   })
 
-  it('is the first one again when no write was late for ten times as long: at the bound, and before it', () => {
+  it('the disk stall backoff resets after exactly ten times its length without a slow write', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
     stallStorage(leader, LIMIT_MS)
@@ -165,7 +165,7 @@ describe('the next hand-over', () => {
   })
 })
 
-describe('a node that does not lead', () => {
+describe('a non-leader with a stalled disk', () => {
   function writingFollower(): SoloCore {
     const node = new SoloCore()
     node.persistence = 'later'
@@ -173,7 +173,7 @@ describe('a node that does not lead', () => {
     return node
   }
 
-  it('does not campaign while a write takes too long, and does when that has ended', () => {
+  it('a follower does not campaign while its disk is stalled, but does once the write completes', () => {
     const node = writingFollower()
     stallStorage(node, LIMIT_MS)
     node.tick(1_000)
@@ -183,7 +183,7 @@ describe('a node that does not lead', () => {
     expect(node.state.role).toBe('preCandidate')
   })
 
-  it('makes no candidacy of pre-votes that come meanwhile', () => {
+  it('a pre-candidate with a stalled disk does not become a candidate on granted pre-votes', () => {
     const node = writingFollower()
     node.timeOut()
     const { preVoteRound: round } = node.state
@@ -192,7 +192,7 @@ describe('a node that does not lead', () => {
     expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 1 })
   })
 
-  it('does not take over when it is told to: its vote would wait behind that write', () => {
+  it('a follower with a stalled disk ignores TimeoutNow, because its vote would wait for the stalled write', () => {
     const node = writingFollower()
     stallStorage(node, LIMIT_MS)
     node.receive('b', { type: 'timeoutNow', term: 1 })
@@ -232,7 +232,7 @@ describe('a cluster', () => {
     }
   }
 
-  it('has another leader soon after the disk of its leader hangs for ever, and commits again (H87)', () => {
+  it("the cluster gets a new leader and commits again soon after the leader's disk hangs (H87)", () => {
     const cluster = new CoreCluster()
     cluster.elect('a')
     cluster.node('a').persistence = 'later'
@@ -251,7 +251,7 @@ describe('a cluster', () => {
     expect(cluster.node('a').state.lastApplied).toBe(commitIndex + 1)
   })
 
-  it.each([1, 2, 3, 4, 5])('keeps a leader although every disk takes too long, seed %d (H125)', (seed) => {
+  it.each([1, 2, 3, 4, 5])('the cluster keeps a stable leader when every disk is slow, seed %d (H125)', (seed) => {
     const cluster = new CoreCluster({ seed })
     const random = { prng: seed }
     const nextMs = (): number => LIMIT_MS * (0.5 + 3 * nextRandom(random))

@@ -50,19 +50,22 @@ class Leader extends SoloCore {
   }
 }
 
-describe('a peer counts as cut off from entries', () => {
+describe('peersWithoutEntries', () => {
   it.each([
     [199, [], []],
     [200, ['b', 'c'], ['b']],
-  ])('by a loss after %i ms without an acknowledgement: %j', (ms, cutOff, successors) => {
-    const leader = new Leader().getStuck()
-    leader.hear(ms)
-    leader.lose()
-    leader.hear(10)
-    expect([leader.cutOff, leader.successors]).toEqual([cutOff, successors])
-  })
+  ])(
+    'when connections close after %i ms without an acknowledgement, the peers cut off from entries are %j',
+    (ms, cutOff, successors) => {
+      const leader = new Leader().getStuck()
+      leader.hear(ms)
+      leader.lose()
+      leader.hear(10)
+      expect([leader.cutOff, leader.successors]).toEqual([cutOff, successors])
+    },
+  )
 
-  it('not if it has all entries, or was silent meanwhile', () => {
+  it('a peer does not count as cut off from entries if it has them all, or also missed heartbeats', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.hear(300, ['b'])
@@ -70,7 +73,7 @@ describe('a peer counts as cut off from entries', () => {
     expect(leader.cutOff).toEqual([])
   })
 
-  it('not if it needs a snapshot', () => {
+  it('a peer that needs a snapshot does not count as cut off from entries', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.step({
@@ -90,7 +93,7 @@ describe('a peer counts as cut off from entries', () => {
     ['acknowledges an entry', (leader) => leader.acknowledge('c', 2)],
     ['says that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
     ['has restarted', (leader) => leader.answer(['c'], 2)],
-  ])('only until it %s', (_, happen) => {
+  ])('a peer stops counting as cut off from entries when it %s', (_, happen) => {
     const leader = new Leader().getStuck()
     leader.hear(200)
     leader.lose(['c'])
@@ -102,14 +105,17 @@ describe('a peer counts as cut off from entries', () => {
   it.each([
     [1, ['c']],
     [2, []],
-  ])('by a refusal only if it shows that nothing new arrived: the peer holds %i', (hintIndex, cutOff) => {
-    const leader = new Leader()
-    leader.propose('2', '3')
-    leader.hear(250)
-    leader.acknowledge('c', 3, { outcome: 'mismatch', hintIndex, hintTerm: 1 })
-    leader.answer(['c'])
-    expect(leader.cutOff).toEqual(cutOff)
-  })
+  ])(
+    'a rejection marks a peer as cut off only if it shows that no new entry arrived (hintIndex %i)',
+    (hintIndex, cutOff) => {
+      const leader = new Leader()
+      leader.propose('2', '3')
+      leader.hear(250)
+      leader.acknowledge('c', 3, { outcome: 'mismatch', hintIndex, hintTerm: 1 })
+      leader.answer(['c'])
+      expect(leader.cutOff).toEqual(cutOff)
+    },
+  )
 })
 
 describe('a leader that cannot commit', () => {
@@ -119,13 +125,13 @@ describe('a leader that cannot commit', () => {
     leader.hear(10)
   }
 
-  it('hands over to another voter when the first did not take over', () => {
+  it('a leader whose entries are lost tries another voter if the first transfer fails', () => {
     const leader = new Leader().getStuck()
     for (const _ of [1, 2]) escapeAgain(leader)
     expect(leader.successors).toEqual(['b', 'c'])
   })
 
-  it('hands over to the only voter with the longest log each time, and never to a learner', () => {
+  it('a leader whose entries are lost always transfers to the voter with the longest log, never to a learner', () => {
     const leader = new Leader({ learners: ['d'] })
     leader.propose('2', '3')
     leader.acknowledge('c', 2)
@@ -134,7 +140,7 @@ describe('a leader that cannot commit', () => {
     expect(leader.successors).toEqual(['c', 'c'])
   })
 
-  it('waits four times as long before the second hand-over', () => {
+  it('a leader whose entries are lost waits four times as long before its second transfer', () => {
     const leader = new Leader().getStuck()
     escapeAgain(leader)
     leader.hear(790)
@@ -143,7 +149,7 @@ describe('a leader that cannot commit', () => {
     expect(leader.successors).toHaveLength(2)
   })
 
-  it('does not interrupt a transfer that was asked for', () => {
+  it('a leader whose entries are lost does not interrupt a requested transfer', () => {
     const leader = new Leader().getStuck()
     leader.hear(200)
     leader.lose()
@@ -153,7 +159,7 @@ describe('a leader that cannot commit', () => {
   })
 })
 
-describe('a follower whose forward has no answer', () => {
+describe('a follower with an unanswered forwarded proposal', () => {
   function forwarded(): SoloCore {
     const node = new SoloCore()
     node.tick(20)
@@ -167,7 +173,7 @@ describe('a follower whose forward has no answer', () => {
     return node.take('unansweredForward').map(({ message }) => message.sizeBytes)
   }
 
-  it('reports the first large one, once, after an election timeout', () => {
+  it('a follower reports its first unanswered large forwarded proposal once, after an election timeout', () => {
     const node = forwarded()
     node.propose('x'.repeat(999))
     node.receive('b', {
@@ -182,19 +188,19 @@ describe('a follower whose forward has no answer', () => {
     expect([99, 1, 50].map((ms) => reportsAfter(node, ms))).toEqual([[], [256], []])
   })
 
-  it('does not report it to the leader of a later term', () => {
+  it('a follower does not report an unanswered forwarded proposal to the leader of a later term', () => {
     const node = forwarded()
     expect([reportsAfter(node, 50), reportsAfter(node, 50, 2)]).toEqual([[], []])
   })
 })
 
-describe('a leader that hears of a lost forward', () => {
+describe('a leader that receives unansweredForward', () => {
   const report = (leader: Leader, from = 'b', term = 1): number => {
     leader.receive(from, { type: 'unansweredForward', term, sizeBytes: 300 })
     return leader.state.log.lastIndex - 1
   }
 
-  it('tests its links once in five seconds', () => {
+  it('unansweredForward makes the leader test its links at most once every five seconds', () => {
     const leader = new Leader()
     const tests = [1, 4_999, 1].map((ms) => {
       leader.hear(ms)
@@ -203,7 +209,7 @@ describe('a leader that hears of a lost forward', () => {
     expect(tests).toEqual([1, 1, 2])
   })
 
-  it('ignores a stranger and an earlier term, and all reports during a transfer', () => {
+  it('the leader ignores unansweredForward from a non-member, from an earlier term, and during a transfer', () => {
     const leader = new Leader()
     expect([report(leader, 'x'), report(leader, 'b', 0)]).toEqual([0, 0])
     leader.transfer('c')

@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest'
 import { nextRandom } from '../../../src/core/prng.js'
 import { heartbeat, SoloCore } from '../../support/solo-core.js'
 
-describe('the generator', () => {
-  it('gives the same numbers for the same seed, and others for another', () => {
+describe('nextRandom', () => {
+  it('nextRandom gives the same sequence for the same seed, and a different one for another seed', () => {
     const draw = (seed: number) => {
       const holder = { prng: seed }
       return Array.from({ length: 8 }, () => nextRandom(holder))
@@ -13,7 +13,7 @@ describe('the generator', () => {
     expect(draw(7)).not.toEqual(draw(8))
   })
 
-  it('spreads evenly over [0, 1)', () => {
+  it('nextRandom is uniformly distributed over [0, 1)', () => {
     const holder = { prng: 1 }
     const buckets = new Array<number>(16).fill(0)
     for (let count = 0; count < 16_000; count++) {
@@ -25,7 +25,7 @@ describe('the generator', () => {
     for (const count of buckets) expect(Math.abs(count - 1_000)).toBeLessThan(150)
   })
 
-  it('keeps its state in 32 bits', () => {
+  it('nextRandom keeps its state within 32 bits', () => {
     const holder = { prng: 0xffff_ffff }
     for (let count = 0; count < 100; count++) {
       nextRandom(holder)
@@ -35,7 +35,7 @@ describe('the generator', () => {
 })
 
 describe('election timeouts', () => {
-  it('H8: are drawn from [t, 2t), anew at every reset, all over the range', () => {
+  it('H8: every timer reset draws a new election timeout from the whole range [t, 2t)', () => {
     const node = new SoloCore({ currentTerm: 1 })
     const timeouts = Array.from({ length: 500 }, () => {
       node.receive('b', heartbeat({ term: 1 }))
@@ -48,7 +48,7 @@ describe('election timeouts', () => {
     expect(new Set(timeouts).size).toBeGreaterThan(490)
   })
 
-  it('H8: of different nodes rarely fall together', () => {
+  it('H8: the election timeouts of different nodes rarely fall within 5 ms of each other', () => {
     const timeouts = Array.from({ length: 200 }, (_, seed) => new SoloCore({ seed }).state.electionDeadline)
     let close = 0
     for (let at = 0; at + 1 < timeouts.length; at += 2) {
@@ -58,7 +58,7 @@ describe('election timeouts', () => {
     expect(close).toBeLessThan(25)
   })
 
-  it('a tick is asked for at least twice a timeout, so that a stall can be told from quiet', () => {
+  it('the core requests a tick at least twice per election timeout, so that it can tell a stall from idleness', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 1 }))
     expect(node.deadline).toBe(node.clock + 50)
@@ -69,13 +69,13 @@ describe('election timeouts', () => {
     expect(learner.deadline).toBe(learner.clock + 50)
   })
 
-  it('of a leader ask for the next heartbeat', () => {
+  it('a leader requests its next tick for the next heartbeat', () => {
     const node = new SoloCore()
     node.becomeLeader()
     expect(node.deadline).toBe(node.clock + 30)
   })
 
-  it('a candidate waits for its disk before it counts its timeout', () => {
+  it("a candidate's election timer starts only when its vote is durable", () => {
     const node = new SoloCore()
     node.persistence = 'later'
     node.becomeCandidate()
