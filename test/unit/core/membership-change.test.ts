@@ -1,4 +1,4 @@
-// What a change makes of a configuration, as tables (§6, thesis §4.3, H48).
+// Table tests of the configuration that results from each membership change (§6, thesis §4.3, H48).
 import fc from 'fast-check'
 import {
   type Configuration,
@@ -15,7 +15,10 @@ import {
   withNewLearners,
 } from '../../../src/core/membership-change.js'
 
-/** `a b c? d!2`: ids, learners with a `?`, `!` and the index of the entry that added them. */
+/**
+ * Parses members such as `a b c? d!2`: `?` marks a learner, and `!` precedes the index of the entry that added the
+ * member.
+ */
 function membersOf(text: string): Member[] {
   return text
     .split(' ')

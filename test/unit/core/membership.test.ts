@@ -1,4 +1,5 @@
-// What the paper leaves to the implementer: which changes make sense, and how one gets to the leader and its answer back.
+// Membership details that the paper leaves to the implementer: which changes are valid, and how a change is forwarded
+// to the leader and answered.
 import { RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { FORSAKEN_TIMEOUTS } from '../../../src/core/membership.js'
@@ -92,7 +93,7 @@ describe('a membership change requested on a follower', () => {
     expect(asking.changes.at(-1)).toMatchObject({ type: 'done', id })
     expect(leader.voters).toBe('abcd/')
     const { lastIndex } = leader.state.log
-    // A copy that comes when the member is gone again brings it back no more.
+    // A duplicate that arrives after the member was removed must not add it again.
     leader.change('remove', ['d'])
     cluster.settle()
     cluster.duplicate(request)
@@ -181,7 +182,7 @@ describe('a leader whose only other member is removed', () => {
     cluster.duplicate(request)
     cluster.settle()
     expect(leader.voters).toBe('abc/')
-    // What is asked for next is another matter.
+    // A new request is not affected by the cancellation.
     asking.change('remove', ['c'])
     cluster.settle()
     expect(leader.voters).toBe('ab/')
@@ -189,7 +190,7 @@ describe('a leader whose only other member is removed', () => {
 })
 
 describe('H19: a wiped and re-added member', () => {
-  /** Its log begins where every log does: with the founder alone, which it was under its old store. */
+  /** Starts node a on the log's first configuration, which lists it as the only voter with its old store id. */
   const start = (storeId: string): RaftCore => {
     const founder = { id: 'a', address: 'a', suffrage: 'voter', storeId: 'old' } as const
     const configuration = { index: 1, configuration: { members: [founder], votersOutgoing: [] } }
@@ -215,7 +216,7 @@ describe('a membership change whose requester is gone', () => {
   const isAcknowledged = ({ from, message }: Packet): boolean =>
     from === 'd' && message.type === 'appendEntriesResponse' && message.outcome === 'success'
 
-  /** Time passes, and d is heard and never further. */
+  /** Advances time while d stays responsive but never catches up. */
   function runWithoutCatchingUp(cluster: CoreCluster, ms: number): void {
     for (let passed = 0; passed < ms; passed += 10) {
       cluster.advance(10)
@@ -224,7 +225,7 @@ describe('a membership change whose requester is gone', () => {
     }
   }
 
-  /** d catches up, and the configuration in which it votes is appended and no more. */
+  /** Runs until d has caught up and the configuration that makes it a voter is appended, but not committed. */
   function runUntilVoting(cluster: CoreCluster, leader: SimulatedNode): void {
     while (leader.state.change !== null && leader.state.change.phase !== 'voting') {
       const [packet] = cluster.network
@@ -323,7 +324,7 @@ describe('a membership change whose requester is gone', () => {
     leader.receive('b', request)
     cluster.run(200)
     expect(leader.voters).toBe('abcd/')
-    // The answer was lost, and so it asks again.
+    // The response was lost, so the node repeats its request.
     cluster.network = []
     leader.receive('b', request)
     const [answer] = cluster.network.filter(ofType('membershipResponse'))

@@ -1,2 +1,2 @@
-// The same tests at their full size: see `sized`.
+// Runs the same tests at full size. See `sized`.
 import './old-disk-runs.test.js'

@@ -1,5 +1,5 @@
-// Random runs of the worst moment for a disk to go back (H131): a bare majority holds the newest writes, one of those disks forgets
-// some, and the leader is cut off. `OLD_DISK_RUNS` says how many.
+// Random runs of the worst case for a disk rollback (H131): a bare majority has the latest writes, one of those disks
+// loses some of them, and the leader is partitioned. `OLD_DISK_RUNS` sets the number of runs.
 import { RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
@@ -9,7 +9,7 @@ import { sized } from '../../support/sized.js'
 const RUNS = Number(process.env['OLD_DISK_RUNS'] ?? sized({ quick: 40, long: 1_000 }))
 const CONTROLS = 40
 
-/** What went wrong; null if all nodes have every acknowledged write in the end. */
+/** Runs one seed. Returns what went wrong, or null if all nodes end up with every acknowledged write. */
 function problemOf(seed: number, rules = RULES): string | null {
   const random = new SimulationRandom(BigInt(seed))
   const voters = random.pick(['abc', 'abc', 'abcde']).split('')
@@ -29,7 +29,7 @@ function problemOf(seed: number, rules = RULES): string | null {
     write(random.integer(0, 2), passes)
     const older = structuredClone(cluster.node(old).durable)
     write(random.integer(1, 3), passes)
-    // Without a heartbeat nobody else would know of the commit, which is a second failure.
+    // Let a heartbeat announce the commit. If no other node knew of it, that would be a second failure.
     cluster.advance(30)
     cluster.settle(passes)
     cluster.drop()

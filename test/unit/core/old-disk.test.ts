@@ -1,4 +1,4 @@
-// H131: one disk goes back in time. First whole clusters of cores, then each of the three rules on one core.
+// H131: one disk is rolled back. Tests whole clusters of cores first, then each of the three rules on a single core.
 import { describe, expect, it } from 'vitest'
 import { type Repair, RULES } from 'helios-raft/core'
 import { CoreCluster, diskOf, type Match } from '../../support/core-cluster.js'
@@ -16,7 +16,7 @@ import {
 
 const noEntriesToC: Match = ({ to, message }) => to !== 'c' || message.type !== 'appendEntries'
 
-/** Entry 2 is committed on a and b, and c has only heard of it. Then b is down, with a disk from before. */
+/** Commits entry 2 on a and b, while c only learns the commit index. Then crashes b and rolls back its disk. */
 function afterPutBack(rules = RULES): { cluster: CoreCluster; repairs: Repair[] } {
   const cluster = new CoreCluster({ checkFreshness: false, rules })
   const repairs: Repair[] = []
@@ -72,7 +72,10 @@ describe('a cluster with one rolled-back disk', () => {
 })
 
 describe('a node that knows of a committed entry that it lacks', () => {
-  /** Holds two entries of term 1. The leader of term 2 has committed up to 5, with an entry of its own. */
+  /**
+   * Creates a node with two entries of term 1, which has heard that the leader of term 2 committed its own entry at
+   * index 5.
+   */
   function told(options: { terms?: number[]; voters?: string[]; learners?: string[] } = {}): SoloCore {
     const node = new SoloCore({ terms: [1, 1], ...options })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 }))
@@ -147,7 +150,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
 })
 
 describe('a leader whose peer denies entries that it acknowledged', () => {
-  /** Leads term 2 of five voters, with entries up to 4. Only b has acknowledged them. */
+  /** Creates the leader of term 2 among five voters, with entries up to 4. Only b has acknowledged them. */
   function leaderOfFive(): SoloCore {
     const leader = new SoloCore({ voters: ['a', 'b', 'c', 'd', 'e'], terms: [1, 1, 1] })
     leader.becomeLeader()

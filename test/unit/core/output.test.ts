@@ -1,5 +1,5 @@
-// The merge rules of Output: a batch of events stepped into one Output and carried out at once does what the events do
-// one by one, and whatever may end a batch gets an Output of its own.
+// The merge rules of Output. Stepping a batch of events into one Output has the same effects as processing them one by
+// one, and any event that may end a batch gets its own Output.
 import fc from 'fast-check'
 import { type Configuration, type CoreEvent, type Envelope, Output, RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
@@ -10,7 +10,7 @@ import { append, entriesOf, heartbeat, SoloCore } from '../../support/solo-core.
 
 const VOTERS = ['a', 'b', 'c']
 
-/** Everything that happened to node `a` of a cluster from its first boot to its first crash. */
+/** Returns all events of node `a` from its first boot to its first crash. */
 function lifeOf(schedule: Parameters<typeof play>[1][], seed: number): CoreEvent[] {
   const events: CoreEvent[] = []
   const cluster = new CoreCluster({ voters: VOTERS, seed })
@@ -21,7 +21,7 @@ function lifeOf(schedule: Parameters<typeof play>[1][], seed: number): CoreEvent
   return events
 }
 
-/** What a driver would have done, as far as its order matters. */
+/** Records the effects that a driver would carry out, keeping their order where it matters. */
 class Effects {
   readonly log: string[] = []
   readonly lists: Record<string, unknown[]> = { messages: [], afterPersist: [], reads: [], results: [], roles: [] }
@@ -37,7 +37,8 @@ class Effects {
     this.hardState = output.hardState ?? this.hardState
     this.commitIndex = output.commitIndex ?? this.commitIndex
     this.leader = output.leader ?? this.leader
-    // A range that joins an earlier one overtakes what lies between, as a network might: each peer's ranges keep their order.
+    // A range merged into an earlier one may overtake other messages, as on a network. Only each peer's ranges must
+    // stay in order.
     const isRange = ({ message }: Envelope) => message.type === 'appendRange'
     this.lists.messages?.push(...output.messages.filter((envelope) => !isRange(envelope)).flatMap(expand))
     for (const envelope of output.messages.filter(isRange)) {
@@ -48,7 +49,10 @@ class Effects {
   }
 }
 
-/** A range says what it says of each entry: two that follow each other are the same as one. Heartbeats are compared apart. */
+/**
+ * Expands a range into one line per entry, so that two adjacent ranges equal one merged range. Skips heartbeats, which
+ * are tested separately.
+ */
 function expand({ to, message }: Envelope): string[] {
   if (message.type === 'heartbeat') return []
   if (message.type !== 'appendRange') return [`${to} ${JSON.stringify(message)}`]
@@ -71,7 +75,7 @@ function stepAlone(events: readonly CoreEvent[], seed: number): { core: RaftCore
   return { core, effects }
 }
 
-/** As the driver does it: one Output through the batch, handed out when `step` gives another one or a batch ends. */
+/** Batches events as the driver does: one Output is reused until `step` returns a different one or the batch ends. */
 function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], seed: number) {
   const [core, effects] = [newCore(seed), new Effects()]
   let [output, room, batch] = [new Output(), sizes[0] ?? 1, 0]
@@ -82,7 +86,7 @@ function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], s
     room = sizes[batch % sizes.length] ?? 1
   }
   for (const event of events) {
-    // A completion belongs to a write that was handed out.
+    // A write can complete only after its Output has been processed.
     if (event.type === 'persisted') handOut()
     const returned = core.step(event, output)
     if (returned !== output) {
@@ -105,7 +109,7 @@ describe('Output', () => {
       const alone = stepAlone(events, seed)
       const together = stepInBatches(events, batches, seed)
       expect(together.effects).toEqual(alone.effects)
-      // The window counts messages, of which a batch needs fewer; all else of the state is the same.
+      // The in-flight window counts messages, and a batch needs fewer. The rest of the state must be equal.
       const comparable = ({ state }: RaftCore) => {
         const progress = [...state.progress].map(([id, one]) => [id, { ...one, inflight: one.inflight.at(-1) }])
         return { ...state, progress }
@@ -118,7 +122,7 @@ describe('Output', () => {
   })
 
   it('an event that changes the term or role, or truncates the log, is never merged into a non-empty Output', () => {
-    // `step` itself asserts it; here every event of random lives goes into one Output that is never handed out before.
+    // `step` asserts this too. Here, all events of a random run share one Output until an event ends the batch.
     const property = fc.property(arbSchedule(300), fc.nat(50), (schedule, seed) => {
       const core = newCore(seed)
       let output = new Output()

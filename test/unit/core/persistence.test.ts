@@ -1,9 +1,10 @@
-// What became durable, and what was overwritten meanwhile (thesis §10.2.1; H1, H26, H27, H111, H118).
+// Tracking which writes are durable, and which were overwritten while in flight (thesis §10.2.1; H1, H26, H27, H111,
+// H118).
 import { describe, expect, it } from 'vitest'
 import { append, entriesOf, heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
 describe('two overlapping appends in flight', () => {
-  /** Entries 1..3 of term 1, then 2..3 of term 2 over them: two writes, neither durable. */
+  /** Appends entries 1..3 of term 1, then overwrites 2..3 with term 2. Neither write is durable yet. */
   function overlapping(): SoloCore {
     const node = new SoloCore({ currentTerm: 1 })
     node.persistence = 'later'

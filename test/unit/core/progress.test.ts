@@ -1,4 +1,4 @@
-// What a leader remembers of a peer: where it begins, and whether an acknowledgement is news.
+// A leader's replication progress for a peer: its initial values, and whether an acknowledgement advances it.
 import { describe, expect, it } from 'vitest'
 import { acknowledge, newProgress, sentRange } from '../../../src/core/progress.js'
 

@@ -1,5 +1,5 @@
-// Quorum against brute force: for every set of supporters, every size up to 7 and both halves of joint configurations
-// (§6; H31, H32, H41).
+// Tests Quorum against brute force: every set of supporters, every size up to 7, and both halves of joint
+// configurations (§6; H31, H32, H41).
 import fc from 'fast-check'
 import { hasQuorum, isVoter, type NodeId, type Quorum, quorumOf, quorumValue } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
@@ -13,7 +13,7 @@ function* subsets(ids: readonly NodeId[]): Generator<ReadonlySet<NodeId>> {
     yield new Set(ids.filter((_, at) => Math.floor(bits / 2 ** at) % 2 === 1))
 }
 
-/** By counting heads, in each half. */
+/** Reference implementation of a majority, by counting. */
 function isMajority(voters: readonly NodeId[], supporters: ReadonlySet<NodeId>): boolean {
   return voters.filter((id) => supporters.has(id)).length > voters.length / 2
 }
@@ -22,7 +22,7 @@ function isQuorum({ incoming, outgoing }: Quorum, supporters: ReadonlySet<NodeId
   return isMajority(incoming, supporters) && (outgoing.length === 0 || isMajority(outgoing, supporters))
 }
 
-/** The largest value that some quorum has reached: tried with every value. */
+/** Returns the largest value that a quorum has reached, by trying every value. */
 function bestValue(quorum: Quorum, values: ReadonlyMap<NodeId, number>): number {
   const reached = (value: number) => new Set([...values].filter(([, own]) => own >= value).map(([id]) => id))
   return Math.max(...[...values.values()].filter((value) => isQuorum(quorum, reached(value))), Number.NEGATIVE_INFINITY)
@@ -38,7 +38,7 @@ describe('Quorum', () => {
 
   it('hasQuorum requires a majority in both halves of joint configurations of up to 7 nodes', () => {
     for (const incoming of subsets(IDS)) {
-      // Disjoint, overlapping and equal halves of every size, thinned out to keep it quick.
+      // Disjoint, overlapping and equal halves of every size. Only a sample, to keep the test fast.
       for (const outgoing of [IDS.slice(0, incoming.size), IDS.slice(-3), IDS.filter((id) => !incoming.has(id))]) {
         if (incoming.size === 0) continue
         const quorum = { incoming: [...incoming], outgoing }

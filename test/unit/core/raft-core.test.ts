@@ -1,4 +1,5 @@
-// Which events may change term or role or truncate the log. A driver hands out what it has before such an event.
+// Which events may change the term or role, or truncate the log. The driver processes its pending Output before such an
+// event.
 import type { CoreEvent, Message } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import {
@@ -34,7 +35,7 @@ function leader(): SoloCore {
   node.becomeLeader()
   return node
 }
-/** Its own configuration leaves it out, and is not committed yet. */
+/** Creates a leader that has appended its own removal, which is not committed yet. */
 function leavingLeader(): SoloCore {
   const node = leader()
   node.acknowledge('b', 3)

@@ -6,7 +6,7 @@ import { MAX_PENDING_READS } from '../../../src/core/read-index.js'
 import { both, CoreCluster, ofType, to } from '../../support/core-cluster.js'
 import { append, heartbeat, heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 
-/** A leader of term 1 whose no-op is committed. */
+/** Creates the leader of term 1 with its no-op committed. */
 function settledLeader(options: ConstructorParameters<typeof SoloCore>[0] = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()
@@ -131,27 +131,27 @@ describe('a linearizable read on the leader', () => {
   })
 
   it("H64: a read is not confirmed by a response to a heartbeat from the leader's earlier term and boot", () => {
-    // Given a leader whose heartbeat of round 1 is delayed on its way to b.
+    // Given: the leader's heartbeat of round 1 to b is delayed.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
     cluster.read('a')
     const late = cluster.network.find(both(ofType('heartbeat'), to('b')))?.message
     cluster.drop()
-    // It restarts, where rounds begin again, and is elected again.
+    // The leader restarts, which resets its round numbers, and is re-elected.
     cluster.crash('a')
     cluster.restart('a')
     for (const id of ['b', 'c']) cluster.node(id).clock += 100
     cluster.elect('a')
-    // b answers the late heartbeat in the new term, and that answer is delayed too.
+    // b answers the delayed heartbeat in the new term, and that response is delayed too.
     cluster.node('b').receive('a', late as Message)
     const answered = cluster.network.pop()?.message
-    // Meanwhile c leads the others and commits; a, cut off, believes that it leads.
+    // Meanwhile, c is elected and commits an entry. a is isolated and still believes that it is leader.
     cluster.partition(['a'], ['b', 'c'])
     cluster.node('b').clock += 100
     cluster.elect('c').propose('x')
     cluster.settle()
     expect(cluster.checks.committedIndex).toBeGreaterThan(cluster.node('a').state.commitIndex)
-    // A read on a gets no answer from that.
+    // The delayed response must not confirm a read on a.
     cluster.read('a')
     cluster.node('a').receive('b', answered as Message)
     expect(cluster.node('a').reads.filter((read) => read.type === 'ready')).toEqual([])
@@ -240,7 +240,7 @@ describe('a linearizable read on a follower', () => {
     const holds = fc.property(lives, (steps) => {
       const cluster = new CoreCluster()
       cluster.elect('a')
-      // The harness checks each answer against what was committed when the read was asked.
+      // The harness checks each read index against what was committed when the read was issued.
       for (const [id, what, flag] of steps) {
         if (what === 0) cluster.read(id)
         else if (what === 1) cluster.leader?.propose('x')
@@ -305,7 +305,7 @@ describe('freshness of a local read', () => {
   })
 
   it("H63: a follower's freshness is unknown while its leader has committed nothing in its own term", () => {
-    // Given entry 2, committed and applied on a, of which b and c hold the entry but do not know that it is committed.
+    // Given: entry 2 is committed and applied on a. b and c have it, but do not know that it is committed.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.campaign('a')
     cluster.settle(({ message }) => message.type !== 'heartbeat')
@@ -314,7 +314,7 @@ describe('freshness of a local read', () => {
     cluster.drop()
     expect(cluster.checks.committedIndex).toBe(2)
     expect(cluster.node('c').state.commitIndex).toBe(1)
-    // When b leads with a disk that holds its no-op up, and c hears it for some rounds.
+    // When: b becomes leader but cannot commit its no-op, and c receives several rounds of its heartbeats.
     cluster.crash('a')
     for (const id of ['b', 'c']) cluster.node(id).clock += 100
     cluster.campaign('b')
@@ -324,7 +324,7 @@ describe('freshness of a local read', () => {
       cluster.node('c').clock += 30
       cluster.settle(({ message }) => message.type !== 'appendEntries')
     }
-    // Then c does not call its state, which misses entry 2, fresh.
+    // Then: c does not report its state, which lacks entry 2, as fresh.
     const { state, clock } = cluster.node('c')
     expect(state.leaderId).toBe('b')
     expect(freshness(state, clock)).toBe(Number.POSITIVE_INFINITY)
@@ -339,7 +339,7 @@ describe('freshness of a local read', () => {
     tell('b')
     leader.tick(30)
     expect(told()).toMatchObject({ echoMs: 500, quorumAgeMs: 30 })
-    // An hour passes that its monotonic clock doesn't count, and only the learner is still on its side.
+    // An hour passes that the monotonic clock doesn't count, and only the learner still responds.
     leader.wallTime += 3_600_000
     tell('d')
     leader.tick(30)

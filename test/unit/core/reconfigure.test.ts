@@ -1,4 +1,5 @@
-// New timings for a running core: no silence that the old ones allowed counts against anybody.
+// Changing the timings of a running core. A silence that the old timings allowed must not count as a timeout under the
+// new ones.
 import { describe, expect, it } from 'vitest'
 import { RaftCore, type CoreEvent } from 'helios-raft/core'
 import { append, entriesOf, heartbeat, heartbeatResponse, preVote, SoloCore } from '../../support/solo-core.js'
@@ -65,7 +66,7 @@ describe('a follower', () => {
       return node.last('preVoteResponse').voteGranted
     }
     expect(grants(200)).toBe(false)
-    // Its own deadline is between 50 and 100, so it still follows or already campaigns.
+    // Its election deadline is between 50 and 100 ms, so it may be a follower or already a pre-candidate.
     expect(grants(50)).toBe(true)
   })
 

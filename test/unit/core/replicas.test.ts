@@ -1,4 +1,4 @@
-// How many voters hold an entry durably, for clients that want to know it of their write.
+// Counting the voters that have an entry durably, for clients that ask how widely their write is replicated.
 import { describe, expect, it } from 'vitest'
 import { heartbeat, SoloCore } from '../../support/solo-core.js'
 

@@ -1,4 +1,4 @@
-// The leader's window of each peer (H24, H28, H29, H129) and its own log (H26, H127).
+// The leader's in-flight window for each peer (H24, H28, H29, H129) and its own log (H26, H127).
 import fc from 'fast-check'
 import type { AppendEntries } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
@@ -196,7 +196,7 @@ describe('a response to a stale leader', () => {
     follower.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
     const answer = follower.last('appendEntriesResponse')
     expect(answer).toMatchObject({ term: 4, outcome: 'mismatch', index: 0 })
-    // Its receiver may lead the new term by now: then that changes nothing.
+    // The recipient may be leader of the new term by now. The response must then have no effect.
     const leader = leaderOf({ terms: [1, 1, 2, 3], currentTerm: 3 })
     const before = progressOf(leader, 'b').nextIndex
     leader.receive('b', answer)
@@ -206,7 +206,8 @@ describe('a response to a stale leader', () => {
 })
 
 describe('backtracking', () => {
-  // Two logs that can occur: after a common prefix no term is in both, else log matching would make them one (§5.3).
+  // Generates two possible logs. After a common prefix they share no term, because log matching would make those
+  // entries equal (§5.3).
   const rising = (low: number) =>
     fc.array(fc.nat(5), { maxLength: 16 }).map((terms) => terms.map((term) => low + 2 * term).sort((x, y) => x - y))
   const logs = fc.tuple(fc.array(fc.constant(1), { maxLength: 8 }), rising(2), rising(3))
@@ -221,7 +222,7 @@ describe('backtracking', () => {
         voters: ['a', 'b', 'c'],
         disks: { a: diskOf(ours, 14), b: diskOf(theirs, 14) },
       })
-      // c has no log and votes for a, whatever b thinks of it.
+      // c has an empty log and votes for a, so b's vote is not needed.
       cluster.cut('a', 'b')
       cluster.elect('a')
       cluster.heal()

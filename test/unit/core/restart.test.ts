@@ -1,4 +1,4 @@
-// What a core takes from its stores, and what it begins without.
+// Which state a restarted core restores from its stores, and which state starts empty.
 import { type Configuration, encodeConfiguration, type LogEntry, RaftCore, type RestoredState } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { configurationOf, CoreCluster } from '../../support/core-cluster.js'

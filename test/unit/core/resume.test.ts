@@ -1,4 +1,4 @@
-// A core that goes on from a whole state, as a model checker makes many of them from one.
+// Resuming a core from a complete state, which lets a model checker fork many cores from one.
 import {
   bootstrapConfiguration,
   type CoreEvent,

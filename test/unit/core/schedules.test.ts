@@ -1,5 +1,5 @@
-// Random lives of a cluster of cores. The safety rules are checked by the harness after each step; here each life ends
-// in a healed cluster that must make progress (figure 3, §5.2-§5.4; H1, H13, H21-H31).
+// Random schedules on a cluster of cores. The harness checks the safety rules after each step. Each run ends by healing
+// the cluster, which must then make progress (figure 3, §5.2-§5.4; H1, H13, H21-H31).
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'

@@ -1,5 +1,5 @@
-// Elections where disks are slower than election timeouts (H125): votes that come late still count, and nobody
-// hurries the cluster into another term while they are on their way.
+// Elections with disks that are slower than the election timeout (H125): late votes still count, and no node forces a
+// new term while they are in flight.
 import type { Message, NodeId } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
@@ -15,7 +15,7 @@ const preVotes = (core: SoloCore, ...from: readonly NodeId[]): void => {
     core.receive(id, { type: 'preVoteResponse', term: currentTerm + 1, round, voteGranted: true } satisfies Message)
 }
 
-/** A candidate of term 1 whose election timed out: it asks for pre-votes for term 2. */
+/** Creates a candidate of term 1 whose election has timed out, so it is requesting pre-votes for term 2. */
 function lateCandidate(voters: readonly NodeId[]): SoloCore {
   const core = new SoloCore({ voters })
   core.tick(200)

@@ -1,4 +1,4 @@
-// A leader and a peer that needs a snapshot: when one is sent, when it is given up, and how the peer gets entries again
+// A leader with a peer that needs a snapshot: when a transfer starts, when it is abandoned, and how replication resumes
 // (H57, H58).
 import type { InstallSnapshotResponse, Output } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
@@ -7,7 +7,7 @@ import { appendResponse, heartbeatResponse, SoloCore } from '../../support/solo-
 const BASE = { hardState: { currentTerm: 3, votedFor: null }, baseIndex: 5, baseTerm: 3, log: [] } as const
 const BEHIND = appendResponse({ term: 4, outcome: 'mismatch', index: 5, hintIndex: 2, hintTerm: 2 })
 
-/** Leads term 4 with a log that begins behind 5; its no-op is 6. */
+/** Creates the leader of term 4, whose log is compacted through index 5. Its no-op is at index 6. */
 function leader(): SoloCore {
   const node = new SoloCore({ disk: BASE })
   node.becomeLeader()
@@ -24,14 +24,14 @@ function hears(node: SoloCore, from: string, boot = 1): Output {
   return node.receive(from, heartbeatResponse({ term: 4, sentMs: node.clock, boot }))
 }
 
-/** The transfer under way to b fails there. */
+/** Makes b refuse the snapshot transfer in progress. */
 function refuse(node: SoloCore): void {
   const { transfer } = node.state.progress.get('b')!
   expect(transfer).toBeGreaterThan(0)
   node.receive('b', answer({ outcome: 'refused', transfer }))
 }
 
-/** It fails, and everybody is heard until the next one begins: how long that took, ms. */
+/** Fails the transfer, and keeps all peers responsive until the next one starts. Returns the wait in ms. */
 function failAndWait(node: SoloCore, stepMs = 10, boot = 1): number {
   refuse(node)
   const failedAt = node.clock
@@ -96,7 +96,7 @@ describe('a peer that needs a snapshot', () => {
     const output = node.receive('b', answer({ outcome: 'installed', index: 4 }))
     expect(node.state.progress.get('b')).toMatchObject({ state: 'snapshot', matchIndex: 4, transfer: 2 })
     expect(output.sendSnapshots).toEqual([{ to: 'b', term: 4, addedAt: 0, transfer: 2 }])
-    // A copy of that answer is of a transfer that is over.
+    // A duplicate of that response belongs to a finished transfer.
     expect(node.receive('b', answer({ outcome: 'installed', index: 4 })).sendSnapshots).toEqual([])
   })
 

@@ -1,11 +1,12 @@
-// When a leader brings the next rules of the state machine into force: all members can apply them, by what they said last.
+// When a leader activates the next state machine version: once every member has most recently reported that it supports
+// it.
 import { describe, expect, it } from 'vitest'
 import { encodeConfiguration, largestConfigurationBytes } from '../../../src/core/configuration-codec.js'
 import { heartbeatResponse, SoloCore } from '../../support/solo-core.js'
 
 const HEARTBEAT_MS = 50
 
-/** Leads term 1 with a program that knows version 2; its first entry is committed. */
+/** Creates the leader of term 1 with support for version 2 and its no-op committed. */
 function newLeader(): SoloCore {
   const leader = new SoloCore({ stateVersion: 2 })
   leader.becomeLeader()
@@ -14,7 +15,7 @@ function newLeader(): SoloCore {
   return leader
 }
 
-/** The next heartbeat is due, and whoever is asked for its version says what `versions` has. */
+/** Advances to the next heartbeat, and answers each version request from `versions`. */
 function round(leader: SoloCore, versions: Readonly<Record<string, number>>): void {
   leader.tick(HEARTBEAT_MS)
   leader.receive('b', heartbeatResponse({ term: 1, sentMs: leader.clock }))

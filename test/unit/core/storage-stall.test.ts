@@ -1,4 +1,5 @@
-// A disk that hangs under a node, or is slow (H87, H125): when a leader hands over because of it, to whom, and when not.
+// A disk that hangs or is slow (H87, H125): when a leader transfers leadership because of it, to which voter, and when
+// it stays.
 import { MAX_STALL_PATIENCE_MS, RULES } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { nextRandom } from '../../../src/core/prng.js'
@@ -6,10 +7,10 @@ import { CoreCluster } from '../../support/core-cluster.js'
 import { heartbeat, heartbeatResponse, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 import { stallStorage } from '../../support/stall-storage.js'
 
-/** Longer than an election timeout: what was heard before it is old. */
+/** The stall limit. It exceeds the election timeout, so any contact from before the stall is outdated. */
 const LIMIT_MS = 200
 
-/** Leads term 1 and writes entry 2, which its disk does not end. */
+/** Creates the leader of term 1 with a write of entry 2 that does not complete. */
 function writingLeader(options: SoloOptions = {}): SoloCore {
   const leader = new SoloCore(options)
   leader.becomeLeader()
@@ -18,7 +19,7 @@ function writingLeader(options: SoloOptions = {}): SoloCore {
   return leader
 }
 
-/** Time passes while `peers` answer each heartbeat. */
+/** Advances time while `peers` answer every heartbeat. */
 function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c']): void {
   for (let passed = 0; passed < ms; passed += 10) {
     leader.tick(10)
@@ -86,7 +87,7 @@ describe('a leader with a stalled disk', () => {
     stallStorage(late, LIMIT_MS)
     late.persist()
     expect(late.state).toMatchObject({ commitIndex: 2, persistedIndex: 2, lastApplied: 2, role: 'leader' })
-    // Whoever was told may win all the same; if it does not, this leader takes proposals again and nothing is lost.
+    // The target may still win. If it does not, this leader accepts proposals again and nothing is lost.
     expect(late.state.transfer).toMatchObject({ to: 'b' })
     pass(late, 100)
     expect(late.transfers.at(-1)).toMatchObject({ type: 'ended', reason: 'timeout' })
@@ -104,7 +105,7 @@ describe('a leader with a stalled disk', () => {
 })
 
 describe('repeated transfers because of a stalled disk', () => {
-  /** When each was begun, ms after the write. */
+  /** Returns the target of each transfer and its start time, in ms after the write. */
   function handOvers(limitMs: number, untilMs: number): { readonly at: number[]; readonly to: (string | undefined)[] } {
     const leader = writingLeader()
     const beganAt = leader.clock
@@ -206,11 +207,11 @@ describe('a non-leader with a stalled disk', () => {
 describe('a cluster', () => {
   interface SlowDisks {
     readonly slow: readonly string[]
-    /** How long the next write takes. */
+    /** Returns the duration of the next write. */
     readonly nextMs: () => number
   }
 
-  /** Lets time pass while the disks of `slow` take their time, which is too long from `LIMIT_MS` on. */
+  /** Advances time while the `slow` nodes' writes are delayed. A write that takes `LIMIT_MS` is reported as a stall. */
   function run(cluster: CoreCluster, ms: number, { slow, nextMs }: SlowDisks): void {
     const writes = new Map<object, { beganAt: number; writeMs: number; isTold: boolean }>()
     for (const { id } of cluster.up) cluster.node(id).persistence = slow.includes(id) ? 'later' : 'now'

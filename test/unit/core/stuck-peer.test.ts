@@ -1,10 +1,11 @@
-// H132 on one core: when a peer counts as cut off from entries, who takes over, and when a lost forward is followed up.
+// H132 on a single core: when a peer counts as cut off from entries, which voter takes over, and when a lost forwarded
+// proposal triggers a link test.
 import type { NodeId } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
 import { peersWithoutEntries } from '../../../src/core/large-messages.js'
 import { heartbeat, heartbeatResponse, SoloCore, type SoloOptions } from '../../support/solo-core.js'
 
-/** Leads term 1 with an election timeout of 100 ms, and its peers hold entry 1. */
+/** The leader of term 1, with an election timeout of 100 ms. Its peers have entry 1. */
 class Leader extends SoloCore {
   constructor(options: SoloOptions = {}) {
     super({ heartbeatIntervalMs: 10, ...options })
@@ -20,7 +21,7 @@ class Leader extends SoloCore {
     return peersWithoutEntries(this.state, 100)
   }
 
-  /** These peers answer heartbeats, and acknowledge nothing. */
+  /** Advances time while the peers answer heartbeats but acknowledge no entries. */
   hear(ms: number, peers = this.peers): void {
     for (let left = ms; left > 0; left -= 10) {
       this.tick(Math.min(10, left))
@@ -32,14 +33,14 @@ class Leader extends SoloCore {
     for (const peer of peers) this.receive(peer, heartbeatResponse({ term: 1, boot }))
   }
 
-  /** An entry goes out, and the next round of heartbeats finds the peers stuck. */
+  /** Proposes an entry that no peer acknowledges, and runs one round of heartbeats. */
   getStuck(): this {
     this.propose('stuck')
     this.hear(10)
     return this
   }
 
-  /** Their connections end with what was under way, and they are heard again. */
+  /** Closes the peers' connections, losing the messages in flight. The peers then answer a heartbeat. */
   lose(peers = this.peers): void {
     for (const peer of peers) this.peerStatus(peer, 'closed')
     this.answer(peers)

@@ -1,4 +1,4 @@
-// Timeouts and the generator behind them (§5.2, thesis §9.3; H8).
+// Election timeouts and the random number generator that they use (§5.2, thesis §9.3; H8).
 import { describe, expect, it } from 'vitest'
 import { nextRandom } from '../../../src/core/prng.js'
 import { heartbeat, SoloCore } from '../../support/solo-core.js'
