@@ -123,7 +123,7 @@ describe('thesis §3.10: the leader', () => {
   it.each([
     ['itself', 'a', 'self'],
     ['a learner', 'l', 'notVoter'],
-    ['a stranger', 'x', 'notVoter'],
+    ['a non-member', 'x', 'notVoter'],
   ])('a leader rejects a leadership transfer to %s', (_, to, reason) => {
     const leader = leaderOf({ learners: ['l'] })
     const id = leader.transfer(to)

@@ -85,7 +85,11 @@ describe('the PARITY.md parser', () => {
       name: 'x',
       complaint: 'test/scenarios/election.txt is a script and has one story',
     },
-    { file: 'test/paper/section-5.2.test.ts', name: 'each node in turn can be elected', complaint: null },
+    {
+      file: 'test/paper/section-5.2.test.ts',
+      name: 'each of five nodes can be elected leader in turn',
+      complaint: null,
+    },
     {
       file: 'test/paper/section-5.2.test.ts',
       name: 'each node',

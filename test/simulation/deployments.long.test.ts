@@ -18,11 +18,11 @@ describe('the deployments profile', () => {
   )
 
   it.each([
-    [1_157n, 'a wiped member that connected before the leader knew its store comes in again'],
-    [7_301n, 'a wiped founder that restarts before it has any entry asks to be added'],
-    [2_228n, 'a process that joins does not wait for each address that has gone meanwhile'],
-    [8_040n, 'voters that close during an election wait for the spares to take their votes'],
-    [6_510n, 'a paused process takes a member back whose machine lost its power'],
+    [1_157n, 'a wiped member that connected before the leader knew its store id rejoins'],
+    [7_301n, 'a wiped initial member that restarts before it has any entry asks to be added'],
+    [2_228n, 'a joining process does not wait for every address that has since disappeared'],
+    [8_040n, 'voters that close during an election wait until spares have taken over their votes'],
+    [6_510n, 'a paused process readmits a member whose machine lost power'],
   ])('deployments seed %i: %s', async (seed) => {
     expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
   })

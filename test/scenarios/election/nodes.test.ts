@@ -79,9 +79,12 @@ describe('delayed vote messages', () => {
   const isVote = ({ message: { type } }: Sent): boolean => type === 'requestVote' || type === 'preVote'
   const isAnswer = ({ message: { type } }: Sent): boolean => type.endsWith('VoteResponse')
   const rows: readonly { readonly what: string; readonly isSlow: (sent: Sent) => boolean }[] = [
-    { what: 'requests to two of five', isSlow: (sent) => isVote(sent) && ['a', 'b'].includes(sent.to) },
-    { what: 'requests of two of five', isSlow: (sent) => isVote(sent) && ['a', 'b'].includes(sent.from) },
-    { what: 'answers of three of five', isSlow: (sent) => isAnswer(sent) && ['b', 'd', 'e'].includes(sent.from) },
+    { what: 'requests to two of five nodes', isSlow: (sent) => isVote(sent) && ['a', 'b'].includes(sent.to) },
+    { what: 'requests from two of five nodes', isSlow: (sent) => isVote(sent) && ['a', 'b'].includes(sent.from) },
+    {
+      what: 'responses from three of five nodes',
+      isSlow: (sent) => isAnswer(sent) && ['b', 'd', 'e'].includes(sent.from),
+    },
   ]
 
   test.each(rows)(

@@ -45,24 +45,24 @@ describe('role transitions', () => {
   })
 
   it.each([
-    { from: 'follower', by: 'its timer', to: 'preCandidate', term: 2, leaderId: null },
-    { from: 'preCandidate', by: 'its timer', to: 'preCandidate', term: 2, leaderId: null },
-    { from: 'preCandidate', by: 'a grant', to: 'candidate', term: 3, leaderId: null },
-    { from: 'preCandidate', by: 'the leader', to: 'follower', term: 2, leaderId: 'b' },
-    { from: 'candidate', by: 'its timer', to: 'preCandidate', term: 3, leaderId: null },
-    { from: 'candidate', by: 'a grant', to: 'leader', term: 3, leaderId: 'a' },
-    { from: 'candidate', by: 'the leader', to: 'follower', term: 3, leaderId: 'b' },
-    { from: 'leader', by: 'its timer', to: 'follower', term: 3, leaderId: null },
-    { from: 'leader', by: 'a grant', to: 'leader', term: 3, leaderId: 'a' },
+    { from: 'follower', by: 'a timeout', to: 'preCandidate', term: 2, leaderId: null },
+    { from: 'preCandidate', by: 'a timeout', to: 'preCandidate', term: 2, leaderId: null },
+    { from: 'preCandidate', by: 'a granted vote', to: 'candidate', term: 3, leaderId: null },
+    { from: 'preCandidate', by: 'a heartbeat', to: 'follower', term: 2, leaderId: 'b' },
+    { from: 'candidate', by: 'a timeout', to: 'preCandidate', term: 3, leaderId: null },
+    { from: 'candidate', by: 'a granted vote', to: 'leader', term: 3, leaderId: 'a' },
+    { from: 'candidate', by: 'a heartbeat', to: 'follower', term: 3, leaderId: 'b' },
+    { from: 'leader', by: 'a timeout', to: 'follower', term: 3, leaderId: null },
+    { from: 'leader', by: 'a granted vote', to: 'leader', term: 3, leaderId: 'a' },
   ] as const)(
     'a $from becomes $to on $by, with term $term and leader $leaderId',
     ({ from, by, to, term, leaderId }) => {
       const node = new SoloCore({ terms: [1], currentTerm: 2 })
       BECOME[from](node)
       const { currentTerm, preVoteRound } = node.state
-      if (by === 'its timer') from === 'leader' ? node.tick(100) : node.timeOut()
-      if (by === 'the leader') node.receive('b', heartbeat({ term: currentTerm }))
-      if (by === 'a grant') {
+      if (by === 'a timeout') from === 'leader' ? node.tick(100) : node.timeOut()
+      if (by === 'a heartbeat') node.receive('b', heartbeat({ term: currentTerm }))
+      if (by === 'a granted vote') {
         node.receive('b', from === 'preCandidate' ? preGrant(currentTerm + 1, preVoteRound) : grant(currentTerm))
       }
       expect(node.state).toMatchObject({ role: to, currentTerm: term, leaderId })
@@ -142,7 +142,7 @@ describe('a leader', () => {
 describe('an abandoned election', () => {
   it.each([
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
-    { what: 'a later term', message: heartbeat({ term: 2 }), votedFor: 'b' },
+    { what: 'a higher term', message: heartbeat({ term: 2 }), votedFor: 'b' },
   ])(
     'a candidate that yielded to $what does not become leader when its own vote becomes durable',
     ({ message, votedFor }) => {

@@ -54,19 +54,19 @@ describe("a follower's response", () => {
   /** The log has entries 1..3. b was probed with prevLogIndex 2 and has acknowledged nothing yet. */
   const table = [
     { what: 'a success', answer: { index: 2 }, match: 2, next: 4, sends: [[2, 3]], commits: 0 },
-    { what: 'a success beyond it', answer: { index: 3 }, match: 3, next: 4, sends: [], commits: 3 },
+    { what: 'a success beyond prevLogIndex', answer: { index: 3 }, match: 3, next: 4, sends: [], commits: 3 },
     { what: 'a success beyond the log', answer: { index: 4 }, match: 0, next: 3, sends: [], commits: 0 },
-    { what: 'a success of index 0', answer: { index: 0 }, match: 0, next: 4, sends: [[0, 1, 2, 3]], commits: 0 },
+    { what: 'a success at index 0', answer: { index: 0 }, match: 0, next: 4, sends: [[0, 1, 2, 3]], commits: 0 },
     {
-      what: 'a refusal',
+      what: 'a rejection',
       answer: { outcome: 'mismatch', index: 2 },
       match: 0,
       next: 1,
       sends: [[0, 1, 2, 3]],
       commits: 0,
     },
-    { what: 'a stale refusal', answer: { outcome: 'mismatch', index: 3 }, match: 0, next: 3, sends: [], commits: 0 },
-    { what: 'busy', answer: { outcome: 'busy', index: 2 }, match: 0, next: 3, sends: [], commits: 0 },
+    { what: 'a stale rejection', answer: { outcome: 'mismatch', index: 3 }, match: 0, next: 3, sends: [], commits: 0 },
+    { what: 'a busy response', answer: { outcome: 'busy', index: 2 }, match: 0, next: 3, sends: [], commits: 0 },
   ] as const
 
   it.each(table)(

@@ -16,30 +16,36 @@ interface Pair {
 }
 
 const PAIRS: readonly Pair[] = [
-  { what: 'the same', leader: [1, 1, 2], follower: [1, 1, 2], hints: [], meet: 3 },
+  { what: 'identical logs', leader: [1, 1, 2], follower: [1, 1, 2], hints: [], meet: 3 },
   { what: 'an empty follower', leader: [1, 2, 3, 4, 5], follower: [], hints: [[0, 0]], meet: 0 },
-  { what: 'a prefix of one term', leader: [1, 1, 1, 1], follower: [1, 1], hints: [[2, 1]], meet: 2 },
-  { what: 'a prefix of another term', leader: [1, 3, 3, 3], follower: [1], hints: [[1, 1]], meet: 1 },
-  { what: 'a longer follower that agrees', leader: [1, 1], follower: [1, 1, 1, 1], hints: [], meet: 2 },
+  { what: 'a prefix in the same term', leader: [1, 1, 1, 1], follower: [1, 1], hints: [[2, 1]], meet: 2 },
+  { what: 'a prefix from an earlier term', leader: [1, 3, 3, 3], follower: [1], hints: [[1, 1]], meet: 1 },
+  { what: 'a longer, matching follower', leader: [1, 1], follower: [1, 1, 1, 1], hints: [], meet: 2 },
   { what: 'newer terms on the follower', leader: [1, 1, 1, 1], follower: [1, 2, 2, 4], hints: [[1, 1]], meet: 1 },
   { what: 'newer terms on a short follower', leader: [1, 1, 1, 1], follower: [1, 2], hints: [[1, 1]], meet: 1 },
-  { what: 'terms around those of the leader', leader: [1, 3, 3, 3], follower: [1, 2, 2, 5], hints: [[3, 2]], meet: 1 },
   {
-    what: 'an older term, longer',
+    what: 'both older and newer terms on the follower',
+    leader: [1, 3, 3, 3],
+    follower: [1, 2, 2, 5],
+    hints: [[3, 2]],
+    meet: 1,
+  },
+  {
+    what: 'a longer follower with an older term',
     leader: [1, 2, 2, 4, 4, 4, 4],
     follower: [1, 2, 2, 3, 3, 3, 3, 3],
     hints: [[7, 3]],
     meet: 3,
   },
   {
-    what: 'an older term that both know',
+    what: 'an older term that both logs contain',
     leader: [1, 2, 2, 3, 4, 4, 4, 5],
     follower: [1, 2, 2, 3, 3, 3, 3, 3, 3, 3],
     hints: [[8, 3]],
     meet: 4,
   },
   {
-    what: 'one old term below one new term',
+    what: 'a long run of one older term',
     leader: [2, 5, 5, 5, 5, 5, 5, 5, 5],
     follower: [2, 4, 4, 4, 4, 4],
     hints: [[6, 4]],
@@ -56,9 +62,9 @@ const PAIRS: readonly Pair[] = [
     meet: 0,
   },
   { what: 'nothing in common, short leader', leader: [7], follower: [1, 1, 1], hints: [[1, 1]], meet: 0 },
-  { what: 'one entry of another term', leader: [1, 4], follower: [1, 2, 3], hints: [[2, 2]], meet: 1 },
+  { what: 'one conflicting entry', leader: [1, 4], follower: [1, 2, 3], hints: [[2, 2]], meet: 1 },
   {
-    what: 'a term for each entry, in turns',
+    what: 'alternating terms',
     leader: [1, 3, 5, 7],
     follower: [1, 2, 4, 6],
     hints: [

@@ -251,13 +251,13 @@ describe('message codec, hostile input', () => {
   })
 
   it.each([
-    ['a term that is no integer', { ...samples.requestVote, term: 1.5 }],
+    ['a non-integer term', { ...samples.requestVote, term: 1.5 }],
     ['a negative index', { ...samples.requestVote, lastLogIndex: -1 }],
     ['an unknown type', { ...samples.requestVote, type: 'requestVotes' }],
-    ['a type of every object', { ...samples.requestVote, type: 'constructor' }],
+    ['a type named after an Object.prototype key', { ...samples.requestVote, type: 'constructor' }],
     ['an infinite age', { ...samples.heartbeat, quorumAgeMs: Number.POSITIVE_INFINITY }],
     ['an unknown outcome', { ...samples.appendEntriesResponse, outcome: 'maybe' }],
-    ['entries that do not follow', { ...samples.appendEntries, prevLogIndex: 3 }],
+    ['entries that do not follow prevLogIndex', { ...samples.appendEntries, prevLogIndex: 3 }],
   ])('encodeMessage rejects %s', (_, message) => {
     expect(() => encodeMessage(message as unknown as Message)).toThrow(
       expect.objectContaining({ code: 'RAFT_INVARIANT' }),
@@ -273,11 +273,19 @@ describe('message codec, snapshots', () => {
   it.each([
     ['a chunk beyond the end', { sizeBytes: 18 }, /ends at 19 of 18 bytes/],
     ['an offset beyond the end', { offset: 2 ** 50, chunk: new Uint8Array(0) }, /of 20 bytes/],
-    ['no entry', { meta: { ...meta, lastIncludedIndex: 0, configurationIndex: 0 } }, /holds no entry/],
-    ['a term ahead of the message', { meta: { ...meta, lastIncludedTerm: 8 } }, /of term 8 in a message of term 7/],
-    ['a configuration behind it', { meta: { ...meta, configurationIndex: 13 } }, /index 13, after its last entry 12/],
-    ['a digest of another length', { digest: new Uint8Array(31) }, /31 bytes, not 32 bytes/],
-    ['a CRC that is none', { chunkCrc: -1 }, /chunkCrc is -1/],
+    ['a lastIncludedIndex of 0', { meta: { ...meta, lastIncludedIndex: 0, configurationIndex: 0 } }, /holds no entry/],
+    [
+      'a term above that of the message',
+      { meta: { ...meta, lastIncludedTerm: 8 } },
+      /of term 8 in a message of term 7/,
+    ],
+    [
+      'a configuration after its last entry',
+      { meta: { ...meta, configurationIndex: 13 } },
+      /index 13, after its last entry 12/,
+    ],
+    ['a digest of the wrong length', { digest: new Uint8Array(31) }, /31 bytes, not 32 bytes/],
+    ['an invalid CRC', { chunkCrc: -1 }, /chunkCrc is -1/],
   ] as const)('encodeMessage rejects an InstallSnapshot with %s', (_, change, reason) => {
     expect(() => encodeMessage({ ...installSnapshot, ...change } as InstallSnapshot)).toThrow(reason)
   })

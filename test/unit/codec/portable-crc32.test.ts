@@ -4,7 +4,7 @@ import { crc32 } from '../../../src/codec/crc32.js'
 import { plainCrc32, portableCrc32 } from '../../../src/codec/portable-crc32.js'
 
 describe.each([
-  ['of the platform', portableCrc32],
+  ['with the native implementation', portableCrc32],
   ['in plain JavaScript', plainCrc32],
 ])('portableCrc32 %s', (_, crc32Of) => {
   it("CRC-32 of '123456789' is the standard check value", () => {

@@ -18,7 +18,7 @@ const VECTORS = [
 ] as const
 
 describe.each([
-  ['of the platform', Sha256],
+  ['with the native implementation', Sha256],
   ['in plain JavaScript', PlainSha256],
 ])('SHA-256 %s', (_, Hash) => {
   it.each(VECTORS)('SHA-256 matches the FIPS 180 test vector for %j', (text, digest) => {

@@ -161,8 +161,8 @@ describe('an unanswered large forwarded proposal', () => {
 
   it.each([
     ['is small', 'x'.repeat(255), ofType('proposeRequest'), undefined],
-    ['was answered after all', LARGE, () => false, undefined],
-    ['comes while nobody could take over', LARGE, isLarge, 'c'],
+    ['is answered', LARGE, () => false, undefined],
+    ['is lost while no other node could take over', LARGE, isLarge, 'c'],
   ])('a forwarded proposal triggers no link test if it %s', (_, command, lost, down) => {
     const cluster = ledByA()
     if (down !== undefined) cluster.crash(down)

@@ -125,7 +125,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
 
   it.each([
     { what: 'too short', terms: [1, 2] },
-    { what: 'long enough by entries of a deposed leader', terms: [1, 1, 1, 1, 1, 1] },
+    { what: 'long but too outdated', terms: [1, 1, 1, 1, 1, 1] },
   ])('a node whose log is $what for the known commit never becomes a candidate, even on TimeoutNow', ({ terms }) => {
     const node = told({ terms })
     node.receive('b', { type: 'timeoutNow', term: 2 })
@@ -252,8 +252,8 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     })
 
     it.each([
-      { what: 'that may be older than its acknowledgement', index: 4, hintIndex: 1 },
-      { what: 'of a peer that only lags', index: 6, hintIndex: 4 },
+      { what: 'that may predate the acknowledgement', index: 4, hintIndex: 1 },
+      { what: 'from a peer that only lags', index: 6, hintIndex: 4 },
     ])('the leader does not report lost entries for a rejection $what', ({ index, hintIndex }) => {
       const leader = compacted()
       refuse(leader, index, hintIndex)

@@ -44,7 +44,7 @@ describe('activating the next state machine version', () => {
     expect(inForce(leader)).toBe(1)
   })
 
-  it.each(['a heartbeat', 'the question'])(
+  it.each(['a heartbeat', 'a version request'])(
     'a version that a member reported before a restart is ignored once its new boot has answered %s',
     (answered) => {
       const leader = newLeader()

@@ -92,8 +92,8 @@ describe('peersWithoutEntries', () => {
 
   it.each<[string, (leader: Leader) => void]>([
     ['acknowledges an entry', (leader) => leader.acknowledge('c', 2)],
-    ['says that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
-    ['has restarted', (leader) => leader.answer(['c'], 2)],
+    ['responds that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
+    ['restarts', (leader) => leader.answer(['c'], 2)],
   ])('a peer stops counting as cut off from entries when it %s', (_, happen) => {
     const leader = new Leader().getStuck()
     leader.hear(200)
