@@ -1,6 +1,6 @@
-// What `helios-raft vote` runs: an ordinary member that does no work. It can't apply the states of an application, and
-// as a member it would keep them from being used, because they wait until all members know them. So it stays out of
-// such a cluster, or leaves it.
+// The tiebreaker that `helios-raft vote` runs: an ordinary member that does no work. It can't apply an application's
+// states, and as a member it would block their use, since they wait until all members support them. So it refuses to
+// join such a cluster, or leaves it.
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Configuration } from '../core/types.js'
 import { RaftError, textOf } from '../errors.js'
@@ -20,7 +20,7 @@ const INSTEAD = "Run the program of the servers here instead, with leads: 'seldo
 /**
  * Runs until a signal ends the process.
  * @param say - called whenever the health of the cluster changes
- * @throws RaftError RAFT_VERSION if it can't take part in this cluster; as `openCluster`; what ended the node
+ * @throws RaftError RAFT_VERSION if it can't take part in this cluster; the errors of `openCluster`; the node's fatal error
  */
 export async function runTiebreaker(options: ClusterOptions, say: (line: string) => void): Promise<never> {
   const end = new AbortController()
@@ -42,7 +42,10 @@ export async function runTiebreaker(options: ClusterOptions, say: (line: string)
   throw end.signal.reason
 }
 
-/** The first answer to a node that asks to join names the members. Nobody adds the node unless it hears that answer and asks again. */
+/**
+ * Returns a transport that vets the cluster before joining. The first response to a join request lists the members, and
+ * the node is added only if it receives that response and asks again.
+ */
 function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTransport {
   return class extends TcpTransport {
     override start(local: TransportLocal): Promise<void> {
@@ -53,34 +56,41 @@ function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTrans
         if (refusal === null) local.receive(from, message)
         else onRefusal(refusal)
       }
-      // Its hello changes, so it can't be copied.
+      // Use a proxy instead of a copy, because the `hello` of `local` changes over time.
       return super.start(new Proxy(local, { get: (_, key) => (key === 'receive' ? receive : Reflect.get(local, key)) }))
     }
   }
 }
 
-/** Of a cluster without states, in the releases whose members have no marks. */
+/** Highest state version of a cluster without application states, in releases that predate member tags. */
 const OLDER_VERSION = 2
 
 function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
   const [states] = members.flatMap((member) => tagsOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
-  // The versions of all parts are added up, so an older release with one state of its own has the number of this release with queues.
+  // The versions of all parts are summed, so an older release with one application state has the same version as this
+  // release with queues.
   const isOlder = members.every((member) => tagsOf(member) === null)
   if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
-  // An older release doesn't name its states.
+  // An older release doesn't advertise its states, so the message names both possible causes.
   const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
   return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${INSTEAD}`)
 }
 
-/** Not before the last server has them: while the servers are restarted one by one, the third vote is needed most. */
+/**
+ * Returns the application's states only once every server has them, because the tiebreaker is needed most during a
+ * rolling restart.
+ */
 function statesOfAllIn({ members }: Configuration): string | undefined {
   const marks = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
   const states = marks.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
   return states.includes(undefined) ? undefined : states[0]
 }
 
-/** Says how it went; null while the others need its vote, and it stays. */
+/**
+ * Tries to leave, and returns the outcome as text. Returns null if the cluster still needs this vote, in which case the
+ * process stays.
+ */
 async function leave(cluster: Cluster): Promise<string | null> {
   try {
     await cluster.close({ leave: true })

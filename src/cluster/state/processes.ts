@@ -1,43 +1,49 @@
-// Which processes of the application are alive. Each says so periodically. The leader detects silence, on its own clock
-// (see the README); only the order of the entries counts here.
+// Tracks which of the application's processes are alive. Each sends periodic heartbeats. The leader detects missed
+// heartbeats on its own clock (see the README); here only the order of the entries matters.
 import type { StateEmitter } from './events.js'
 import { Fingerprint } from './fingerprint.js'
 import type { Incarnation } from './part.js'
 
 export type ProcessCommand =
-  /** Begins a life. `after` is the life that the process believes to be the last of this id: a hello that comes late begins nothing. */
+  /**
+   * Starts an incarnation. `after` is the latest incarnation of this id that the process knows of, so that a delayed
+   * `hello` has no effect.
+   */
   | {
       readonly type: 'hello'
       readonly id: string
       readonly after: Incarnation
       readonly aliveMs: number
-      /** From its node's status: distinguishes a cluster from another one that started from the same backup. */
+      /** The bootstrap id from the node's status. It distinguishes clusters that were started from the same backup. */
       readonly foundingId: string
     }
-  /** `knows` is the newest version that the process can apply, while the cluster waits for that. It changes no state. */
+  /**
+   * A heartbeat. While an upgrade is pending, `knows` is the newest version that the process supports; it changes no
+   * state.
+   */
   | { readonly type: 'beat'; readonly process: Incarnation; readonly knows?: number | undefined }
-  /** It closed the cluster. */
+  /** The process has closed the cluster. */
   | { readonly type: 'bye'; readonly process: Incarnation }
-  /** It was silent after this beat. If another one came first, this does nothing. */
+  /** Declares a process dead after heartbeat number `beats`. Has no effect if another heartbeat was applied first. */
   | { readonly type: 'silent'; readonly process: Incarnation; readonly beats: number }
 
 export type ProcessAnswer =
   | { readonly type: 'alive'; readonly process: Incarnation }
   | { readonly type: 'ended' }
-  /** Another life of the id is the last one; 0 for none. */
+  /** `after` didn't match. `process` is the id's current incarnation, or 0 if it has none. */
   | { readonly type: 'other'; readonly process: Incarnation }
   | { readonly type: 'full' }
 
 export interface ProcessRecord {
   readonly id: string
   readonly process: Incarnation
-  /** How long it may be silent, ms. */
+  /** How long the process may go without a heartbeat, in ms. */
   readonly aliveMs: number
-  /** Its signs of life so far. */
+  /** Number of heartbeats applied so far. */
   readonly beats: number
 }
 
-/** Maximum number of processes alive at once: far more than a cluster has members. */
+/** Maximum number of live processes; far more than any cluster has members. */
 const MAX_PROCESSES = 4_096
 
 export class Processes {
@@ -56,7 +62,7 @@ export class Processes {
     return this.#byKey.get(process)
   }
 
-  /** The life of this id, if it is alive. */
+  /** Returns the live incarnation with this id, if any. */
   of(id: string): ProcessRecord | undefined {
     return this.#byId.get(id)
   }
@@ -69,12 +75,12 @@ export class Processes {
     return `${this.#lastKey}/${this.#fingerprint.text}`
   }
 
-  /** Whether this is the first process of a cluster that was created since the last one said hello. */
+  /** Returns whether this is the first `hello` since the cluster was bootstrapped or re-created. */
   isOfNewCluster(command: ProcessCommand): boolean {
     return command.type === 'hello' && command.foundingId !== this.#foundingId
   }
 
-  /** Calls `end` for a life that is over, when it isn't listed any more. */
+  /** Applies a command. Calls `end` for an incarnation that it ends, after removing that incarnation. */
   apply(command: ProcessCommand, end: (process: Incarnation) => void): ProcessAnswer {
     if (command.type === 'hello') return this.#hello(command, end)
     const held = this.#byKey.get(command.process)
@@ -111,7 +117,7 @@ export class Processes {
     const before = this.#byId.get(id)
     const last = before?.process ?? 0
     if (last !== after) return { type: 'other', process: last }
-    // Only one process runs on a store: this one proves that the one before is gone.
+    // Only one process can run on a store, so this `hello` proves that the previous incarnation is gone.
     if (before !== undefined) this.#end(before, end)
     if (this.#byKey.size >= MAX_PROCESSES) return { type: 'full' }
     this.#lastKey += 1

@@ -1,49 +1,50 @@
-// The counters of rate limits: how many numbers were drawn for each key in its window. No number is given out twice, and none is freed
-// when a process ends. Windows end by log time; nothing has to happen then, so there are no ticks for them.
+// The replicated rate-limit counters: how many sequence numbers have been reserved for each key in its current window.
+// No number is issued twice, and none is freed when a process ends. Windows expire by log time; nothing has to happen
+// at expiry, so no ticks are proposed for them.
 import { Fingerprint } from './fingerprint.js'
 import type { PartContext, StatePart } from './part.js'
 import { SortedBlocks } from './queues/sorted-blocks.js'
 
-/** Constants of the format, because all nodes must refuse and forget identically. */
+/** These limits are part of the format, because all nodes must reject and evict identically. */
 export const RATE_LIMITS = {
-  /** Limiters that have a counter. */
+  /** Maximum number of limiters that have counters. */
   names: 1_000,
-  /** Of all limiters together. */
+  /** Maximum number of counters across all limiters. */
   counters: 100_000,
   keyLength: 64,
-  /** Numbers in one draw. */
+  /** Maximum numbers reserved by one `draw` command. */
   want: 1_000_000,
   /** Counters of one limiter that expire per log entry. The rest expire at later entries. */
   endsAtOnce: 1_000,
 } as const
 
 export type RateCommand = { readonly name: string; readonly key: string } & (
-  | /** `windowMs` matters only if this begins a window. */
+  | /** Reserves `want` numbers. `windowMs` is used only if this starts a new window. */
   { readonly type: 'draw'; readonly want: number; readonly windowMs: number }
-  /** One request of that window doesn't count after all. */
+  /** Refunds one request of the given window. */
   | { readonly type: 'refund'; readonly window: number }
   | { readonly type: 'reset' }
 )
 
 export type RateAnswer = Drawn | { readonly type: 'noted' } | { readonly type: 'full' }
 
-/** The numbers are `first..first + want - 1`. */
+/** The result of a `draw`. The reserved numbers are `first..first + want - 1`. */
 export interface Drawn {
   readonly type: 'drawn'
   readonly window: number
   readonly first: number
   readonly leftMs: number
-  /** The limiter that lost a counter to make room for this one. */
+  /** The limiter whose counter was evicted to make space for this one. */
   readonly crowded?: string
 }
 
-/** The same object for as long as its window lasts, unless a snapshot replaces the state. */
+/** A key's counter. The object keeps its identity for the whole window, unless a snapshot replaces the state. */
 export interface Counter {
   readonly name: string
   readonly key: string
   /** Index of the entry that began the window. */
   readonly window: number
-  /** In log time. */
+  /** End of the window, in log time. */
   readonly endsAt: number
   drawn: number
 }
@@ -59,7 +60,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
   readonly #limiters = new Map<string, Limiter>()
   readonly #fingerprint = new Fingerprint()
   #size = 0
-  /** No counter ends before it. It only saves work: what ends doesn't depend on it. */
+  /** Lower bound on the earliest expiry. Only an optimization: it doesn't affect which counters expire. */
   #firstEnd = Number.POSITIVE_INFINITY
 
   /** May return an expired counter, since log time advances only with entries. */
@@ -125,10 +126,13 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }
   }
 
-  /** At the cost of the limiter with the most counters, so that a flood of keys at one doesn't switch off the others. Returns its name. */
+  /**
+   * Evicts a counter from the limiter that has the most, so that a flood of keys on one limiter doesn't disable the
+   * others. Returns that limiter's name.
+   */
   #makeRoom(): string {
     let [largest, most] = ['', 0]
-    // By name among equals, because a node that began with a snapshot may have them in another order.
+    // Break ties by name, because insertion order may differ on a node that restored a snapshot.
     for (const [name, { byKey }] of this.#limiters) {
       if (byKey.size > most || (byKey.size === most && name < largest)) [largest, most] = [name, byKey.size]
     }

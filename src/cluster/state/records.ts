@@ -1,9 +1,9 @@
-// Plain records as a stream of bytes, and back: the format of a snapshot of ClusterState. Each is a length followed by
-// MessagePack.
+// Encodes and decodes plain records as a byte stream, the snapshot format of ClusterState. Each record is a length
+// prefix followed by MessagePack.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import { RaftError } from '../../errors.js'
 
-/** A chunk ends with the record that reaches this size. */
+/** Target chunk size. A chunk is emitted after the record that reaches it. */
 const CHUNK_BYTES = 64 * 1024
 const LENGTH_BYTES = 4
 
@@ -36,13 +36,13 @@ function framed(parts: readonly Uint8Array[], bytes: number): Uint8Array {
 }
 
 /**
- * Chunks may come in different sizes from those written.
- * @throws RaftError RAFT_CORRUPTION: they end within a record
+ * Decodes the records. The chunk boundaries may differ from those that were written.
+ * @throws RaftError RAFT_CORRUPTION if the stream ends in the middle of a record
  */
 export async function* decodeRecords(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<unknown> {
   let pieces: Uint8Array[] = []
   let bytes = 0
-  /** Only then is there another record: a long one isn't copied for each chunk of it. */
+  /** Bytes needed to complete the next record. Waiting for them avoids copying a long record once per chunk. */
   let neededBytes = LENGTH_BYTES
   for await (const chunk of chunks) {
     pieces.push(chunk)

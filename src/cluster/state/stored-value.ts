@@ -1,4 +1,5 @@
-// What a map can hold, how it is kept, and what its readers get: the value as it was, frozen, so that nobody changes what all others read.
+// Encodes, stores and decodes map values. Readers get a frozen value, so that one reader can't change what the others
+// see.
 import { encodePlain, msgpackCodec } from '../../codec/msgpack.js'
 import { SharedChunks } from '../../codec/shared-chunks.js'
 import { RaftError } from '../../errors.js'
@@ -16,13 +17,16 @@ export function bytesOfValue(map: string, value: unknown): Uint8Array {
   })
 }
 
-/** A value that can't be frozen, because there are bytes in it, belongs to the caller alone. */
+/** Decodes a value. One that contains bytes can't be frozen, so it must not be shared between callers. */
 export function storedValue(bytes: Uint8Array): { readonly value: unknown; readonly isFrozen: boolean } {
   const value: unknown = msgpackCodec.decode(bytes)
   return { value, isFrozen: freeze(value) }
 }
 
-/** Returns whether nothing in it can be changed any more. Values are trees of plain objects, at most 64 deep. */
+/**
+ * Deep-freezes a value and returns whether it is now fully immutable. Values are trees of plain objects, at most 64
+ * levels deep.
+ */
 function freeze(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return true
   if (isBytes(value)) return false
@@ -40,24 +44,24 @@ export type KeptBytes = string | Uint8Array
 const SHORT_BYTES = 256
 const NO_BYTES = new Uint8Array(0)
 const chunks = new SharedChunks()
-/** Valid for the duration of a call. */
+/** Shared scratch buffer; its contents are valid only until the next call. */
 const scratch = new Uint8Array(SHORT_BYTES)
 
-/** Keeps nothing of `bytes`. */
+/** Converts bytes to their stored form, without retaining a reference to `bytes`. */
 export function keptBytes(bytes: Uint8Array): KeptBytes {
   if (bytes.length > SHORT_BYTES) return new Uint8Array(bytes)
   // Spreading the bytes would go through their iterator, which takes ten times as long.
   return Reflect.apply(String.fromCharCode, undefined, bytes) as string
 }
 
-/** Valid until the next call, and not to be changed. */
+/** Returns the bytes without copying. They are valid until the next call and must not be modified. */
 export function bytesOfKept(kept: KeptBytes): Uint8Array {
   if (typeof kept !== 'string') return kept
   for (let at = 0; at < kept.length; at++) scratch[at] = kept.charCodeAt(at)
   return scratch.subarray(0, kept.length)
 }
 
-/** Short ones share their memory: getting memory for each would be most of the work of a snapshot. */
+/** Returns a copy. Short copies share a buffer, because allocating one each would dominate the cost of a snapshot. */
 export function copyOfKept(kept: KeptBytes): Uint8Array {
   if (kept.length === 0) return NO_BYTES
   return chunks.copy(bytesOfKept(kept))

@@ -1,5 +1,5 @@
-// Changes of maps and new jobs in one entry: all of them, or none. It has no state of its own. Both parts first check
-// whether they would refuse anything, and only then is anything applied.
+// Applies map changes and new jobs atomically, in one log entry. This part has no state of its own. The maps and the
+// queues both check their conditions and limits before anything is applied.
 import type { FullLimit, MapCommand, Maps } from './maps/maps.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
 import type { AddCommand, Added, FullQueues } from './queues/commands.js'
@@ -7,13 +7,16 @@ import type { Queues } from './queues/queues.js'
 
 export interface WriteCommand {
   readonly type: 'write'
-  /** At most one for each key. */
+  /** At most one change per key. */
   readonly changes: readonly MapCommand[]
   readonly jobs: readonly AddCommand[]
 }
 
 export type WriteAnswer =
-  /** Shorter than the answers of `add`, and without the ids that were given: a thousand may be kept together. */
+  /**
+   * More compact than the results of `add`, and without caller-supplied ids, because one retained result may cover a
+   * thousand jobs.
+   */
   | { readonly type: 'written'; readonly jobs: readonly (readonly [number: number, isNew: boolean])[] }
   /** A key's version doesn't match. */
   | { readonly type: 'other' }

@@ -1,7 +1,7 @@
-// What processes ask of the queues, and the answers they get. No answer holds the data of a job, because every node
-// keeps answers until they are acknowledged: a process reads the job from its own state.
+// The commands that processes send to the queues, and their results. No result contains job data, because every node
+// retains results until they are acknowledged; a process reads the job from its local state instead.
 
-/** What a job is made of. Left out means the default. */
+/** A job's data and options. An omitted option takes its default. */
 export interface JobTemplate {
   readonly data: Uint8Array
   readonly attempts?: number | undefined
@@ -18,18 +18,24 @@ export interface AddCommand extends JobTemplate {
   readonly inMs?: number | undefined
 }
 
-/** A worker says how many jobs it runs at a time; 0 when it stops. `worker` is a number that the process gives to no other. */
+/**
+ * Sets a worker's capacity (`room`): its concurrency, or 0 when it stops. `worker` is a number that is unique within
+ * the process.
+ */
 export interface RoomCommand {
   readonly type: 'room'
   readonly queue: string
   readonly worker: number
   readonly room: number
-  /** They apply to the whole queue from now on, unless `room` is 0. */
+  /** Concurrency limits that apply to the whole queue from now on. Ignored if `room` is 0. */
   readonly atOnceInAll?: number | undefined
   readonly atOncePerGroup?: number | undefined
 }
 
-/** Names a run. It does nothing if the token isn't the job's, so it may come late or twice. */
+/**
+ * Identifies a run. A command whose token isn't the job's current one has no effect, so late or duplicate commands are
+ * harmless.
+ */
 interface OfRun {
   readonly queue: string
   readonly id: string
@@ -39,11 +45,11 @@ interface OfRun {
 /** How a run ended. */
 export type RunEnd =
   | { readonly how: 'done'; readonly result?: Uint8Array | undefined }
-  /** `isFinal`: regardless of remaining attempts. */
+  /** The job threw. With `isFinal`, it fails regardless of its remaining attempts. */
   | { readonly how: 'failed'; readonly error?: string; readonly stack?: string; readonly isFinal?: boolean }
-  /** Its worker stopped, and the job is not to blame. */
+  /** The worker stopped, which doesn't count against the job. */
   | { readonly how: 'returned' }
-  /** Its process lost touch with the cluster, perhaps because of the job. */
+  /** The process lost contact with the cluster, possibly because of the job. */
   | { readonly how: 'stalled' }
 
 type FinishCommand = { readonly type: 'finish' } & OfRun & RunEnd
@@ -52,7 +58,7 @@ export interface ScheduleCommand extends JobTemplate {
   readonly type: 'schedule'
   readonly queue: string
   readonly name: string
-  /** Left out: the process that proposes this knows the rule, and is asked for each date. */
+  /** If omitted, the proposing process holds the rule and is asked for each date. */
   readonly everyMs?: number | undefined
 }
 
@@ -60,14 +66,17 @@ export type QueueCommand =
   | AddCommand
   | RoomCommand
   | FinishCommand
-  /** Also says that a pending run begins. */
+  /** Reports progress. Also confirms that a pending run has started. */
   | ({ readonly type: 'progress'; readonly progress: Uint8Array } & OfRun)
   | { readonly type: 'cancel' | 'retry'; readonly queue: string; readonly id: string }
   | { readonly type: 'pause'; readonly queue: string; readonly isPaused: boolean }
   | ScheduleCommand
-  /** `knows`: a new life of a process that knows the rule, which changes nothing else. */
+  /** `knows` registers a new incarnation as holding the schedule's rule, and changes nothing else. */
   | { readonly type: 'unschedule' | 'knows'; readonly queue: string; readonly name: string }
-  /** Answers the question of that number with the date of the next run; left out when there is none. */
+  /**
+   * Supplies the next run's date in response to request number `question`. `dueAt` is omitted if there are no more
+   * runs.
+   */
   | {
       readonly type: 'date'
       readonly queue: string
@@ -88,6 +97,6 @@ export interface Added {
 export type QueueAnswer =
   | Added
   | { readonly type: 'room'; readonly room: number }
-  /** Whether the command has changed anything. */
+  /** Whether the command changed anything. */
   | { readonly type: 'yes' | 'no' }
   | { readonly type: 'full'; readonly limit: FullQueues }

@@ -1,5 +1,5 @@
-// A job of a queue, and what becomes of it when a run ends. A record is replaced and never changed, so that a snapshot and a watcher may
-// keep it. Data, result and progress stay bytes: nothing here reads them.
+// The record of a queue job, and its transitions when a run ends. Records are replaced rather than mutated, so
+// snapshots and watchers can hold on to them. Data, result and progress are opaque bytes here.
 import { type KeptBytes, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { JobTemplate, RunEnd } from './commands.js'
@@ -11,13 +11,17 @@ export interface Run {
   readonly process: Incarnation
   readonly worker: number
   readonly token: number
-  /** Empty for none. */
+  /** The last reported progress; empty if there is none. */
   readonly progress: KeptBytes
-  /** The run is to stop. `replaced`: the job was added again after that, and the record is that of the new one. */
+  /**
+   * Set when the run has been cancelled. `replaced` means that the id was then added again, and this record describes
+   * the new job.
+   */
   readonly recall: 'cancelled' | 'replaced' | null
   /**
-   * The job has stalled before, and this process hasn't said yet that it begins. Until then its end is not counted: where several
-   * processes die together, the job goes from one dead worker to the next.
+   * Set if the job has stalled before and this process hasn't yet confirmed that it started. Until it does, the
+   * process's end doesn't count as a stall, because when several processes die together the job passes from one dead
+   * worker to the next.
    */
   readonly isPending?: true
 }
@@ -25,34 +29,36 @@ export interface Run {
 export interface Job {
   readonly queue: string
   readonly id: string
-  /** Distinguishes it from earlier and later jobs of its id. */
+  /** Distinguishes this job from earlier and later jobs with the same id. */
   readonly number: number
   readonly data: KeptBytes
   readonly attempts: number
   readonly retryMs: number
-  /** 0 for none. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number
   readonly priority: number
-  /** Empty for none. */
+  /** Empty if the job has no group. */
   readonly group: string
   /** Log time, ms since 1970. */
   readonly addedAt: number
   readonly state: JobStage
-  /** Orders jobs that are otherwise equal. It stays while the job runs: one that comes back is at the front again. */
+  /**
+   * Tie-breaker between otherwise equal jobs. It is kept while the job runs, so a returned job goes back to the front.
+   */
   readonly place: number
   /** Log time at which a delayed job is due, or at which the job ended. */
   readonly at: number
   readonly failures: number
   readonly stalls: number
-  /** Only while it runs. */
+  /** The current run; null unless the job is running. */
   readonly run: Run | null
-  /** Empty for none. */
+  /** The encoded return value; empty if there is none. */
   readonly result: KeptBytes
-  /** Of the last run that failed. */
+  /** The error of the last failed run. */
   readonly error: { readonly message: string; readonly stack: string } | null
 }
 
-/** When something happens: log time in whole ms, and a number that is greater than all before it. */
+/** A point in time: log time in whole ms, and a strictly increasing sequence number. */
 export interface Moment {
   readonly now: number
   readonly number: number
@@ -61,9 +67,9 @@ export interface Moment {
 const LOW_DIGITS = 5
 const LOW_HALF: number = 36 ** LOW_DIGITS
 
-/** For a job that was added without one. */
+/** Generates the id of a job that was added without one. */
 export function idOf(number: number): string {
-  // In two halves: V8 converts a number above 2^31 twenty times more slowly.
+  // Convert in two halves, because V8 stringifies a number above 2^31 twenty times more slowly.
   const high = Math.floor(number / LOW_HALF)
   const low = (number - high * LOW_HALF).toString(36)
   return high === 0 ? low : high.toString(36) + low.padStart(LOW_DIGITS, '0')
@@ -97,7 +103,7 @@ export function newJob(
   }
 }
 
-/** The job after its run; null if it was cancelled. */
+/** Returns the job's record after its run has ended, or null if the job was cancelled. */
 export function afterRun(job: Job, end: RunEnd, { now, number }: Moment): Job | null {
   const recall = job.run?.recall
   if (recall === 'cancelled') return null
@@ -119,7 +125,10 @@ export function afterRun(job: Job, end: RunEnd, { now, number }: Moment): Job | 
   return { ...failed, state: 'delayed', at: now + pauseOf(job) }
 }
 
-/** By multiplying, because engines may round a power differently. A first pause above the longest stays what it is. */
+/**
+ * Returns the retry backoff. It multiplies repeatedly, because engines may round a power differently. An initial delay
+ * above the maximum is left unchanged.
+ */
 function pauseOf({ retryMs, failures }: Job): number {
   let pauseMs = retryMs
   for (let left = failures; left > 0 && pauseMs > 0 && pauseMs < LONGEST_RETRY_MS; left--) {
@@ -128,7 +137,10 @@ function pauseOf({ retryMs, failures }: Job): number {
   return pauseMs
 }
 
-/** What it counts towards a bound in bytes. Progress doesn't: the number of jobs that run is bounded. */
+/**
+ * Returns the job's size for the byte limits. Progress is excluded, because the number of running jobs is already
+ * bounded.
+ */
 export function sizeOf({ id, data, group, result, error }: Job): number {
   return (
     id.length + data.length + group.length + result.length + (error ? error.message.length + error.stack.length : 0)

@@ -1,5 +1,5 @@
-// The jobs of all queues, and each order in which they are looked up. Every change of a job goes through `put` or `remove`, which keep
-// those orders, the counts and the digest in step.
+// The jobs of all queues, and the indexes over them. Every change goes through `put` or `remove`, which keep the
+// indexes, the counts and the digest consistent.
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import { type Job, sizeOf } from './job.js'
@@ -17,7 +17,7 @@ export class Jobs {
   readonly #done = { jobs: new SortedBlocks(byTime), bytes: 0 }
   readonly #failed = { jobs: new SortedBlocks(byTime), bytes: 0 }
   readonly #fingerprint = new Fingerprint()
-  /** Of the jobs that wait, run or are delayed. */
+  /** Totals for the waiting, running and delayed jobs. */
   readonly open: { jobs: number; bytes: number } = { jobs: 0, bytes: 0 }
 
   constructor(tell: StateEmitter['tell'], workers: Workers) {
@@ -33,23 +33,23 @@ export class Jobs {
     return this.#delayed.first
   }
 
-  /** A job that has ended and is to be forgotten now, for its age or for room. */
+  /** Returns the next finished job to evict, because of its age or the size limit. */
   firstToForget(now: number): Job | undefined {
     const [done, failed] = [this.#done, this.#failed]
-    // Of the kind that takes more, so that a flood of one kind doesn't push out the other.
+    // Evict from whichever kind takes more space, so that a flood of one kind doesn't push out the other.
     if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes)
       return (done.bytes >= failed.bytes ? done : failed).jobs.first
     if ((done.jobs.first?.at ?? now) + REMEMBERED_MS.done <= now) return done.jobs.first
     return (failed.jobs.first?.at ?? now) + REMEMBERED_MS.failed <= now ? failed.jobs.first : undefined
   }
 
-  /** Replaces the job with the same id, if there is one. */
+  /** Stores the job, replacing any job with the same id, and emits a `job` event. */
   put(table: QueueTable, job: Job): void {
     this.load(table, job)
     this.#tell('job', job)
   }
 
-  /** The same without notifying anybody. */
+  /** Like `put`, but emits no event. */
   load(table: QueueTable, job: Job): void {
     const before = table.jobs.get(job.id)
     if (before !== undefined) this.#count(table, before, -1)

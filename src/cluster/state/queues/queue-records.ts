@@ -1,4 +1,5 @@
-// Queues in a snapshot: each begins with its queue-wide settings and its workers, and its schedules and jobs follow.
+// The snapshot format of the queues. Each queue starts with its queue-wide settings and its workers, followed by its
+// schedules and jobs.
 import { copyOfKept, keptBytes } from '../stored-value.js'
 import type { Incarnation } from '../part.js'
 import type { Job, JobStage, Run } from './job.js'
@@ -18,7 +19,7 @@ interface WorkerRecord {
   readonly turn: number
 }
 
-/** A list, because there may be a million. */
+/** A job is saved as a tuple, to save space with up to a million jobs. */
 type JobRecord = readonly [
   id: string,
   number: number,
@@ -41,7 +42,7 @@ type JobRecord = readonly [
 
 export type QueueRecord = { readonly lastNumber: number } | TableRecord | WorkerRecord | Schedule | JobRecord
 
-/** As they are at the call. Only references to the jobs are copied then. */
+/** Returns the records as of the call. Jobs are captured by reference, not copied. */
 export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Iterable<QueueRecord> {
   const captured = [...tables].map(({ name, isPaused, atOnceInAll, line, workers, schedules, jobs }) => {
     const first: QueueRecord[] = [

@@ -5,35 +5,37 @@ import type { Job, JobStage } from './job.js'
 import { ReadyQueue } from './ready-queue.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
-/** One call of `work` in a process. */
+/** A worker, created by one `work` call in a process. */
 export interface Worker {
   readonly table: QueueTable
   readonly process: Incarnation
   readonly worker: number
-  /** Jobs at a time; 0 once it has stopped. */
+  /** Capacity: the maximum number of concurrent jobs, or 0 once the worker has stopped. */
   room: number
-  /** When it began, or was last given a job. */
+  /** Sequence number of the worker's registration or latest assignment, for round-robin dispatch. */
   turn: number
-  /** The ids of the jobs that it runs. */
+  /** The ids of the worker's running jobs. */
   readonly jobs: Set<string>
 }
 
-/** Replaced and never changed, like a job. */
+/** A schedule's record. Replaced rather than mutated, like a job's. */
 export interface Schedule {
   readonly queue: string
   readonly name: string
   readonly template: JobTemplate
-  /** 0: the dates come from a process. */
+  /** The interval, or 0 if a process supplies the dates. */
   readonly everyMs: number
-  /** New with each change, so that only the answer to the latest question for a date counts. */
+  /** Number of the current date request. It is renewed on each change, so that stale responses are ignored. */
   readonly question: number
-  /** Log time after which the next run comes. */
+  /** The next run is the first one after this log time. */
   readonly after: number
-  /** Log time of the next run; 0 while a process is asked for it. */
+  /** Log time of the next run; 0 while the date is being requested from a process. */
   readonly dueAt: number
-  /** The processes that know its rule. The first one gave it last, and is asked. */
+  /**
+   * The processes that hold the schedule's rule. The first declared it most recently, and is the one asked for dates.
+   */
   readonly knownTo: readonly Incarnation[]
-  /** The id of its last job; empty for none. */
+  /** The id of the schedule's latest job; empty if there is none. */
   readonly lastJob: string
 }
 
@@ -43,23 +45,23 @@ export class QueueTable {
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
   readonly line: ReadyQueue = new ReadyQueue()
   readonly workers: Set<Worker> = new Set()
-  /** Those with room for a job. The one that has waited longest is first. */
+  /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)
   readonly schedules: Map<string, Schedule> = new Map()
   isPaused = false
-  /** 0 for no limit. */
+  /** Concurrency limit across all processes; 0 for no limit. */
   atOnceInAll = 0
 
   constructor(name: string) {
     this.name = name
   }
 
-  /** Whether a job may begin, if there is one and a worker for it. */
+  /** Whether the queue may start another job: it is neither paused nor at its concurrency limit. */
   get isOpen(): boolean {
     return !this.isPaused && (this.atOnceInAll === 0 || this.counts.running < this.atOnceInAll)
   }
 
-  /** Nothing would be lost by dropping it: a worker brings its limits along. */
+  /** Whether the table can be dropped. The concurrency limits aren't lost, because every worker supplies them again. */
   get isEmpty(): boolean {
     return this.jobs.size + this.workers.size + this.schedules.size === 0 && !this.isPaused
   }

@@ -1,6 +1,6 @@
-// The replicated queues. Applying an entry hands out the jobs, as it does locks: a job goes to a worker at the entry that adds it, or at
-// the one that makes room. So a job costs two entries, nobody polls, and no wake-up can be lost. A job belongs to the life of its
-// process, and is never taken away by log time, which may jump.
+// The replicated queues. As with locks, jobs are dispatched while entries are applied: by the entry that adds the job,
+// or by the one that frees a worker. So a job costs two entries, nothing polls, and no wake-up can be lost. A running
+// job belongs to its process's incarnation, and never expires by log time, which may jump.
 import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
@@ -17,7 +17,7 @@ type Of<Type extends QueueCommand['type']> = QueueCommand & { readonly type: Typ
 
 const YES = { type: 'yes' } as const
 const NO = { type: 'no' } as const
-/** Counted for an id that is made here. */
+/** Length of a generated id, used to estimate a job's size. */
 const ID_LENGTH = 11
 
 export class Queues implements StatePart<QueueCommand, QueueAnswer> {
@@ -26,11 +26,14 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   readonly #workers = new Workers()
   readonly #jobs: Jobs
   readonly #schedules: Schedules
-  /** Changed by this entry: they may have a job to hand out, or be empty. */
+  /** Tables changed by the current entry. They may have jobs to dispatch, or have become empty. */
   readonly #touched = new Set<QueueTable>()
-  /** Its own counter: a busy queue would drive the tokens of locks far ahead of log time. */
+  /**
+   * The queues' own sequence counter. If they shared the lock tokens' counter, a busy queue would push those far ahead
+   * of log time.
+   */
   #lastNumber = 0
-  /** Log time of the entry that is applied, in whole ms. */
+  /** Log time of the entry being applied, in whole ms. */
   #now = 0
   /** The queue that `load` fills. */
   #loading = new QueueTable('')
@@ -41,7 +44,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#schedules = new Schedules(tell)
   }
 
-  /** Undefined while it is empty. */
+  /** Returns the queue's table, or undefined if the queue is empty. */
   table(name: string): QueueTable | undefined {
     return this.#tables.get(name)
   }
@@ -50,7 +53,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return this.#tables.values()
   }
 
-  /** The jobs that this life of a process runs, in the order in which it received them. */
+  /** Returns the jobs that this incarnation is running, in order of assignment. */
   jobsOf(process: Incarnation): readonly Job[] {
     const all = this.#workers
       .of(process)
@@ -58,7 +61,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return all.sort((one, other) => (one.run?.token ?? 0) - (other.run?.token ?? 0))
   }
 
-  /** Whether a worker of this process could get more room in that queue. */
+  /** Returns whether a worker of this process could be granted more capacity in that queue. */
   hasRoomFor(process: Incarnation, queue: string): boolean {
     return (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.roomLeft(process) > 0
   }
@@ -79,7 +82,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return answer
   }
 
-  /** The bound that these jobs would exceed together; null if all of them fit. */
+  /** Returns the limit that these jobs would exceed together, or null if they all fit. */
   limitOf(commands: readonly AddCommand[]): FullQueues | null {
     const names = new Set(commands.map(({ queue }) => queue).filter((name) => !this.#tables.has(name)))
     if (names.size > 0 && this.#tables.size + names.size > QUEUE_LIMITS.queues) return 'queues'
@@ -99,7 +102,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#settle()
   }
 
-  /** Jobs that have ended ask for no tick: signs of life come often enough to forget them. */
+  /** Finished jobs need no tick: heartbeats are frequent enough to evict them. */
   nextDue(): number | null {
     const [job, schedule] = [this.#jobs.firstDelayed?.at, this.#schedules.first?.dueAt]
     return job === undefined ? (schedule ?? null) : Math.min(job, schedule ?? job)
@@ -207,7 +210,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
       id = idOf(moment.number)
     }
     const job = newJob({ queue: table.name, id }, command, moment)
-    // It waits for the end of the run that was cancelled, so that no id ever runs twice at once.
+    // The new job waits for the cancelled run to end, so that an id never has two concurrent runs.
     this.#put(before?.run ? { ...job, state: 'running', run: { ...before.run, recall: 'replaced' } } : job)
     return { type: 'added', id, number: job.number, isNew: true }
   }
@@ -238,7 +241,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     const next = afterRun(job, end, this.#moment())
     if (next === null) this.#jobs.remove(this.#touch(job.queue), job)
     else {
-      // The errors of a million jobs that wait for their retry would take more than their data.
+      // Drop the error if the queues are full: the errors of a million jobs awaiting retry would take more space than
+      // their data.
       const isTooMuch =
         next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
       this.#put(isTooMuch ? { ...next, error: null } : next)
@@ -274,7 +278,8 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /**
-   * Even when the queues are full. The run is skipped while the previous one is still waiting, so runs never pile up.
+   * Adds a schedule's due job, even if the queues are full. The run is skipped while the previous one is still waiting,
+   * so runs never pile up.
    */
   #addRunOf(schedule: Schedule): void {
     const { queue, name, dueAt, template, lastJob } = schedule
@@ -285,7 +290,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     this.#schedules.advance(table, schedule, id, this.#moment())
   }
 
-  /** Hands out jobs until either the free workers or the runnable jobs run out. */
+  /** Assigns jobs until there are no more free workers or no more runnable jobs. */
   #settle(): void {
     for (const table of this.#touched) {
       while (table.isOpen) {
@@ -322,7 +327,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 }
 
-/** Whether its id is taken: not by a job that has failed or was cancelled. */
+/** Returns whether the job still occupies its id. A failed or cancelled job doesn't. */
 function counts(job: Job | undefined): job is Job & { readonly state: Exclude<Job['state'], 'failed'> } {
   return job !== undefined && job.state !== 'failed' && job.run?.recall !== 'cancelled'
 }

@@ -1,5 +1,5 @@
-// The jobs of one queue that wait or run, and which one begins next. Only the first job of a group is in the line, and
-// only while the group has room, so finding the next job never skips over any.
+// Tracks the waiting and running jobs of one queue, and picks the next to start. Only a group's first job is in the
+// ready set, and only while the group is below its concurrency limit, so finding the next job never has to skip any.
 import type { Job } from './job.js'
 import { QUEUE_LIMITS } from './limits.js'
 import { SortedBlocks } from './sorted-blocks.js'
@@ -14,22 +14,22 @@ const inOrder = (one: Job, other: Job): number => one.priority - other.priority 
 export class ReadyQueue {
   readonly #usual = new SortedBlocks(inOrder)
   /**
-   * Jobs that the next stall would fail. They run one at a time: a job that kills its process takes all others there with it, and they
-   * would come back together and fail together.
+   * Jobs that one more stall would fail. They run one at a time, because a job that crashes its process also stalls all
+   * other jobs there, and those would otherwise be retried together and fail together.
    */
   readonly #suspects = new SortedBlocks(inOrder)
   #runningSuspects = 0
   readonly #groups = new Map<string, Group>()
-  /** Those with a job that runs. */
+  /** Groups with a running job. */
   readonly #busy = new Set<Group>()
   #atOncePerGroup = 0
 
-  /** Undefined when no job may begin. */
+  /** The next job to start, or undefined if none can. */
   get next(): Job | undefined {
     return (this.#runningSuspects === 0 ? this.#suspects.first : undefined) ?? this.#usual.first
   }
 
-  /** 0 for no limit. */
+  /** Concurrency limit per group; 0 for no limit. */
   get atOncePerGroup(): number {
     return this.#atOncePerGroup
   }

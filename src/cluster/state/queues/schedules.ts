@@ -1,5 +1,6 @@
-// The schedules of all queues, and when each is due. A rule that is more than an interval stays in the processes that gave it, and one of
-// them is asked for each date: time zones differ between versions of Node.js, so nothing replicated may know them.
+// The schedules of all queues, and their due times. A rule other than a fixed interval stays in the processes that
+// declared it, and one of them is asked for each date, because time zone data differs between Node.js versions and the
+// replicated state must not depend on it.
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation } from '../part.js'
@@ -27,7 +28,8 @@ export class Schedules {
   }
 
   /**
-   * Each start of a program declares its schedules again: that neither postpones a run nor loses one that is overdue.
+   * Declares a schedule. Applications redeclare their schedules on every start, which neither postpones a run nor loses
+   * an overdue one.
    */
   declare(table: QueueTable, command: ScheduleCommand, process: Incarnation, { now, number }: Moment): void {
     const { queue, name, everyMs = 0, data, attempts, retryMs, timeoutMs, priority, group } = command
@@ -44,7 +46,7 @@ export class Schedules {
     if (before?.everyMs === 0 && everyMs > 0) this.#tell('unruled', before)
   }
 
-  /** Its run has been added. However many were missed, the next one is in the future. */
+  /** Advances a schedule after its job was added. The next run is in the future, however many were missed. */
   advance(table: QueueTable, schedule: Schedule, lastJob: string, { now, number }: Moment): void {
     const { everyMs, dueAt } = schedule
     const after = everyMs > 0 ? now - ((now - dueAt) % everyMs) : now

@@ -1,16 +1,16 @@
-// A set that keeps its items in order, as a list of short sorted blocks: two binary searches find the place of an item, and only its
-// block has to make room. The order depends on the items alone, so a set built from a snapshot behaves like the original.
+// A sorted set, stored as a list of short sorted blocks. Two binary searches locate an item, and an insertion shifts
+// only one block. The order depends only on the items, so a set rebuilt from a snapshot behaves like the original.
 
-/** A longer block is split. Neighbours that would fill half of one are joined. */
+/** Maximum block length. A longer block is split, and neighbours that together fit in half of this are merged. */
 const BLOCK_ITEMS = 512
 
 export class SortedBlocks<Item> {
   readonly #compare: (one: Item, other: Item) => number
-  /** None is empty. */
+  /** The blocks, in order. No block is empty. */
   readonly #blocks: Item[][] = []
   #size = 0
 
-  /** @param compare - 0 only for one and the same item, which doesn't change while it is in here */
+  /** @param compare - must return 0 only for the same item. An item must not change while it is in the set */
   constructor(compare: (one: Item, other: Item) => number) {
     this.#compare = compare
   }
@@ -23,7 +23,7 @@ export class SortedBlocks<Item> {
     return this.#size
   }
 
-  /** Like an array's `slice`, for indexes from 0. It steps over whole blocks. */
+  /** Like `Array.slice`, for non-negative indexes. Skips whole blocks. */
   slice(start: number, end: number): Item[] {
     const items: Item[] = []
     let at = 0
@@ -35,7 +35,10 @@ export class SortedBlocks<Item> {
     return items
   }
 
-  /** @param isBefore - true for the first items, and for none after those */
+  /**
+   * Counts the leading items that match.
+   * @param isBefore - must be true for a prefix of the items, and false for the rest
+   */
   countOf(isBefore: (item: Item) => boolean): number {
     let count = 0
     for (const block of this.#blocks) {
@@ -56,7 +59,7 @@ export class SortedBlocks<Item> {
     }
   }
 
-  /** Does nothing if it isn't here. */
+  /** Removes the item, if present. */
   delete(item: Item): void {
     const at = this.#blockOf(item)
     const block = this.#blocks[at] ?? []
@@ -70,7 +73,7 @@ export class SortedBlocks<Item> {
     if (fitsBefore || block.length === 0) this.#blocks.splice(at, 1)
   }
 
-  /** The first block that doesn't end before the item, or else the last one. */
+  /** Returns the index of the first block whose last item isn't before this one, or else of the last block. */
   #blockOf(item: Item): number {
     let [low, high] = [0, this.#blocks.length - 1]
     while (low < high) {

@@ -1,4 +1,4 @@
-// The workers of all queues: how much room each has, and which jobs it runs.
+// The workers of all queues, with each worker's capacity and running jobs.
 import { Fingerprint } from '../fingerprint.js'
 import type { Incarnation } from '../part.js'
 import type { Job } from './job.js'
@@ -17,19 +17,23 @@ export class Workers {
     return this.#all.get(process)?.get(worker)
   }
 
-  /** By number: a node that began with a snapshot has them in another order. */
+  /**
+   * Returns a process's workers sorted by number, because insertion order differs on a node that restored a snapshot.
+   */
   of(process: Incarnation): readonly Worker[] {
     return [...(this.#all.get(process)?.values() ?? [])].sort((one, other) => one.worker - other.worker)
   }
 
-  /** What the workers of a process haven't taken. */
+  /** Returns the part of the per-process job limit that the process's workers haven't reserved. */
   roomLeft(process: Incarnation): number {
     let left: number = QUEUE_LIMITS.jobsOfProcess
     for (const { room, jobs } of this.#all.get(process)?.values() ?? []) left -= Math.max(room, jobs.size)
     return left
   }
 
-  /** Gives a worker the room that it asks for, or as much as its process has left, and returns that. */
+  /**
+   * Sets a worker's capacity to the requested value, capped at what its process has left. Returns the granted capacity.
+   */
   setRoom(table: QueueTable, { process, worker, room, turn }: Omit<Worker, 'table' | 'jobs'>): number {
     const own = this.get(process, worker) ?? { table, process, worker, room: 0, turn, jobs: new Set<string>() }
     const left = this.roomLeft(process) + Math.max(own.room, own.jobs.size)
@@ -39,7 +43,7 @@ export class Workers {
     return own.room
   }
 
-  /** Adds a job to the count of the worker that runs it, or removes it. */
+  /** Adds a job to its worker's running jobs, or removes it. */
   count({ id, run }: Job, by: 1 | -1): void {
     const own = run === null ? undefined : this.get(run.process, run.worker)
     if (run === null || own === undefined) return
@@ -50,7 +54,7 @@ export class Workers {
     if (own.jobs.size < own.room) own.table.free.add(own)
   }
 
-  /** Forgets a worker that has stopped, once its last job has ended. */
+  /** Removes a stopped worker once its last job has ended. */
   forgetIfOver(process: Incarnation, worker: number): void {
     const own = this.get(process, worker)
     if (own === undefined || own.room > 0 || own.jobs.size > 0) return
