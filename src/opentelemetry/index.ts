@@ -1,4 +1,5 @@
-// helios-raft/opentelemetry: what a node does, as spans of @opentelemetry/api, which the user installs together with an SDK.
+// helios-raft/opentelemetry: traces a node's work with @opentelemetry/api, which the user installs together with an
+// SDK.
 import { type Context, context, ROOT_CONTEXT, SpanStatusCode, trace, TraceFlags, type Tracer } from '@opentelemetry/api'
 import { textOf } from '../errors.js'
 import type { Instrumentation } from '../node/raft-node.js'
@@ -7,10 +8,10 @@ import { isError } from '../values.js'
 
 /** Options of `openTelemetryInstrumentation`. */
 export interface OpenTelemetryOptions {
-  /** Creates the spans. @defaultValue the one named `helios-raft` from the global provider */
+  /** The tracer that creates the spans. @defaultValue the one named `helios-raft` from the global provider */
   tracer?: Tracer | undefined
   /**
-   * Also creates a span for each message that this node sends and that has an answer, heartbeats included.
+   * Also creates a span for each request that this node sends to a peer, including heartbeats.
    * @defaultValue false
    */
   perMessage?: boolean | undefined
@@ -59,15 +60,17 @@ export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {})
 }
 
 /**
- * Whether the span that is active there is not being recorded. Then its children aren't either, and the SDK needn't be
- * asked.
+ * Whether the context's active span is unsampled. Its children are then unsampled too, so the SDK call can be skipped.
  */
 function isLeftOut(above: Context): boolean {
   const span = trace.getSpan(above)
   return span !== undefined && !span.isRecording() && (span.spanContext().traceFlags & TraceFlags.SAMPLED) === 0
 }
 
-/** Finds the context that a span is made in. The stages of a proposal are made one after the other, below the same span. */
+/**
+ * Resolves a carrier to a parent context. Caches the last one, because the stages of a proposal are created
+ * consecutively under the same parent.
+ */
 class Parents {
   #carrier = ''
   #context: Context = ROOT_CONTEXT

@@ -1,18 +1,18 @@
-// The metrics that a node reports by itself: what it counts, and what it measures. Each has at most one label of its
-// own, with few values.
+// The counters and histograms that a node pushes as events happen. Each has at most one label of its own, with low
+// cardinality.
 import { Counter, Histogram } from 'prom-client'
 import type { Labels, Shape } from './shape.js'
 
-/** From a tenth of a millisecond, a fast disk, to what a client waits for at most. */
+/** Latency buckets, from 0.1 ms (a fast disk) to the longest that a client typically waits. */
 const SECONDS = [0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
-/** One usually takes less than two seconds. */
+/** Buckets for elections, which usually take less than two seconds. */
 const ELECTION_SECONDS = [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5, 10, 30, 60]
 
 interface Kind {
   readonly name: string
   readonly help: string
   readonly label?: string
-  /** Label values that exist from the start. A sample that appears with its first event has no rate for that event. */
+  /** Label values to initialize to zero. A series that first appears with an event shows no rate for that event. */
   readonly values?: readonly string[]
   readonly buckets?: number[]
 }
@@ -59,14 +59,14 @@ const HISTOGRAMS: readonly Kind[] = [
 interface Told<Metric> {
   readonly metric: Metric
   readonly kind: Kind
-  /** Values of the label so far. */
+  /** Label values seen so far. */
   readonly values: Set<string>
 }
 
 export class EventMetrics {
   readonly #counters: ReadonlyMap<string, Told<Counter>>
   readonly #histograms: ReadonlyMap<string, Told<Histogram>>
-  /** Of each node, by its key. */
+  /** The current peers of each node, by node key. */
   readonly #peers = new Map<string, readonly string[]>()
 
   constructor(shapeOf: (name: string, help: string, own: readonly string[]) => Shape) {
@@ -80,7 +80,7 @@ export class EventMetrics {
     )
   }
 
-  /** There is a node with these labels. */
+  /** Initializes the series of a new node to zero. */
   begin(labels: Labels): void {
     for (const { metric, kind } of this.#counters.values()) {
       for (const each of eachOf(labels, kind, kind.values)) metric.inc(each, 0)
@@ -90,7 +90,7 @@ export class EventMetrics {
     }
   }
 
-  /** The node with these labels has these peers now, and no others. */
+  /** Updates a node's per-peer series, removing those of former peers. */
   setPeers(key: string, labels: Labels, peers: readonly string[]): void {
     this.#peers.set(key, peers)
     const listed = new Set([...this.#peers.values()].flat())
@@ -98,14 +98,14 @@ export class EventMetrics {
       if (kind.label !== 'peer') continue
       for (const peer of values) {
         if (!peers.includes(peer)) metric.remove({ ...labels, peer })
-        // If processes join under new names all day, the names would pile up.
+        // Drop unused names, which would pile up if processes keep joining under new ones.
         if (!listed.has(peer)) values.delete(peer)
       }
       for (const peer of peers) this.count(kind.name, 0, { ...labels, peer })
     }
   }
 
-  /** What this version doesn't know is left out. */
+  /** Increments a counter. Unknown metric names are ignored. */
   count(name: string, delta: number, labels: Labels): void {
     const told = this.#counters.get(name)
     if (told === undefined) return
@@ -120,7 +120,7 @@ export class EventMetrics {
     told.metric.observe(labels, value)
   }
 
-  /** The node with these labels is gone. */
+  /** Removes all series of a node that has stopped. */
   forget(key: string, labels: Labels): void {
     this.#peers.delete(key)
     for (const { metric, kind, values } of [...this.#counters.values(), ...this.#histograms.values()]) {
@@ -133,7 +133,7 @@ function note({ kind: { label }, values }: Told<unknown>, labels: Labels): void 
   if (label !== undefined) values.add(labels[label] ?? '')
 }
 
-/** The labels of each sample of a node. */
+/** Returns the label set of each of a node's series for this metric. */
 function eachOf(labels: Labels, { label }: Kind, values: Iterable<string> = []): readonly Labels[] {
   return label === undefined ? [labels] : Array.from(values, (value) => ({ ...labels, [label]: value }))
 }

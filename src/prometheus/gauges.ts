@@ -1,15 +1,15 @@
-// The gauges of helios-raft/prometheus: each reads one number off a status. docs/how-to/watch-a-cluster.md lists them.
+// The gauges of helios-raft/prometheus. Each reads one number from a status; docs/how-to/watch-a-cluster.md lists them.
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 
 export interface Reading<Args extends readonly unknown[]> {
   readonly name: string
   readonly help: string
-  /** Null for a number that isn't known: there is no sample then. */
+  /** Reads the value. Returns null if it is unknown, in which case no sample is emitted. */
   readonly read: (...args: Args) => number | null
 }
 
-/** Seconds, the unit Prometheus uses for all times; infinite for something that never happened. */
+/** Converts to seconds, Prometheus's unit for all times. Null, meaning "never", becomes Infinity. */
 const seconds = (ms: number | null): number => (ms === null ? Number.POSITIVE_INFINITY : ms / 1_000)
 
 const STATES: Readonly<Record<RaftStatus['role'], number>> = {
@@ -110,7 +110,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
 
 const PEER_STATES: Readonly<Record<PeerStatus['state'], number>> = { probe: 0, replicate: 1, snapshot: 2 }
 
-/** Only a leader has them. */
+/** Per-peer gauges, which only a leader reports. */
 export const PEER_READINGS: readonly Reading<[PeerStatus, RaftStatus]>[] = [
   {
     name: 'raft_peer_lag_entries',

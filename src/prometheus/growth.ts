@@ -1,12 +1,12 @@
-// Derives counters from indexes. Indexes continue across restarts, fall when a log is truncated, and leap when a
-// snapshot arrives; a counter must do none of that, or its rate shows work that nobody did.
+// Derives counters from log indexes. Indexes persist across restarts, fall when a log is truncated, and jump when a
+// snapshot arrives. A counter must do none of that, or its rate would show work that never happened.
 import type { LogIndex } from '../core/types.js'
 
 /** How far an index has advanced since the last reading. */
 export class Growth {
   #top: LogIndex = 0
 
-  /** Everything up to `index` was already there, or arrived all at once. */
+  /** Skips ahead to `index` without counting, for entries that existed at startup or arrived in a snapshot. */
   skipTo(index: LogIndex): void {
     this.#top = Math.max(this.#top, index)
   }

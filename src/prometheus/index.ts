@@ -1,4 +1,4 @@
-// helios-raft/prometheus: a node's metrics in a registry of prom-client, which the user installs.
+// helios-raft/prometheus: exports a node's metrics to a registry of prom-client, which the user installs.
 import { type OpenMetricsContentType, type Registry, register as globalRegistry } from 'prom-client'
 import type { Instrumentation } from '../node/raft-node.js'
 import { INTERNALS } from '../node/rules/internals.js'
@@ -9,7 +9,7 @@ import { type AnyRegistry, type Labels, OWN_LABELS } from './shape.js'
 
 /** Options of `prometheusInstrumentation`. */
 export interface PrometheusOptions {
-  /** Several nodes may share one. @defaultValue the global registry of prom-client */
+  /** The registry for the metrics. Several nodes may share one. @defaultValue the global registry of prom-client */
   register?: Registry | Registry<OpenMetricsContentType> | undefined
   /** Extra labels for each sample. Nodes that share a registry need the same label names. @defaultValue none */
   labels?: Readonly<Record<string, string>> | undefined
@@ -50,7 +50,7 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
   return instrumentation
 }
 
-/** The `counters` that a transport may have, as TcpTransport does. */
+/** Returns the transport's `counters`, if it has any, as TcpTransport does. */
 function countsOf(transport: object | null): Readonly<Record<string, number>> {
   const { counters } = (transport ?? {}) as { readonly counters?: unknown }
   if (typeof counters !== 'object' || counters === null) return {}
@@ -69,7 +69,7 @@ function checkLabels(labels: unknown): Labels {
 
 function metricsIn(register: AnyRegistry, labelNames: readonly string[]): RaftMetrics {
   const held = metricsOf.get(register)
-  // A registry that was cleared has lost them.
+  // Register the metrics again if the registry was cleared.
   if (held === undefined || register.getSingleMetric('raft_term_current') === undefined) {
     const made = new RaftMetrics(register, labelNames)
     metricsOf.set(register, made)

@@ -11,9 +11,9 @@ import { NODE_READINGS, PEER_READINGS } from './gauges.js'
 const ORIGINS = ['local', 'leader'] as const
 
 interface Watched {
-  /** One reading shared by all metrics of a collection, so the node is asked once. */
+  /** Returns the node's status, cached so that all metrics in one scrape share a single call. */
   readonly status: () => RaftStatus
-  /** What its transport counts, whenever that is asked for. */
+  /** Returns the current counters of the node's transport. */
   readonly transportCounts: () => Readonly<Record<string, number>>
   readonly labels: Labels
   readonly entries: Growth
@@ -24,7 +24,7 @@ export class RaftMetrics {
   readonly labelNames: readonly string[]
   readonly told: EventMetrics
   readonly #registers: AnyRegistry[]
-  /** By the values of their labels. */
+  /** The watched nodes, keyed by their label values. */
   readonly #watched = new Map<string, Watched>()
   readonly #elections: Counter
   readonly #candidacies: Counter
@@ -55,13 +55,16 @@ export class RaftMetrics {
     this.told = new EventMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
-  /** Returns a function that removes it. A node with the labels of an earlier one takes its place. */
+  /**
+   * Starts reporting a node, and returns a function that stops it. A node with the same labels as an earlier one
+   * replaces it.
+   */
   watch(node: AnyRaftNode, labels: Labels, transportCounts: Watched['transportCounts']): () => void {
     const status = oncePerTurn(() => node.status())
     const watched: Watched = { status, labels, transportCounts, entries: new Growth(), commits: new Growth() }
     const key = JSON.stringify(['node', ...this.labelNames].map((name) => labels[name]))
     this.#watched.set(key, watched)
-    // A counter that appears with its first event has no rate for that event.
+    // Initialize to zero, because a counter that first appears with an event shows no rate for that event.
     for (const counter of this.#plainCounters()) counter.inc(labels, 0)
     for (const origin of ORIGINS) this.#snapshots.inc({ ...labels, origin }, 0)
     this.told.begin(labels)
@@ -94,7 +97,8 @@ export class RaftMetrics {
       this.told.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
-      // Reported at the start, before anybody is heard, if the log isn't empty.
+      // With a non-empty log, this event fires at startup, before any leader is known. Don't count the existing
+      // entries.
       const { leader, lastIndex } = node.status()
       if (leader !== null) return
       entries.skipTo(lastIndex)

@@ -1,4 +1,4 @@
-// How each metric is made: its registry, its labels.
+// Shared types and reserved label names for defining metrics.
 import type { OpenMetricsContentType, Registry } from 'prom-client'
 
 export type AnyRegistry = Registry | Registry<OpenMetricsContentType>
@@ -7,7 +7,7 @@ export type Labels = Readonly<Record<string, string>>
 /** Labels that a metric of this library may have besides the user's. */
 export const OWN_LABELS: readonly string[] = ['node', 'peer', 'origin', 'stage', 'code', 'consistency', 'reason', 'le']
 
-/** What all metrics of a registry have in common. */
+/** The prom-client configuration common to all metric types. */
 export interface Shape {
   readonly name: string
   readonly help: string

@@ -8,7 +8,7 @@ const MAX_PARTS = 255
 const NAME_PATTERN = /^[A-Za-z0-9._-]{1,64}$/
 
 /**
- * Combines several named state machines into one. Pass all of them at once; a part added in a later release starts out empty.
+ * Combines several named state machines into one. Pass all of them in one call; a part added in a later release starts out empty.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { combine } from 'helios-raft'

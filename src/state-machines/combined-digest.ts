@@ -7,7 +7,7 @@ import type { Part } from './part.js'
 const MAX_CHARACTERS = 256
 
 export function combinedDigest(parts: readonly Part[]): string | Promise<string> {
-  // A new part is left out: an older program may not have it.
+  // Omit new parts, because an older program may not have them.
   const digests = parts.flatMap((part) => (part.isNew || part.machine.digest === undefined ? [] : [digestOf(part)]))
   return digests.some(isThenable)
     ? Promise.all(digests.map((each) => Promise.resolve(each))).then(joined)

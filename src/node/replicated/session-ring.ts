@@ -1,11 +1,11 @@
-// Sessions by id, in a ring. The ring is the order in which they are checked for expiry. It is the same on every node, and is part of
-// snapshots. Each step takes constant time; a Map alone would step over deleted entries. What a snapshot has captured must stay as it
-// was, so the first change after that is made to a copy.
+// Sessions by id, linked in a ring that defines the order of expiry checks. The order is the same on every node, and is
+// part of snapshots. Each operation is O(1), whereas iterating a Map alone would have to skip deleted entries. Sessions
+// captured by a snapshot are copied on write.
 import { LiveSession, type SessionRecord } from './session-record.js'
 
 interface Link {
   session: LiveSession
-  /** A snapshot may still be reading `session`. */
+  /** Whether a snapshot may still be reading `session`. */
   isCaptured: boolean
   previous: Link
   next: Link
@@ -13,7 +13,7 @@ interface Link {
 
 export class SessionRing {
   readonly #links = new Map<string, Link>()
-  /** The session that hasn't been checked for the longest time. */
+  /** The least recently checked session. */
   #first: Link | null = null
 
   get size(): number {
@@ -24,12 +24,14 @@ export class SessionRing {
     return this.#links.get(id)?.session
   }
 
-  /** Returns the session to change: the session itself, or a copy that takes its place if a snapshot has captured it. */
+  /** Returns a mutable session: the session itself, or a copy that replaces it if a snapshot has captured it. */
   editable(session: LiveSession): LiveSession {
     return this.#links.get(session.id)?.isCaptured === true ? this.set(session) : session
   }
 
-  /** Puts a copy of the record in place of the session with its id, or at the end, and returns that copy. */
+  /**
+   * Stores a copy of the record, replacing the session with the same id or appending it to the ring. Returns the copy.
+   */
   set(record: SessionRecord): LiveSession {
     const session = new LiveSession(record)
     const held = this.#links.get(session.id)
@@ -57,7 +59,7 @@ export class SessionRing {
     if (this.#first === link) this.#first = link.next === link ? null : link.next
   }
 
-  /** Returns the session that hasn't been checked for the longest time, and moves it to the end. */
+  /** Returns the least recently checked session, and moves it to the end of the ring. */
   turn(): LiveSession | undefined {
     const first = this.#first
     if (first === null) return undefined
@@ -65,7 +67,7 @@ export class SessionRing {
     return first.session
   }
 
-  /** All sessions as they are now, in the order of the ring. Later changes don't affect them. */
+  /** Returns all sessions in ring order, unaffected by later changes. */
   capture(): readonly SessionRecord[] {
     const sessions: SessionRecord[] = []
     let link = this.#first

@@ -1,6 +1,6 @@
-// The format of sessions in a snapshot. They come before the bytes of the state machine, so that state, sessions and position are
-// stored together or not at all (H51). Without sessions a snapshot has only the bytes of the state machine. If those happen to begin
-// like sessions, an empty table comes first.
+// The format of sessions in a snapshot. They precede the state machine's bytes, so that state, sessions and log
+// position are stored atomically (H51). Without sessions, a snapshot contains only the state machine's bytes. If those
+// happen to begin like the session header, an empty table is written first.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { RaftError } from '../../errors.js'
 import { joined, ChunkBuffer } from '../platform/peekable-stream.js'
@@ -12,13 +12,13 @@ import { isBytes, kindOf } from '../../values.js'
 /** "HRSTSESS" */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x53, 0x45, 0x53, 0x53)
 const VERSION = 1
-/** magic 8, version 1, count 4. */
+/** Header size in bytes: magic (8), version (1), session count (4). */
 const HEAD_BYTES = 13
-/** Size of a record without its id and answers: length of the id 1, five numbers 40, count of answers 4. */
+/** Fixed size of a record in bytes: id length (1), five numbers (40), answer count (4). */
 const RECORD_BYTES = 45
-/** Size of an answer without its data: sequence, index and term 24, type 1, length 4. */
+/** Fixed size of an answer in bytes: sequence, index and term (24), type (1), data length (4). */
 const ANSWER_BYTES = 29
-/** Records are far smaller; a larger size is damage. */
+/** Sanity limit. Real records are far smaller, so a larger size indicates corruption. */
 const MAX_RECORD_BYTES = 64 * 1024 * 1024
 /** Records are joined into chunks of about this size. */
 const CHUNK_BYTES = 64 * 1024
@@ -46,7 +46,7 @@ function* encodeSessions(records: readonly SessionRecord[]): Generator<Uint8Arra
   return undefined
 }
 
-/** Whether `bytes` could be mistaken for the beginning of sessions, judging by the bytes so far. */
+/** Whether `bytes` matches the session header's magic, as far as it goes. */
 function beginsAsSessions(bytes: Uint8Array): boolean {
   return bytes.subarray(0, MAGIC.length).every((byte, at) => byte === MAGIC[at])
 }
@@ -73,7 +73,10 @@ export async function takeSessions(pieces: ChunkBuffer): Promise<readonly Sessio
   return records
 }
 
-/** The sessions, then the chunks. The first chunk is requested as soon as the iterator is made (H52). */
+/**
+ * Streams the encoded sessions followed by `chunks`. The first chunk is requested as soon as the iterator is created
+ * (H52).
+ */
 export function behindSessions(
   records: readonly SessionRecord[],
   chunks: AsyncIterable<Uint8Array>,
@@ -132,7 +135,7 @@ class SessionsFirst implements AsyncIterator<Uint8Array> {
   }
 }
 
-/** The state without its sessions, for a new cluster, which has other clients. @throws as `takeSessions` */
+/** Strips the sessions from a snapshot, because a new cluster has different clients. @throws as `takeSessions` */
 export async function* withoutSessions(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const pieces = new ChunkBuffer(chunks, 'the snapshot')
   try {

@@ -1,19 +1,22 @@
-// The sessions of the cluster (§8), part of the replicated state. Only log entries change them, so they are the same on every node.
-// Decides whether a command runs, is answered with its first result, or is refused; no command runs twice. Its bounds are constants
-// of the format, and its only clock is log time.
+// The cluster's session table (§8), part of the replicated state. Only log entries change it, so it is the same on
+// every node. It decides whether a command runs, gets its original result, or is rejected; no command runs twice. Its
+// limits are constants of the format, and its only clock is log time.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { NodeRules } from '../rules/node-rules.js'
 import type { SessionEntry } from './session-entry.js'
 import { type LiveSession, recordBytes, type SessionAnswer, type SessionRecord } from './session-record.js'
 import { SessionRing } from './session-ring.js'
 
-/** Maximum number of answers kept for one session. After that, commands are refused until some are acknowledged. */
+/** Maximum number of results kept per session. Further commands are rejected until some are acknowledged. */
 export const MAX_ANSWERS = 1_024
-/** Maximum size of answers kept for one session; the last answer may exceed it. */
+/** Maximum total size of the results kept per session. The last result may exceed it. */
 export const MAX_ANSWER_BYTES: number = 1024 * 1024
-/** Maximum size of all sessions, as `recordBytes` counts: enough for a quarter of a million without answers. */
+/**
+ * Maximum total size of all sessions, as counted by `recordBytes`. Enough for a quarter of a million sessions without
+ * results.
+ */
 export const MAX_TABLE_BYTES: number = 64 * 1024 * 1024
-/** Sessions that are checked for expiry with each entry, and when the table is full. */
+/** Number of sessions checked for expiry per entry, and when the table is full. */
 const SWEPT_PER_ENTRY = 2
 const SWEPT_WHEN_FULL = 64
 
@@ -34,7 +37,7 @@ export type SessionReply =
   | {
       readonly type: 'answered'
       readonly answer: SessionAnswer
-      /** A result that can't be encoded, if the command has only just run. */
+      /** The raw result if it can't be encoded; set only when the command has just run. */
       readonly result?: unknown
     }
   | { readonly type: 'refused'; readonly reason: SessionRefusal }
@@ -42,7 +45,7 @@ export type SessionReply =
 
 type Command = Extract<SessionEntry, { readonly type: 'command' }>
 
-/** What to do with a command: run it, or reply at once. */
+/** The decision for a command: run it, or reply immediately. */
 export type CommandVerdict = { readonly type: 'run'; readonly session: LiveSession } | SessionReply
 
 type SessionTableRules = Pick<NodeRules, 'isSessionExpired' | 'isSessionAnswerKept'>
@@ -113,7 +116,7 @@ export class SessionTable {
     return { type: 'answered', answer }
   }
 
-  /** All sessions as they are now, in the order of the ring. */
+  /** Returns all sessions in ring order, unaffected by later changes. */
   capture(): readonly SessionRecord[] {
     return this.#sessions.capture()
   }
@@ -150,7 +153,9 @@ export class SessionTable {
     if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
   }
 
-  /** An expired session that is still here gives its place in the ring to the new one with the same id. */
+  /**
+   * Adds a session. It takes over the ring position of an expired session with the same id that hasn't been swept yet.
+   */
   #add(record: SessionRecord): LiveSession {
     const before = this.#sessions.get(record.id)
     if (before !== undefined) this.#bytes -= recordBytes(before)
@@ -170,7 +175,7 @@ function openedOf({ openedAt, acknowledged, lastSequence }: SessionRecord): Sess
   return { type: 'opened', openedAt, acknowledged, lastSequence }
 }
 
-/** The answers are in the order of their sequences. */
+/** Finds the stored result of a sequence by binary search. */
 function answerTo({ answers }: SessionRecord, sequence: number): SessionAnswer | undefined {
   let [low, high] = [0, answers.length]
   while (low < high) {

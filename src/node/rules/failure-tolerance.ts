@@ -1,14 +1,19 @@
-// How many more voters may fail: the one count that the status, `diagnose`, the page and the metrics report.
+// Computes how many more voters may fail. The status, `diagnose`, the status page and the metrics all use this one
+// calculation.
 
 /**
- * How many more of these voters may fail before those that count are no longer a majority; negative if they already aren't.
- * @param voters - one half of a configuration
+ * Returns how many more voters may fail before those for which `counts` is true are no longer a majority; negative if
+ * they already aren't.
+ * @param voters - the incoming or the outgoing voters of a configuration
  */
 export function failureTolerance<Voter>(voters: readonly Voter[], counts: (voter: Voter) => boolean): number {
   return voters.filter(counts).length - (Math.floor(voters.length / 2) + 1)
 }
 
-/** In a joint change both halves need a majority (§6); returns the one that tolerates fewer failures. `outgoing` is empty otherwise. */
+/**
+ * Returns the half of a joint configuration that tolerates fewer failures, since both need a majority (§6). `outgoing`
+ * is empty outside joint consensus.
+ */
 export function weakerHalf<Voter>(
   { incoming, outgoing }: { readonly incoming: readonly Voter[]; readonly outgoing: readonly Voter[] },
   counts: (voter: Voter) => boolean,

@@ -4,12 +4,12 @@ import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { isError } from '../../values.js'
 
-/** Advice for a node whose directory can't be trusted; follows a colon. */
+/** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
 export const LEAVE_OFF: string =
   'leave this node off and its directory as it is, the majority continues without it; to bring it back, remove the member, and add it ' +
   'again with a new, empty directory'
 
-/** A store failed. If it threw a RaftError, that is kept: it says more. */
+/** Wraps a store failure. A RaftError is passed through, because it is more specific. */
 export function storeError(error: unknown): RaftError {
   if (isRaftError(error)) return error
   return new RaftError(
@@ -20,7 +20,7 @@ export function storeError(error: unknown): RaftError {
   )
 }
 
-/** The core or the driver found a bug in itself. */
+/** Wraps an internal error of the core or the driver. */
 export function invariantError(error: unknown): RaftError {
   if (isRaftError(error)) return error
   const kind = error instanceof InvariantViolation ? 'an invariant of the protocol is broken' : 'the driver failed'
@@ -31,7 +31,7 @@ export function invariantError(error: unknown): RaftError {
   )
 }
 
-/** This node's state differs from the majority's after the same entries. */
+/** Returns the error for a node whose state differs from the majority's after the same entries. */
 export function divergedError(id: NodeId, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
@@ -40,14 +40,14 @@ export function divergedError(id: NodeId, index: LogIndex): RaftError {
   )
 }
 
-/** The transport could not start. */
+/** Wraps a failure to start the transport. */
 export function transportError(error: unknown): RaftError {
   if (isRaftError(error)) return error
   const message = `the transport can't start: ${textOf(error)}`
   return new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
 }
 
-/** Deepest chain of causes that is looked at. */
+/** Maximum depth to which the `cause` chain is searched. */
 const MAX_CAUSES = 8
 
 /** The system error code of the failure, such as ENOSPC; null if there is none. */

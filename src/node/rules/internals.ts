@@ -1,5 +1,5 @@
-// Parts that the simulator and the seeded bugs replace or watch. Not part of the public API: reached by a symbol in the
-// options, never exported from the root, and empty in production.
+// Hooks through which the simulator and the seeded bugs replace or observe parts of a node. Not part of the public API:
+// they are passed under a symbol in the options, never exported from the root, and empty in production.
 import type { CoreEvent } from '../../core/event.js'
 import type { Output } from '../../core/output.js'
 import type { RaftCore } from '../../core/raft-core.js'
@@ -13,9 +13,9 @@ export const INTERNALS: unique symbol = Symbol.for('helios-raft/internals')
 
 /** The state of the LogWriter when it is given an Output. */
 export interface WriterPosition {
-  /** The Output has entries or a hard state to write. */
+  /** Whether the Output has entries or a hard state to write. */
   readonly writes: boolean
-  /** An earlier write isn't durable yet. */
+  /** Whether an earlier write isn't durable yet. */
   readonly hasEarlierWrites: boolean
 }
 
@@ -24,41 +24,43 @@ export interface SteppedCore extends Pick<RaftCore, 'standsAlone' | 'step'> {
   readonly state: CoreView
 }
 
-/** Everything needed to make a core. */
+/** Everything needed to construct a core. */
 export interface CoreStart {
   readonly options: CoreOptions
   readonly restored: RestoredState
-  /** Time by the clock of its events, ms. */
+  /** Start time, on the same clock as the core's events, in ms. */
   readonly now: number
 }
 
 export interface Internals {
-  /** Replacements of single decisions of the core. */
+  /** Overrides for individual rules of the core. */
   readonly rules?: Partial<Rules> | undefined
   /** Configuration before the first entry of the log, as if the cluster had already been created. @defaultValue none */
   readonly founding?: Configuration | undefined
-  /** Makes store ids and nonces. @defaultValue 128 random bits */
+  /** Generates store ids and nonces. @defaultValue 128 random bits */
   readonly makeId?: (() => string) | undefined
-  /** Replacements of single decisions around the core. */
+  /** Overrides for individual rules of the node. */
   readonly nodeRules?: Partial<NodeRules> | undefined
   /** Called at each start. Returns the core that runs in place of the real one, and may alter its events and Outputs. */
   readonly wrapCore?: ((core: SteppedCore, options: CoreOptions) => SteppedCore) | undefined
-  /** Whether `messagesAfterPersist` of an Output wait (H111). @defaultValue `writes || hasEarlierWrites` */
+  /** Whether an Output's `messagesAfterPersist` wait for a write (H111). @defaultValue `writes || hasEarlierWrites` */
   readonly answersWait?: ((position: WriterPosition) => boolean) | undefined
-  /** Called before the core is made. With this and the events that `observe` sees, the run can be replayed. */
+  /**
+   * Called before the core is created. Together with the events that `observe` sees, this is enough to replay the run.
+   */
   readonly observeStart?: ((start: CoreStart) => void) | undefined
   /**
-   * Called without an event when the core was made, and after each step, before its Output is carried out. Must not change the
-   * Output.
+   * Called once without an event after the core is created, and then after each step, before its Output is processed.
+   * Must not modify the Output.
    */
   readonly observe?: ((state: CoreView, event: CoreEvent | null, output: Output | null) => void) | undefined
-  /** Called when the last Output was handed out, or was empty: the next event begins a new one. */
+  /** Called when the current Output is dispatched or turns out to be empty. The next event starts a new one. */
   readonly observeHandOut?: ((state: CoreView) => void) | undefined
-  /** Called when the core finds a bug in itself at this event; `output` is what it was given. The node stops. */
+  /** Called when the core throws while stepping `event`, with the Output that it was given. The node then stops. */
   readonly observeFailure?: ((event: CoreEvent, output: Output) => void) | undefined
 }
 
-/** Sees everything that is needed to replay the run of a core. */
+/** The hooks that observe everything needed to replay a core's run. */
 export type CoreObserver = Pick<Internals, 'observeStart' | 'observe' | 'observeHandOut' | 'observeFailure'>
 
 /** The internals in the options, if there are any. */

@@ -1,22 +1,23 @@
-// The decisions that the node makes around the core, one pure function each, in one table as in `core/rules.ts`: how a call ends, when a
-// query or an entry may run, what may still be sent. Only tests replace one, to prove that they notice the bug.
+// The node's decisions outside the core, as a table of pure functions like `core/rules.ts`: how a call ends, when a
+// query or an entry may run, what may still be sent. Only tests override a rule, to prove that they detect the
+// resulting bug.
 import { decodeConfiguration } from '../../core/configuration-codec.js'
 import { stateVersionOf } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.js'
 
-/** Why a call ends without a result of its own. `innerCall`: the `apply` that made it hangs, and may be waiting for it. */
+/** Why a call ends early. `innerCall` means that the `apply` that made the call is hung, and may be waiting for it. */
 export type EndReason = 'timeout' | 'aborted' | 'stopped' | 'innerCall'
 
-/** How far a proposal has got. */
+/** The stage that a proposal has reached. */
 export type ProposalStage =
-  /** Queued here: no leader has seen it. */
+  /** Queued locally; no leader has seen it. */
   | 'waiting'
   /** Sent to the leader, which may have appended it. */
   | 'forwarded'
   /** In a log, at a known index and term. */
   | 'appended'
 
-/** What the applier is doing. */
+/** The applier's current activity. */
 export interface ApplierWork {
   /** The state machine returned a promise for an entry, and it hasn't settled. */
   readonly isApplying: boolean
@@ -24,18 +25,21 @@ export interface ApplierWork {
   readonly isFetching: boolean
   /** The state machine is preparing a snapshot. */
   readonly isHeld: boolean
-  /** Queries whose promises haven't settled. */
+  /** Number of queries whose promises haven't settled. */
   readonly queryCount: number
 }
 
 export interface NodeRules {
-  /** The bytes of a command that the log keeps: a copy, because the codec may return the caller's own buffer (H96). */
+  /**
+   * Returns the bytes of a command to keep in the log. They are copied, because the codec may return the caller's own
+   * buffer (H96).
+   */
   keepEncoded(encoded: Uint8Array, copy?: (bytes: Uint8Array) => Uint8Array): Uint8Array
-  /** Whether the entry that was applied at a call's index is the call's own, not one that took its place (H35). */
+  /** Whether the entry applied at a call's index is the call's own, rather than one that overwrote it (H35). */
   isOwnEntry(callTerm: Term, entryTerm: Term): boolean
   /** Outcome of a proposal that ends before its result is known: `rejected` only if no leader has seen it (H36). */
   outcomeOfEnded(stage: ProposalStage): 'rejected' | 'unknown'
-  /** Whether a call ends for this reason. Every call does, so that no promise stays open (H101). */
+  /** Whether calls are ended for this reason. Always true, so that no promise stays pending forever (H101). */
   ends(reason: EndReason): boolean
   /** Whether to keep the results of applied entries: one of them may belong to a forward without an answer (H116). */
   keepsResults(openForwards: number): boolean
@@ -47,21 +51,24 @@ export interface NodeRules {
   mayApply(work: ApplierWork): boolean
   /** Whether a query may run now: between two applies, without holding up the next one forever (H130). */
   mayQuery(work: ApplierWork, isCaughtUp: boolean): boolean
-  /** Whether a snapshot is abandoned, because the state machine gave no chunk of it for that long. */
+  /** Whether to abandon a snapshot because the state machine has produced no chunk for `waitedMs`. */
   isSnapshotHung(waitedMs: number, patienceMs: number): boolean
-  /** The last entry that the log may forget after a snapshot: it keeps no more than either limit allows (H86). */
+  /** The last index that may be compacted after a snapshot. The log keeps no more than either limit allows (H86). */
   compactableIndex(allowed: { readonly byEntries: LogIndex; readonly byBytes: LogIndex }): LogIndex
   /** Whether to send a range of entries. `isCurrent`: it was requested in the current term and replication session (H98, H128). */
   maySendRange(isCurrent: boolean): boolean
   /** Whether a message with `entryCount` entries is full. An empty message always takes an entry (H124). */
   endsMessage(entryCount: number, isOverLimits: boolean): boolean
-  /** Whether a peer is asked for its position before entries are sent speculatively or resent. `isCostly`: they are large (H93). */
+  /**
+   * Whether to probe a peer before sending entries speculatively or resending them. `isCostly` means that they are
+   * large (H93).
+   */
   asksFirst(isCostly: boolean): boolean
-  /** Whether a peer has the store that the member with its id was added with (H19, H112). */
+  /** Whether a peer's store is the one that the member with its id was added with (H19, H112). */
   isMembersStore(expected: string, said: string): boolean
   /** Whether the store of a peer in the bootstrap list belongs to no cluster yet, by the nonce in its hello. */
   isEmptyStore(nonce: string): boolean
-  /** Whether a member asks who is at its own address before it says anything (H19). */
+  /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
   looksForOriginal(): boolean
   /** Whether a second process on the store of a member is refused while the first is connected and answers (H19). */
   keepsToEarlierRun(): boolean
@@ -71,13 +78,16 @@ export interface NodeRules {
   isSessionAnswerKept(): boolean
   /** Whether a snapshot holds the sessions too (H51). */
   keepsSessionsInSnapshots(): boolean
-  /** Version of the state machine after a configuration entry: it changes there on every node, and never because of an uncommitted entry. */
+  /**
+   * The state machine version after a configuration entry. It changes at that entry on every node, and never because of
+   * an uncommitted one.
+   */
   versionAfter(entry: Pick<LogEntry, 'data'>): number
   /** Version of the state machine after a snapshot, which replaces the entry that raised it. */
   versionOfSnapshot(configuration: Configuration): number
-  /** The sequence that a session's command has in its `attempt`-th attempt: always the same (H114). */
+  /** The sequence of a session's command on a given attempt. It is the same on every attempt (H114). */
   sequenceOfAttempt(sequence: number, attempt: number): number
-  /** Whether the stores stay open until the write in progress is over (H109). */
+  /** Whether the stores stay open until the write in progress has finished (H109). */
   awaitsWrites(): boolean
 }
 
@@ -114,7 +124,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   awaitsWrites: () => true,
 })
 
-/** The decisions around the core, with the replacements among the internals. */
+/** Returns the node's rules, with any overrides from the internals applied. */
 export function nodeRulesOf({ nodeRules }: { readonly nodeRules?: Partial<NodeRules> | undefined }): NodeRules {
   return nodeRules === undefined ? NODE_RULES : { ...NODE_RULES, ...nodeRules }
 }

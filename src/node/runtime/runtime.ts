@@ -1,5 +1,6 @@
-// Connects the rooms of a running node: everything that a room may ask of the node, or tell it, without knowing the rooms above it. Only
-// declared here. `Driver` in driver/driver.ts implements all of it, and the `NodeLogger` the log lines.
+// The interfaces that connect the components of a running node. They let a component call or notify the rest of the
+// node without importing the components above it. `Driver` in driver/driver.ts implements the runtime interfaces, and
+// `NodeLogger` the logging ones.
 import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
@@ -11,62 +12,65 @@ import type { Settings } from '../options/settings.js'
 import type { ReplicatedState } from '../replicated/replicated-state.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
-/** What every room, and every part of one, is given. A constructor may read only the first five members: rooms are still being created. */
+/**
+ * The interface given to every component and its parts. Constructors may read only the first five members, because
+ * other components are still being created.
+ */
 export interface NodeRuntime {
   readonly options: RunningOptions
   readonly clock: Clock
-  /** They may change, so read one when you need it. */
+  /** The reconfigurable settings. Read them on each use rather than caching them. */
   readonly settings: Settings
   readonly rules: NodeRules
-  /** The state of the core, as it is at each moment. */
+  /** A live view of the core's state. */
   readonly state: CoreView
-  /** The configuration in force. */
+  /** The active configuration. */
   readonly configuration: Configuration | null
-  /** The last entry that this node has applied. The core learns of it a moment later. */
+  /** The last index that this node has applied. The core's own value lags slightly. */
   readonly appliedIndex: LogIndex
   /** A description of what has kept an entry from being applied for an election timeout; null if nothing has. */
   readonly applyDelay: string | null
-  /** The node has stopped or failed. */
+  /** Whether the node has stopped or failed. */
   readonly isClosed: boolean
-  /** Queues an event for the core, and asks for a turn. Safe at any moment, also from within a callback. */
+  /** Queues an event for the core and schedules a turn. Safe to call at any time, including from a callback. */
   push(item: InboxItem): void
-  /** Asks for a turn, even if nothing happened. */
+  /** Schedules a turn, even if no event is queued. */
   wake(): void
-  /** Sends a message that waits for no write. */
+  /** Sends a message immediately, without waiting for any write. */
   send(to: NodeId, message: OutboundMessage): void
-  /** The node can't continue: closes every room and ends every call. Only the first failure counts. */
+  /** Fails the node: closes every component and ends every call. Only the first failure has an effect. */
   fail(error: RaftError): void
-  /** An error that names the leader, if this node knows it. */
+  /** Creates an error that names the leader, if this node knows it. */
   notLeader(message: string): NotLeaderError
 }
 
-/** What `calls` needs in addition. */
+/** The runtime as extended for the `calls` component. */
 export interface CallsRuntime extends NodeRuntime {
-  /** The cluster is being created: nobody is served yet. */
+  /** Whether the cluster is still bootstrapping, and so isn't serving clients yet. */
   readonly isFounding: boolean
-  /** What this node waits for, as `status()` reports it. */
+  /** Describes what this node is waiting for, as `status()` reports it. */
   explain(): string | null
-  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
-  /** A read may run as soon as no apply is in progress. */
+  /** Called when a read is ready to run as soon as no apply is in progress. */
   onReadDue(): void
-  /** A leadership transfer has ended: proposals that waited may continue. */
+  /** Called when a leadership transfer has ended, so that queued proposals may resume. */
   onTransferEnded(): void
 }
 
-/** What `log` needs in addition. */
+/** The runtime as extended for the `log` component. */
 export interface LogRuntime extends NodeRuntime {
   readonly nodeLogger: StorageLogger
   readonly reads: DueQueries
-  /** Sends the messages that waited for a write, in their order. */
+  /** Sends the messages that were waiting for a write, in order. */
   sendAll(envelopes: readonly Envelope[]): void
   /** Applies an entry to the state machine. May return a promise. */
   apply(entry: LogEntry): unknown
-  /** After each entry, no-ops included. */
+  /** Called after each applied entry, including no-ops. */
   onApplied(index: LogIndex, term: Term, result: unknown): void
-  /** At the end of a slice in which entries up to `index` were applied. */
+  /** Called at the end of a time slice in which entries up to `index` were applied. */
   onAppliedBatch(index: LogIndex): void
-  /** Nothing has been applied for too long. */
+  /** Called when no entry has been applied for too long. */
   onApplyStalled(): void
   /** Called between two applies. The next apply waits for the promise, which never rejects; null if it doesn't have to wait. */
   checkpoint(): Promise<void> | null
@@ -75,31 +79,36 @@ export interface LogRuntime extends NodeRuntime {
 /** Queries that wait for an index to be applied. */
 interface DueQueries {
   isDue(appliedIndex: LogIndex): boolean
-  /** Runs those that are due. Returns the promises of queries that are still running after this turn. */
+  /** Runs the queries that are due. Returns the promises of those still running after this turn. */
   runDue(appliedIndex: LogIndex): readonly Promise<unknown>[]
 }
 
-/** For the log lines about slow writes and applies. */
+/** Logs slow writes and applies. */
 export interface StorageLogger {
-  /** Time since the process was last paused for seconds, ms; Infinity if it never did. Delays from before that aren't the disk's fault. */
+  /**
+   * Time since the last multi-second process pause, in ms; Infinity if there was none. Delays from before that aren't
+   * the disk's fault.
+   */
   awakeMs(nowMs: number): number
   onWrite(tookMs: number): void
-  /** The write in progress is taking too long. */
+  /** Called when the write in progress is taking too long. */
   onStall(tookMs: number, state: CoreView): void
-  /** Nothing has been applied for too long; `stall` says what is taking so long. */
+  /** Called when no entry has been applied for too long. `stall` describes the cause. */
   onApplyStall(stall: string): void
 }
 
-/** What `peers` needs in addition. */
+/** The runtime as extended for the `peers` component. */
 export interface PeersRuntime extends NodeRuntime {
   readonly nodeLogger: PeerLogger
-  /** The last refusal of a node that calls itself `peer`, if it came within `withinMs`; null for none. */
+  /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
   refusalOf(peer: NodeId, withinMs: number): RefusedHello | null
-  /** Whether another room took the message, so that the core doesn't get it. */
+  /**
+   * Offers the message to the other components. Returns true if one consumed it, so that it must not reach the core.
+   */
   intercepts(from: NodeId, message: Message): boolean
 }
 
-/** For the log lines about peers. */
+/** Logs peer events. */
 export interface PeerLogger {
   onAdopted(clusterId: string, leader: NodeId): void
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void
@@ -107,14 +116,17 @@ export interface PeerLogger {
   onImplausibleTerm(peer: NodeId, term: Term): void
 }
 
-/** What `snapshots` needs in addition. */
+/** The runtime as extended for the `snapshots` component. */
 export interface SnapshotsRuntime extends NodeRuntime {
   readonly nodeLogger: SnapshotLogger
-  /** A snapshot of this node's own is durable. `settle` is called when the core and the listeners know. */
+  /**
+   * Called when a locally taken snapshot is durable. `settle` is called once the core and the listeners have been
+   * notified.
+   */
   onSnapshotTaken(meta: SnapshotMeta, settle: () => void): void
 }
 
-/** For the log lines about snapshots. */
+/** Logs snapshot events. */
 export interface SnapshotLogger {
   onSnapshot(meta: SnapshotMeta, sizeBytes: number): void
   onSnapshotFailed(error: RaftError, retryMs: number): void
@@ -130,17 +142,20 @@ export interface SnapshotLogger {
 export interface RefusedHello {
   readonly error: RaftError
   readonly storeId: string
-  /** The store belongs to no cluster. */
+  /** Whether the peer's store belongs to no cluster. */
   readonly isEmpty: boolean
-  /** Monotonic, ms. */
+  /** Time of the refusal on the monotonic clock, in ms. */
   readonly at: number
 }
 
-/** The life cycle that all rooms share, so that they can be ended in one loop. */
+/** The lifecycle shared by all components, so that they can be shut down in one loop. */
 export interface Component {
-  /** Accepts and begins nothing more. Work in progress may still finish. `failure` is why the node ends, unless it was stopped. */
+  /**
+   * Stops accepting and starting work; work in progress may still finish. `failure` is set if the node failed rather
+   * than being stopped.
+   */
   close(failure?: unknown): void
-  /** Resolves when the room no longer uses a store. Never rejects. */
+  /** Resolves when the component no longer uses a store. Never rejects. */
   idle(): Promise<void>
 }
 
@@ -151,10 +166,10 @@ export interface RunningOptions extends FixedOptions {
   readonly settings: Settings
 }
 
-/** An event without its times, which are read when the core is stepped. */
+/** An event without its timestamps, which are read when the core is stepped. */
 export type InboxItem =
   | Timeless<Exclude<CoreEvent, ProposeEvent | ReadEvent>>
-  /** Proposals wait. Which of them go is decided when their turn comes. */
+  /** Signals that proposals are waiting. The batch is chosen when this item is processed. */
   | { readonly type: 'proposals' }
   | { readonly type: 'reads' }
 

@@ -1,6 +1,6 @@
-// Sends the steps of one session in order. One proposal is in flight at a time, with as many steps as fit. Steps that fail are sent again
-// before all later ones, so that a later sequence never overtakes one that is still being tried. A step may reach the log twice: the
-// session table recognises the copy.
+// Sends the steps (calls) of one session in order. One proposal is in flight at a time, with as many steps as fit.
+// Failed steps are resent before all later ones, so that a later sequence never overtakes one that is still being
+// retried. A step may reach the log twice; the session table detects the duplicate.
 import { RaftError, isRaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Proposed, ResolvedProposeOptions } from '../options/call-options.js'
@@ -17,7 +17,7 @@ const MAX_QUEUED_STEPS = 65_536
 /** Maximum number of commands and bytes in one proposal. A call is never split, however large. */
 const BATCH_COMMANDS = 256
 const BATCH_BYTES: number = 256 * 1024
-/** A forwarded proposal without an answer is sent again after this many election timeouts: the transport may have lost it. */
+/** Election timeouts after which an unanswered forwarded proposal is resent, since the transport may have lost it. */
 const ATTEMPT_TIMEOUTS = 4
 
 export interface QueueNeighbours {
@@ -37,9 +37,9 @@ export class SessionQueue implements SessionStepOwner {
   #isGivenUp = false
   #retryTimer: Timer | null = null
   #watchTimer: Timer | null = null
-  /** The last proposal was too large: the next one holds a single step. */
+  /** Whether the next proposal is limited to a single step, for example because the last one was too large. */
   #oneByOne = false
-  /** How long a forwarded proposal may go unanswered while the session closes, ms; null before that. */
+  /** Shortened resend timeout used while the session is closing, in ms; null until then. */
   #hurriedMs: number | null = null
 
   constructor(runtime: NodeRuntime, { calls, proposals }: QueueNeighbours) {
@@ -53,7 +53,10 @@ export class SessionQueue implements SessionStepOwner {
     return this.#runtime.state.leaderId === null
   }
 
-  /** Called before a call gets its sequence. @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED */
+  /**
+   * Checks that another call fits. Call it before assigning the call's sequence. @throws RaftError RAFT_OVERLOADED,
+   * RAFT_TOO_LARGE, RAFT_STOPPED
+   */
   checkRoom(sizeBytes: number): void {
     if (this.calls.refusesNew)
       throw new RaftError('RAFT_STOPPED', 'the node was stopped: resume the session on another node')
@@ -64,19 +67,19 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals.unreserve(sizeBytes)
   }
 
-  /** Call `checkRoom` first, in the same turn. */
+  /** Queues a call. Call `checkRoom` first, in the same turn. */
   add(plan: SessionStepPlan, options: ResolvedProposeOptions): Promise<unknown> {
     const step = new SessionStep(this, options, plan)
     this.#reserve(step)
     this.#waiting.push(step)
-    // Calls made in the same turn are sent with it.
+    // Deferred, so that calls made in the same turn are batched.
     microtask(() => this.#pump())
     return step.promise
   }
 
   /**
-   * The session is closing, and its process may end in a moment: a forward that was lost must not hold up the last steps. The wait doubles
-   * with each attempt, so that an answer still gets through a slow link.
+   * Shortens the resend timeout while the session closes. The process may be about to exit, so a lost forward must not
+   * delay the last steps. The timeout doubles with each attempt, so that a response can still arrive over a slow link.
    */
   hurry(): void {
     this.#hurriedMs ??= this.#runtime.settings.heartbeatIntervalMs
@@ -87,8 +90,9 @@ export class SessionQueue implements SessionStepOwner {
     if (step.isReserved) this.#unreserve(step)
     else if (this.#sent.length === 0) return
     else if (this.#sent.every((each) => each.isSettled) || this.#attempt?.stage === 'waiting') {
-      // Either nobody waits for the proposal in progress any more, and the next steps shouldn't either. Or no leader has seen it, and this
-      // call was told so: the others are sent again without its commands.
+      // Abandon the proposal in progress. Either all of its calls have settled, and it shouldn't block the next steps.
+      // Or no leader has seen it and this call was reported as `rejected`, so the others must be resent without its
+      // commands.
       this.#giveUp()
     }
   }
@@ -100,7 +104,7 @@ export class SessionQueue implements SessionStepOwner {
     if (first === undefined) return
     this.#sent = steps
     const { ifTerm } = first.plan
-    // The spans that they share appear once, under the first step that is recorded.
+    // The shared proposal spans appear once, under the first sampled step.
     const span = steps.find((step) => step.span?.carrier !== undefined)?.span ?? first.span ?? undefined
     const options = { timeoutMs: Number.POSITIVE_INFINITY, signal: undefined, ifTerm, span }
     try {
@@ -119,8 +123,8 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Sends a forwarded proposal again if its answer takes too long: the transport may have lost it. Other proposals need no second
-   * attempt. One that waits here is sent when there is a leader, and one in the log is answered from there.
+   * Resends a forwarded proposal if its response takes too long, since the transport may have lost it. Other stages
+   * need no retry: a queued proposal is sent when there is a leader, and an appended one is settled from the log.
    */
   #watch(attempt: ProposalCall): void {
     const { clock, settings } = this.#runtime
@@ -134,7 +138,10 @@ export class SessionQueue implements SessionStepOwner {
     })
   }
 
-  /** Ends the proposal that is in progress. Not with an AbortController: creating one costs as much as the rest of a proposal. */
+  /**
+   * Abandons the proposal in progress. Avoids an AbortController, because creating one costs as much as the rest of a
+   * proposal.
+   */
   #giveUp(): void {
     this.#isGivenUp = true
     if (this.#attempt?.isSettled === false) this.#attempt.end('aborted', undefined)

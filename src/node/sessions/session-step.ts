@@ -1,4 +1,4 @@
-// One call of a session on its way through the queue. It may be sent several times. If any attempt may have been applied, the
+// A single session call in the session's queue. It may be sent several times. If any attempt may have been applied, the
 // outcome is unknown, and the command keeps its sequence.
 import type { Term } from '../../core/types.js'
 import { isRaftError, RaftError, type RaftErrorCode, textOf } from '../../errors.js'
@@ -12,7 +12,7 @@ import type { SessionRefusal, SessionReply } from '../replicated/session-table.j
 /** What a step needs from its queue. */
 export interface SessionStepOwner {
   readonly calls: PendingCalls
-  /** This node knows no leader. */
+  /** Whether this node knows no leader. */
   readonly isLeaderless: boolean
   /** Null if tracing is off. */
   readonly spans: Spans | null
@@ -25,24 +25,24 @@ export interface SessionStepPlan {
   readonly what: string
   /** Sequence of the first command; null for open and close. */
   readonly sequence: number | null
-  /** The caller may have sent it before, possibly through another node. */
+  /** Whether the caller may have sent the command before, possibly through another node. */
   readonly mayHaveRun: boolean
   readonly count: number
   readonly sizeBytes: number
   readonly ifTerm?: Term | undefined
-  /** Its answer isn't kept for a retry, so errors don't advise one. @defaultValue false */
+  /** Whether the result isn't kept for a retry, in which case errors don't suggest one. @defaultValue false */
   readonly isForgotten?: boolean
-  /** Encoded again for each attempt, with what is acknowledged by then. */
+  /** Encodes the entries. Called for each attempt, so that they carry the latest acknowledgement. */
   entries(attempt: number): readonly Uint8Array[]
-  /** Whether more is acknowledged now than the last entries said. */
+  /** Whether the acknowledgement has advanced since the entries were last encoded. */
   hasNews(): boolean
   /** @param replies - one for each entry, none of them refused */
   resultOf(replies: readonly SessionReply[]): unknown
-  /** The call ended: it has an answer, or will never run, or its outcome is unknown. */
+  /** Called when the call ends: it was answered, it will never run, or its outcome is unknown. */
   onEnd(end: 'answered' | 'rejected' | 'unknown'): void
 }
 
-/** What an error says about the command of a call. */
+/** The outcome details for a call's error. */
 interface Fate {
   readonly isInDoubt: boolean
   readonly cause: unknown
@@ -52,10 +52,10 @@ interface Fate {
 
 export class SessionStep extends PendingCall<unknown> {
   readonly plan: SessionStepPlan
-  /** Whether it waits in the queue, with room taken for it. */
+  /** Whether the step is queued and has capacity reserved. */
   isReserved = false
   readonly #owner: SessionStepOwner
-  /** An earlier attempt may have left it in a log. */
+  /** Whether an earlier attempt may have reached a log. */
   #mayBeApplied = false
   #attempt: ProposalCall | null = null
   #attempts = 0
@@ -74,30 +74,31 @@ export class SessionStep extends PendingCall<unknown> {
     return this.plan.entries(this.#attempts)
   }
 
-  /** The step is part of this proposal now. */
+  /** Records that the step is part of this proposal. */
   sent(attempt: ProposalCall): void {
     this.#attempt = attempt
   }
 
-  /** The proposal was withdrawn before any leader saw it; another one follows. */
+  /** Records that the proposal was withdrawn before any leader saw it. Another attempt follows. */
   withdrawn(): void {
     this.#attempt = null
   }
 
-  /** The proposal failed; another one may follow. */
+  /** Records that the proposal failed. Another attempt may follow. */
   attemptFailed(error: RaftError): void {
     this.#attempt = null
     this.#lastFailure = error
     if (error.outcome === 'unknown') this.#mayBeApplied = true
   }
 
-  /** Another attempt would fail too. */
+  /** Rejects the call after a failure that a retry can't fix. */
   giveUp(error: RaftError): void {
     this.#end(error.code, error.message, { isInDoubt: this.#mayHaveRun, cause: error, retryable: error.retryable })
   }
 
   /**
-   * Handles the replies to its entries. Returns whether to send them once more: they then acknowledge the kept answers that left no room.
+   * Handles the replies to the step's entries. Returns true to request a resend, when the session's result limit was
+   * hit and a newer acknowledgement would free capacity.
    */
   onReplies(proposed: readonly Proposed<unknown>[]): boolean {
     const replies = proposed.map(({ result }) => result as SessionReply)
@@ -121,7 +122,7 @@ export class SessionStep extends PendingCall<unknown> {
   override endError(reason: EndReason, cause: unknown): RaftError {
     const isInDoubt = this.#mayHaveRun || (this.#attempt !== null && this.#attempt.stage !== 'waiting')
     const failure = this.#lastFailure ?? this.#attempt?.endError(reason, cause) ?? null
-    // A refusal of the last attempt says nothing about the earlier ones.
+    // A rejection of the last attempt doesn't rule out that an earlier one was applied.
     const isRepeated = isInDoubt && failure?.outcome === 'rejected'
     const waited = failure === null ? 'it was waiting for earlier calls' : 'it was being sent again'
     const why =
@@ -154,7 +155,7 @@ export class SessionStep extends PendingCall<unknown> {
       this.resolve(result)
     } catch (error) {
       const isKnown = isRaftError(error, 'RAFT_INVALID_OPTION')
-      // A result that wasn't kept is lost, and this error is the answer. One that can't be decoded may be asked for again.
+      // A result that wasn't kept is lost, so this error is final. One that can't be decoded may be requested again.
       this.plan.onEnd(isKnown ? 'answered' : 'unknown')
       const text = `${this.plan.what} was applied, but the resultCodec can't decode its result: ${textOf(error)}`
       super.reject(isKnown ? error : this.#errorOf('RAFT_INVALID_OPTION', text, { isInDoubt: true, cause: error }))

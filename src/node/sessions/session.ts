@@ -75,7 +75,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   readonly id: string
   readonly openedAt: LogIndex
   readonly #parts: ClientSessionParts<Command, Result>
-  /** Sequences above `#acknowledged` that this object has an answer for, knows never to run, or has forgotten. */
+  /** Sequences above `#acknowledged` that have a result, will never run, or were abandoned. */
   readonly #settled = new Set<number>()
   #lastSequence: number
   #acknowledged: number
@@ -183,7 +183,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
       const openedAt = this.openedAt
-      // A retried command still needs its answer.
+      // Never acknowledge this sequence itself, because a retried command still needs its result.
       const acknowledged = Math.min(this.#acknowledged, sequence - 1)
       told = acknowledged
       return encodeSessionEntry({ type: 'command', id: this.id, openedAt, sequence, acknowledged, command })
@@ -202,7 +202,8 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
           if (end === 'unknown' && !forgetAbandonedCalls) return
-          // A retry may name sequences that are acknowledged already, and nothing would remove those again.
+          // Skip already acknowledged sequences, which a retry may use, because they would never be removed from the
+          // set.
           for (const sequence of sequences) if (sequence > this.#acknowledged) this.#settled.add(sequence)
           this.#raise()
         },
@@ -249,12 +250,15 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   }
 }
 
-/** Roughly what the commands take in the log, bytes. */
+/** Returns the approximate size of the commands in the log, in bytes. */
 function sizeOf(commands: readonly Uint8Array[]): number {
   return commands.reduce((sum, { length }) => sum + length + SESSION_COMMAND_OVERHEAD_BYTES, 0)
 }
 
-/** A retried command may have run before. An error that stops the retry before it is sent can't rule that out. */
+/**
+ * Marks the error of a retry as outcome `unknown`. Even if the retry was never sent, the command may have run on an
+ * earlier attempt.
+ */
 function inDoubt(error: RaftError, sequence: number | undefined): RaftError {
   if (sequence === undefined || isRaftError(error, 'RAFT_INVALID_OPTION')) return error
   return new RaftError(error.code, error.message, { outcome: 'unknown', cause: error.cause, sequence })

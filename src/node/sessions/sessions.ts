@@ -11,7 +11,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 export class Sessions {
   readonly #runtime: NodeRuntime
   readonly #neighbours: QueueNeighbours
-  /** Uniquely identifies this run of this node. */
+  /** Uniquely identifies this incarnation of the node. */
   readonly #runId: string
   #opened = 0
 

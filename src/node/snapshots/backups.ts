@@ -47,28 +47,28 @@ export class Backups {
     return backup
   }
 
-  /** Resolves when no backup reads the store any more. All of them end with the calls of the node. Never rejects. */
+  /** Resolves when no backup is reading the store. Backups end along with the node's other calls. Never rejects. */
   async idle(): Promise<void> {
     await Promise.all(this.#running)
   }
 }
 
-/** Bytes of the state in one chunk. Small, because the digest of a chunk is computed within one turn. */
+/** State bytes per chunk. Kept small, because a chunk's digest is computed synchronously. */
 const BACKUP_CHUNK_BYTES: number = 256 * 1024
-/** A newer snapshot may replace the newest one just before it is read. Then the newer one is opened, at most this many times. */
+/** Maximum attempts to open the latest snapshot, which may be replaced by a newer one just before it is read. */
 const OPEN_ATTEMPTS = 8
-/** For the steps of a backup: the deadline is that of its own call. */
+/** Timeout for a backup's internal steps, which are bounded by the deadline of the backup call itself. */
 const NO_DEADLINE: number = Number.POSITIVE_INFINITY
 
-/** What the backup is waiting for, for the message of an early end. */
+/** What the backup is waiting for. Used in the error message if it ends early. */
 type Stage = 'read' | 'snapshot' | 'chunks'
 
 const DONE: IteratorResult<Uint8Array, undefined> = { done: true, value: undefined }
 
 /**
- * One backup on its way out of a node: a linearizable read, a snapshot of this node that holds the index of that read, then the bytes of
- * that snapshot from the store. The caller sets the pace. The deadline, the signal and the end of the node end the backup even while it
- * waits, and release the snapshot (H51, H61).
+ * One backup being streamed from a node. It does a linearizable read, takes a local snapshot that covers the read's
+ * index, then streams that snapshot from the store at the caller's pace. The deadline, the signal or a node shutdown
+ * ends the backup even while it is waiting, and releases the snapshot (H51, H61).
  */
 class Backup implements AsyncIterator<Uint8Array, undefined> {
   /** Resolves when the backup no longer reads the store. Never rejects. */
@@ -79,11 +79,11 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   readonly #call: BackupCall
   readonly #bytes: AsyncGenerator<Uint8Array, undefined>
   #stage: Stage = 'read'
-  /** Values are produced one after another, however many were asked for at once. */
+  /** Serializes concurrent `next` calls. */
   #last: Promise<unknown> = Promise.resolve()
-  /** Ends the wait for a value; null while nobody waits. */
+  /** Settles the pending `next` call early; null if there is none. */
   #endWait: ((end: Promise<IteratorResult<Uint8Array, undefined>>) => void) | null = null
-  /** The error that the next call gets, once. */
+  /** The error to throw, once, from the next `next` call. */
   #failure: { readonly error: unknown } | null = null
   #isEnded = false
   #release: () => void = ignore
@@ -108,7 +108,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     return result
   }
 
-  /** Resolves at once, even while a call waits for a value: that wait ends as `done`. */
+  /** Ends the backup immediately. A pending `next` call resolves as `done`. */
   async return(): Promise<IteratorResult<Uint8Array, undefined>> {
     this.#failure = null
     this.#call.resolve(undefined)
@@ -121,7 +121,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     this.#failure = null
     if (failure !== null) return Promise.reject(failure.error as Error)
     if (this.#isEnded) return Promise.resolve(DONE)
-    // The backup is about to end. This call then gets what ended it.
+    // The backup is about to end. Wait for that, so that this call gets the final outcome.
     if (this.#call.isSettled) return this.#call.promise.catch(ignore).then(() => this.#step())
     return new Promise((resolve) => {
       this.#endWait = resolve
@@ -145,13 +145,13 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
   #failed(error: unknown): void {
     if (this.#call.isSettled) return
     const failure = isRaftError(error) ? error : storeFailure(error)
-    // The newest snapshot can't be read: only a new one helps.
+    // The latest snapshot is unreadable, so take a new one.
     if (failure.code === 'RAFT_CORRUPTION') this.#context.snapshotter.replace()
     this.#runtime.nodeLogger.onBackupFailed(failure)
     this.#call.reject(failure)
   }
 
-  /** Runs once: settles the call that waits, and releases everything that is held. */
+  /** Settles the pending `next` call and releases all resources. Runs once. */
   #end(failure: { readonly error: unknown } | null): void {
     this.#isEnded = true
     this.#abort.abort()
@@ -185,14 +185,14 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     }
   }
 
-  /** Resolves with an index that holds all that was acknowledged before, applied here. */
+  /** Resolves with a locally applied index that covers every previously acknowledged write. */
   async #readIndex(signal: AbortSignal): Promise<LogIndex> {
     const read = { consistency: 'linearizable', minIndex: 0, maxStalenessMs: Number.POSITIVE_INFINITY } as const
     const call = this.#context.calls.reads.read(() => undefined, { ...read, signal, timeoutMs: NO_DEADLINE })
     return (await call.promise).index
   }
 
-  /** Begins to read the newest snapshot, so that the store keeps it. */
+  /** Starts reading the latest snapshot, which keeps the store from deleting it. */
   async #open(index: LogIndex): Promise<{ readonly reader: ChunkReader; readonly meta: SnapshotMeta }> {
     for (let attempt = 1; ; attempt++) {
       const snapshot = await this.#runtime.options.snapshotStore.latest()
@@ -219,7 +219,7 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
       this.#stage
     ]
     const why = this.#stage === 'read' ? this.#context.calls.pending.whyUnanswered(isLeaderless) : ''
-    // Before the snapshot is read no chunk was handed out.
+    // No chunk is emitted before the `chunks` stage.
     const fate = this.#stage === 'chunks' ? 'the backup is incomplete, delete what was written' : 'no backup was begun'
     const advice = reason === 'stopped' ? '; back up another node' : ''
     const text = `${how} while waiting for ${what}: ${fate}${advice}${why}`
@@ -232,7 +232,7 @@ function storeFailure(error: unknown): RaftError {
   return new RaftError('RAFT_STORAGE', text, { cause: error })
 }
 
-/** Deadline, signal and end of the node, for the whole of a backup. */
+/** Applies the deadline, the signal and node shutdown to a backup as a whole. */
 class BackupCall extends PendingCall<undefined> {
   override readonly endError: (reason: EndReason, cause: unknown) => RaftError
 

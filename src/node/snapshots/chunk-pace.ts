@@ -1,37 +1,40 @@
-// How large the next chunk of a snapshot is: as much as the link can carry in a short time. On a slow link a large chunk would fill the
-// queue that heartbeats also go through (H94), and all of it would be sent again if the connection broke.
+// Sizes snapshot chunks to what the link can carry in a short time. On a slow link, a large chunk would fill the queue
+// that heartbeats share (H94), and would have to be resent in full if the connection broke.
 
-/** The first chunk, and the smallest, bytes. */
+/** Initial and minimum chunk size, in bytes. */
 export const LEAST_CHUNK_BYTES: number = 4 * 1024
 
 /** How long the bytes of one chunk should keep the link busy, ms. */
 const CHUNK_MS = 100
 
-/** A chunk is at most this many times as large as the last one that was answered. */
+/** Maximum growth factor of a chunk over the last acknowledged one. */
 const MAX_GROWTH = 4
 
 interface Chunk {
-  /** The offset after its last byte. */
+  /** The offset after the chunk's last byte. */
   readonly end: number
   readonly sizeBytes: number
   readonly sentAtMs: number
-  /** Its place among the chunks that were in flight when it was sent, from 1. */
+  /** The chunk's 1-based position among those in flight when it was sent. */
   readonly place: number
 }
 
 export class ChunkPace {
-  /** Bounded by the window of the sender. */
+  /** Chunks in flight; bounded by the sender's window. */
   #underWay: Chunk[] = []
-  /** The quickest answer: distance and the peer's disk add that much delay for a chunk of any size, so a smaller one would gain nothing. */
+  /**
+   * The shortest response time. Network latency and the peer's disk add this much to a chunk of any size, so it doesn't
+   * count as transfer time.
+   */
   #shortestMs = Number.POSITIVE_INFINITY
   #nextBytes = LEAST_CHUNK_BYTES
 
-  /** The sender's own limit also applies. */
+  /** Suggested size of the next chunk. The sender applies its own limit on top. */
   get nextBytes(): number {
     return this.#nextBytes
   }
 
-  /** Chunks without an answer. */
+  /** Number of unacknowledged chunks. */
   get underWayCount(): number {
     return this.#underWay.length
   }
@@ -40,7 +43,7 @@ export class ChunkPace {
     this.#underWay.push({ ...chunk, place: this.#underWay.length + 1 })
   }
 
-  /** The peer has everything up to `offset`. */
+  /** Records that the peer has everything up to `offset`. */
   answered(offset: number, nowMs: number): void {
     const last = this.#underWay.findLast(({ end }) => end <= offset)
     if (last === undefined) return
@@ -51,7 +54,7 @@ export class ChunkPace {
     this.#nextBytes = Math.max(LEAST_CHUNK_BYTES, Math.floor((last.sizeBytes * CHUNK_MS) / onLineMs))
   }
 
-  /** The chunks in flight are lost. The link may have changed, so the chunks begin small again. */
+  /** Drops the in-flight chunks as lost. The link may have changed, so the chunk size restarts at the minimum. */
   forget(): void {
     this.#underWay = []
     this.#nextBytes = LEAST_CHUNK_BYTES

@@ -9,7 +9,7 @@ export class ChunkReader {
   readonly #snapshot: StoredSnapshot
   #iterator: AsyncIterator<Uint8Array> | null = null
   #offset = 0
-  /** Read from the store, and not asked for yet. */
+  /** Bytes read from the store but not yet returned. */
   #rest: Uint8Array = NOTHING
 
   constructor(snapshot: StoredSnapshot) {
@@ -28,12 +28,12 @@ export class ChunkReader {
     this.#iterator = this.#snapshot.read(offset)[Symbol.asyncIterator]()
     this.#offset = offset
     this.#rest = NOTHING
-    // The earlier read ends only when this one holds the snapshot.
+    // Start the new read before closing the old one, so that the snapshot stays pinned throughout.
     await this.#fill()
     await held?.return?.()
   }
 
-  /** The next bytes, at most `maxBytes`; empty only at the end. @throws what the store throws */
+  /** Returns the next bytes, at most `maxBytes`; empty only at the end. @throws what the store throws */
   async next(maxBytes: number): Promise<Uint8Array> {
     const pieces: Uint8Array[] = []
     let length = 0
@@ -55,7 +55,7 @@ export class ChunkReader {
     try {
       await held?.return?.()
     } catch {
-      // Nobody reads it any more.
+      // Ignore the error, because the snapshot is no longer being read.
     }
   }
 

@@ -1,37 +1,38 @@
-// How much of the log is kept after a snapshot: the trailing entries of the policy, and more for a peer that catches up, each within a
-// limit of bytes (H86). Counts the bytes as they are applied; the core decides about entries and peers.
+// Determines how much of the log is kept after a snapshot: the policy's trailing entries, plus more for a peer that is
+// catching up, each within a byte limit (H86). This file counts the bytes as they are applied; the core decides which
+// entries the peers need.
 import type { SnapshotTakenEvent } from '../../core/event.js'
 import type { LogIndex } from '../../core/types.js'
 import { type ResolvedSnapshotPolicy, trailingBytesOf } from '../options/snapshot-policy.js'
 import type { NodeRules } from '../rules/node-rules.js'
 
 /**
- * Limit for the payload that is kept for peers, bytes; or twice the size of the snapshot, if that is more. A peer needs what was
- * written since the snapshot that it gets, and what is written during the transfer. Each is at most about as large as the snapshot,
- * unless the peer is too slow ever to catch up (H58).
+ * Maximum payload kept for lagging peers, in bytes; raised to twice the snapshot size if that is more. A peer needs the
+ * entries written since the snapshot that it receives, plus those written during the transfer. Each part is at most
+ * about as large as the snapshot, unless the peer is too slow ever to catch up (H58).
  */
 export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
-/** How many marks fall within a limit. The log may keep up to one such interval less than the limit. */
+/** Number of position samples per byte limit. The log may keep up to one sampling interval less than the limit. */
 const MARKS = 64
 
-/** How far the node has applied. */
+/** The node's apply progress. */
 interface Applied {
   readonly appliedIndex: LogIndex
-  /** Payload since the start. */
+  /** Total payload applied since startup. */
   readonly appliedBytes: number
 }
 
 interface RetentionRuntime {
-  /** Read each time, because it can change. */
+  /** The settings are read on every use, because they can be reconfigured. */
   readonly settings: { readonly snapshot: ResolvedSnapshotPolicy }
   readonly rules: Pick<NodeRules, 'compactableIndex'>
 }
 
-/** What the node began with. */
+/** The state of the stores at startup. */
 interface Beginning {
-  /** The index of its snapshot; 0 for none. */
+  /** Index of the snapshot; 0 if there is none. */
   readonly snapshotIndex: LogIndex
-  /** Size of its whole log; 0 if the store doesn't know. */
+  /** Size of the whole log; 0 if the store doesn't report it. */
   readonly logBytes: number
 }
 
@@ -52,7 +53,7 @@ export class LogRetention {
     this.#forPeers.extend(applied, Math.max(MAX_BYTES_KEPT_FOR_PEERS, 2 * snapshotBytes))
   }
 
-  /** What the log may forget once a snapshot of what is applied now is durable. */
+  /** Returns how far the log may be compacted once a snapshot of the currently applied state is durable. */
   forgettable(applied: Applied, snapshotBytes: number): Omit<SnapshotTakenEvent, 'type' | 'now'> {
     this.onApplied(applied, snapshotBytes)
     const { settings, rules } = this.#runtime
@@ -63,18 +64,21 @@ export class LogRetention {
   }
 }
 
-/** The newest applied entries that fit a limit of bytes. */
+/** Tracks the newest applied entries that fit within a byte limit. */
 class LogTail {
-  /** Both numbers rise. Never empty. */
+  /** Samples of the apply progress, increasing in both index and bytes. Never empty. */
   readonly #tags: Applied[]
 
-  /** Nobody has counted the entries before the snapshot. They may be all of the log, so they count as that. */
+  /**
+   * The size of the entries before the snapshot is unknown, so they are conservatively counted as the size of the whole
+   * log.
+   */
   constructor({ snapshotIndex, logBytes }: Beginning) {
     this.#tags = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
     if (snapshotIndex > 0) this.#tags.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
   }
 
-  /** The entries after this one fit. */
+  /** The index after which all entries fit within the limit. */
   get baseIndex(): LogIndex {
     return (this.#tags[0] as Applied).appliedIndex
   }

@@ -8,11 +8,12 @@ import { storeError } from '../rules/failures.js'
 import type { FixedOptions } from '../options/options.js'
 import { ignore } from '../platform/promises.js'
 
-/** A restore that takes longer is worth a log line, ms. */
+/** Duration after which a restore is logged as slow, in ms. */
 const SLOW_RESTORE_MS = 20_000
 
 /**
- * Replaces the state of the state machine by the snapshot. `consequence` says what happens to the node when that fails.
+ * Restores the state machine from the snapshot. `consequence` describes what happens to the node on failure, for the
+ * error message.
  * @throws RaftError RAFT_CORRUPTION, RAFT_STATE_MACHINE, or what the store throws
  */
 export async function restore(
@@ -37,14 +38,17 @@ export async function restore(
   const hadFailed = watched.failure !== null
   await watched.readOn()
   if (watched.failure === null) return snapshot
-  // The state machine may have mistaken half of the state for all of it, or damaged bytes for intact ones: nothing can be applied to that.
+  // The state machine may have accepted a partial or corrupt snapshot, so no entry can safely be applied to it.
   const what = hadFailed
     ? 'it continued although its chunks had failed'
     : 'it did not read to the end, and the snapshot is damaged'
   throw restoreError({ meta, consequence }, `${what} (${watched.failure.message})`, watched.failure)
 }
 
-/** Nothing can be done about a state machine that hangs meanwhile, but somebody should know. Each line waits twice as long as the last one. */
+/**
+ * Logs warnings at doubling intervals while a restore is running. A hung state machine can't be interrupted, but the
+ * operator should know.
+ */
 function warnOfSlowness(
   { id, clock, logger }: Pick<FixedOptions, 'id' | 'clock' | 'logger'>,
   { lastIncludedIndex: index }: SnapshotMeta,
@@ -76,7 +80,7 @@ class WatchedChunks {
     if (this.failure !== null) throw this.failure as RaftError
   }
 
-  /** Also reads what the state machine did not: only the end of a snapshot shows that it is intact. */
+  /** Reads whatever the state machine left unread, because a snapshot's integrity is verified only at its end. */
   async readOn(): Promise<void> {
     while ((await this.#next()) !== null);
   }

@@ -58,13 +58,13 @@ export class SnapshotCalls {
     return call
   }
 
-  /** Whether a call waits that a snapshot of `index` would answer. */
+  /** Whether a snapshot at `index` would satisfy a pending call. */
   isWanted(index: LogIndex): boolean {
     for (const { wantedIndex } of this.#calls) if (wantedIndex <= index) return true
     return false
   }
 
-  /** Removes the calls that a snapshot of `index` answers. The caller settles them. */
+  /** Removes and returns the calls that a snapshot at `index` satisfies. The caller settles them. */
   take(index: LogIndex): readonly SnapshotCall[] {
     const answered = [...this.#calls].filter((call) => call.wantedIndex <= index)
     for (const call of answered) this.#calls.delete(call)

@@ -1,24 +1,24 @@
-// How fast a snapshot is written while the node has other work. Its log shares the disk and the processor with the snapshot, and each
-// commit would wait for whatever the snapshot is doing. So the snapshot works briefly, then rests for longer, which makes it slower. It
-// never rests so much that the log outgrows it.
+// Throttles snapshot writing while the node is busy. The log shares the disk and CPU with the snapshot, so commits
+// would otherwise wait for it. The snapshot therefore alternates short bursts of work with longer pauses, but never
+// pauses so much that the log outgrows it.
 import type { LogIndex } from '../../core/types.js'
 import { ENTRY_COST_BYTES } from '../options/snapshot-policy.js'
 
-/** It works at least this long before it rests, ms: timers are no finer. */
+/** Minimum work between two pauses, in ms. This is the resolution of timers. */
 const WORK_MS = 1
-/** A rest is this many times as long as the work before it. */
+/** Ratio of a pause to the work before it. */
 const REST_TIMES = 2
-/** Longest rest, ms: a disk that hung for a while is no reason to wait as long. */
+/** Maximum pause, in ms, so that a temporary disk stall doesn't cause an equally long pause. */
 const MAX_REST_MS = 20
-/** The node has other work when it applied an entry within this time, ms. */
+/** The node counts as busy for this long after applying an entry, in ms. */
 const BUSY_MS = 100
 /** The snapshot grows at least this many times as fast as the log. */
 const LEAD = 2
 
-/** What the node has applied. */
+/** The node's apply progress. */
 interface Applied {
   readonly appliedIndex: LogIndex
-  /** Payload since the start. */
+  /** Total payload applied since startup. */
   readonly appliedBytes: number
 }
 
@@ -36,7 +36,7 @@ export class SnapshotPace {
     this.#workBeganAt = now
   }
 
-  /** Called after each chunk, with the size of what has been written: how long to rest now, ms; 0 for not at all. */
+  /** Returns how long to pause, in ms; 0 for no pause. Called after each chunk with the total bytes written. */
   restMs(now: number, writtenBytes: number): number {
     const workedMs = now - this.#workBeganAt
     if (workedMs < WORK_MS) return 0
@@ -48,13 +48,13 @@ export class SnapshotPace {
     return now >= this.#busyUntil || isOutgrown ? 0 : Math.min(REST_TIMES * workedMs, MAX_REST_MS)
   }
 
-  /** A rest is over. */
+  /** Records the end of a pause. */
   rested(now: number): void {
     this.#workBeganAt = now
   }
 }
 
-/** About how much the log has grown since the node began. */
+/** Estimates the cumulative size of the log. Only differences between two values are meaningful. */
 function logBytes({ appliedIndex, appliedBytes }: Applied): number {
   return appliedBytes + appliedIndex * ENTRY_COST_BYTES
 }

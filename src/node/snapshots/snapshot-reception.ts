@@ -1,6 +1,6 @@
-// An incoming snapshot: its chunks go to a sink of the store one after another, from one transfer at a time (H56). Nothing of it is visible
-// before the core has decided and the store has verified it. The data of an interrupted transfer stays in the store, for any peer that
-// sends the same snapshot again.
+// Receives snapshots. Chunks are written to a store sink sequentially, from one transfer at a time (H56). A snapshot
+// isn't visible until the core has accepted it and the store has verified it. The data of an interrupted transfer stays
+// in the store, so that any peer sending the same snapshot can resume.
 import { portableCrc32 } from '../../codec/portable-crc32.js'
 import type { InstallSnapshot } from '../../core/messages.js'
 import type { ReceivedChunk, SnapshotDecision } from '../../core/output.js'
@@ -12,7 +12,10 @@ import { ignore } from '../platform/promises.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import type { InstallSnapshot as SnapshotInstallation } from './install-snapshot.js'
 
-/** Maximum number of chunks that may wait for the disk. A sender has fewer in flight, and sends a dropped one again. */
+/**
+ * Maximum number of chunks queued for the disk. A sender has fewer than this in flight, and resends any that are
+ * dropped.
+ */
 export const MAX_WAITING_CHUNKS = 8
 
 type Installation = Pick<SnapshotInstallation, 'begin'>
@@ -31,7 +34,7 @@ export class SnapshotReception {
   readonly #installation: Installation
   #waiting: ReceivedChunk[] = []
   #transfer: Transfer | null = null
-  /** The core is deciding, or an installation is in progress: no chunk is taken. */
+  /** Set while the core is deciding or an installation is in progress. No chunk is processed in the meantime. */
   #isDeciding = false
   #working: Promise<void> | null = null
   #isClosed = false
@@ -41,7 +44,7 @@ export class SnapshotReception {
     this.#installation = installation
   }
 
-  /** Takes chunks in arrival order. */
+  /** Queues chunks in arrival order. */
   take(chunks: readonly ReceivedChunk[]): void {
     if (this.#isClosed) return
     const room = Math.max(0, MAX_WAITING_CHUNKS - this.#waiting.length)
@@ -113,7 +116,10 @@ export class SnapshotReception {
     }
   }
 
-  /** The transfer that a message belongs to. The same snapshot continues, regardless of who sends it now; another one replaces it. */
+  /**
+   * Returns the transfer that a message belongs to. The same snapshot resumes regardless of its sender; a different one
+   * replaces it.
+   */
   async #transferOf(source: SnapshotSource, message: InstallSnapshot): Promise<Transfer> {
     const held = this.#transfer
     if (held !== null && isSame(held, message)) {
@@ -128,7 +134,10 @@ export class SnapshotReception {
     return transfer
   }
 
-  /** Writes a chunk if it comes next. Others are dropped: the answer says what is missing. */
+  /**
+   * Writes a chunk if it is the next one expected. Others are dropped, and the response gives the sender the right
+   * offset.
+   */
   async #write({ sink }: Transfer, { offset, chunk, chunkCrc }: InstallSnapshot): Promise<void> {
     if (this.#isClosed || chunk.length === 0 || offset !== sink.writtenBytes) return
     const { source } = this.#transfer ?? {}
@@ -153,7 +162,10 @@ function isOlder(one: SnapshotSource, other: SnapshotSource): boolean {
   return one.term < other.term || (one.term === other.term && one.transfer < other.transfer)
 }
 
-/** Same digest, same content; same position, same meaning. The configuration follows from its index and needn't be compared. */
+/**
+ * Whether the message belongs to the same snapshot: same digest, size and position. The configuration follows from its
+ * index and needn't be compared.
+ */
 function isSame({ meta, digest, sizeBytes }: Transfer, message: InstallSnapshot): boolean {
   return (
     meta.lastIncludedIndex === message.meta.lastIncludedIndex &&

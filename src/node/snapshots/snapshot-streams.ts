@@ -32,7 +32,7 @@ export class SnapshotStreams {
     this.#snapshotter = snapshotter
   }
 
-  /** Begins what the core asks for, and passes on what peers say. */
+  /** Starts the transfers that the core requests, and routes peer responses to their streams. */
   onOutput({ sendSnapshots, snapshotAnswers }: Output): void {
     for (const asked of sendSnapshots) this.#begin(asked)
     const { state, nodeLogger } = this.#runtime
@@ -49,7 +49,7 @@ export class SnapshotStreams {
     }
   }
 
-  /** At the end of a turn: ends the streams that are not wanted any more. */
+  /** Ends the streams that the core no longer wants. Called at the end of each turn. */
   endUnwanted(): void {
     for (const [peer, stream] of this.#streams) {
       if (stream.isCurrent) continue
@@ -95,7 +95,7 @@ export class SnapshotStreams {
 /** Maximum number of chunks in flight to one peer. */
 export const WINDOW_CHUNKS = 4
 
-/** How many questions without an answer are remembered. */
+/** Maximum number of unanswered offset probes tracked. */
 const MAX_QUESTIONS = 16
 
 const NOTHING = new Uint8Array(0)
@@ -104,14 +104,15 @@ interface SnapshotStreamContext {
   readonly peers: Peers
   /** Null if tracing is off. */
   readonly span: Span | null
-  /** The snapshot can't be sent, and the stream has ended. */
+  /** Called when the snapshot can't be sent and the stream has ended. */
   readonly onFailed: (error: RaftError) => void
 }
 
 /**
- * One snapshot on its way to one peer. The peer says how much it has, and from there on chunks are sent in a window. A lost chunk is
- * detected when an answer's offset doesn't advance, or by asking after a silence. The stream sends the meta of the snapshot that it opened,
- * never that of a newer one (H119). The core decides whether the transfer is still wanted.
+ * Streams one snapshot to one peer. The peer reports how much it has, and chunks are sent from that offset within a
+ * window. A lost chunk is detected when a response's offset doesn't advance, or by probing after a silence. The stream
+ * sends the metadata of the snapshot that it opened, never that of a newer one (H119). The core decides whether the
+ * transfer is still wanted.
  */
 class SnapshotStream {
   readonly asked: SendSnapshot
@@ -121,22 +122,25 @@ class SnapshotStream {
   readonly #context: SnapshotStreamContext
   /** Everything in a message except its chunk. */
   #head: Omit<InstallSnapshot, 'offset' | 'chunk' | 'chunkCrc'> | null = null
-  /** Bytes of a message besides its chunk and what every message has. */
+  /** Header bytes of a snapshot message beyond the standard message overhead. */
   #extraBytes = 0
   /** Bytes that the peer is known to have, and bytes that were sent. */
   #acknowledged = 0
   #sent = 0
   readonly #roundTrip = new RoundTrip()
   readonly #pace = new ChunkPace()
-  /** Where to continue reading, when that isn't right after what was sent last; null when it is. */
+  /** Offset to seek to before the next read; null to continue sequentially. */
   #goTo: number | null = null
-  /** Where the stream last went back to: older answers may repeat that offset. */
+  /** Offset of the last rewind. Stale responses may repeat it. */
   #wentTo = -1
-  /** Nothing is sent until the peer says where to begin: at the start, and while it installs. */
+  /**
+   * Set while waiting for the peer to report its offset: initially, and while it is installing. No chunk is sent in the
+   * meantime.
+   */
   #isWaiting = true
-  /** For each question without an answer: how many bytes had been sent when it was asked. */
+  /** For each unanswered probe, the number of bytes that had been sent before it. */
   #asked: number[] = []
-  /** Questions since the peer last answered anything. */
+  /** Number of probes sent since the peer's last response. */
   #unansweredCount = 0
   #isEnded = false
   #wake: (() => void) | null = null
@@ -149,7 +153,7 @@ class SnapshotStream {
     this.#context = context
   }
 
-  /** Whether the node still leads the term of the transfer, and the core still wants it. */
+  /** Whether this node is still the leader in the transfer's term, and the core still wants the transfer. */
   get isCurrent(): boolean {
     const { to, term, addedAt, transfer } = this.asked
     const { role, currentTerm, progress } = this.#runtime.state
@@ -158,7 +162,7 @@ class SnapshotStream {
     return held?.session === addedAt && held.transfer === transfer
   }
 
-  /** Sends until it is ended or fails. Never rejects. */
+  /** Sends chunks until the stream is ended or fails. Never rejects. */
   async run(): Promise<void> {
     let reader: ChunkReader | null = null
     try {
@@ -177,7 +181,7 @@ class SnapshotStream {
     }
   }
 
-  /** Handles an answer from the peer. */
+  /** Handles a response from the peer. */
   onAnswer({ outcome, offset }: SnapshotAnswer): void {
     if (this.#isEnded || outcome === 'refused' || outcome === 'installed') return
     this.#unansweredCount = 0
@@ -198,7 +202,7 @@ class SnapshotStream {
     this.#wake?.()
   }
 
-  /** Ends the stream: the transfer is not wanted any more. Idempotent. */
+  /** Ends the stream. Idempotent. */
   end(): void {
     this.#isEnded = true
     this.span?.end()
@@ -216,15 +220,15 @@ class SnapshotStream {
   }
 
   /**
-   * Size of a chunk: what suits the link, as long as its whole message stays within the limit, which every peer accepts. It changes during
-   * the transfer: chunks are told apart by where they begin.
+   * Size of the next chunk: adapted to the link, and capped so that the whole message stays within the limit that every
+   * peer accepts. It may vary during a transfer, because chunks are identified by offset.
    */
   get #chunkBytes(): number {
     const mostBytes = Math.max(1, this.#runtime.settings.limits.snapshotChunkBytes - this.#extraBytes)
     return Math.min(mostBytes, this.#pace.nextBytes)
   }
 
-  /** Waits until a chunk may be sent. Returns false when none will. */
+  /** Waits until a chunk may be sent. Returns false if the stream is over. */
   async #mayGoOn(): Promise<boolean> {
     while (!this.#isEnded && !this.#hasRoom()) {
       await new Promise<void>((resolve) => {
@@ -247,7 +251,8 @@ class SnapshotStream {
     this.#goTo = null
     if (goTo !== null) await reader.seek(goTo)
     const chunk = await reader.next(this.#chunkBytes)
-    // Meanwhile the node may lead another term or none (H98), or the peer may want another offset.
+    // During the read, this node may have lost or changed its leader term (H98), or the peer may have requested another
+    // offset.
     if (this.#goTo !== null || this.#isWaiting || !this.isCurrent) return
     if (chunk.length > 0) {
       const nowMs = this.#runtime.clock.now()
@@ -259,8 +264,8 @@ class SnapshotStream {
   }
 
   /**
-   * Whether an answer whose offset doesn't advance means that something was lost. Going back unnecessarily costs the store a whole read,
-   * and when a slow disk answers a question late, that says nothing about what was sent after it.
+   * Whether a response whose offset doesn't advance indicates a lost chunk. An unnecessary rewind costs a whole store
+   * read, and a late response to a probe, as from a slow disk, implies nothing about the chunks sent after that probe.
    */
   #isLost(offset: number): boolean {
     if (offset === this.#sent) return false
@@ -291,7 +296,7 @@ class SnapshotStream {
     this.#send(this.#acknowledged, NOTHING)
   }
 
-  /** Asks the peer if it stays silent from now on, less and less often: the questions would otherwise pile up after a slow chunk. */
+  /** Restarts the timer that probes a silent peer. It backs off, so that probes don't pile up behind a slow chunk. */
   #listen(): void {
     const { clock, settings } = this.#runtime
     this.#timer?.cancel()

@@ -1,6 +1,7 @@
-// One snapshot on its way from the state machine into the store. The first chunk is pulled in the turn in which the state machine returns
-// its iterable, so that it holds the state as of that turn (H52). Each later chunk is pulled when the one before is written, so that memory
-// holds only one (H61). Whatever fails, the iterator and the sink are released.
+// Writes one snapshot from the state machine to the store. The first chunk is pulled in the same turn in which the
+// state machine returns its iterable, so that it captures the state as of that turn (H52). Each later chunk is pulled
+// after the previous one is written, so that only one is in memory (H61). The iterator and the sink are released on any
+// failure.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
@@ -17,27 +18,27 @@ interface SnapshotPlan {
   readonly store: SnapshotStore
   readonly meta: SnapshotMeta
   readonly clock: Clock
-  /** What the node applies meanwhile. */
+  /** The node's live apply progress, used for throttling. */
   readonly applied: ConstructorParameters<typeof SnapshotPace>[0]
 }
 
 type FirstChunk = Promise<IteratorResult<Uint8Array, unknown>>
 
 export class SnapshotWriting {
-  /** `apply` waits until this resolves; null when the state machine answered at once. Never rejects. */
+  /** The next `apply` waits for this promise; null if the state machine returned synchronously. Never rejects. */
   readonly checkpoint: Promise<void> | null
   readonly #plan: SnapshotPlan
   readonly #abort = new AbortController()
-  /** Rejects when the snapshot is given up, so that no wait for the state machine outlives the node. */
+  /** Rejects when the snapshot is abandoned, so that no wait for the state machine outlives the node. */
   readonly #givenUp: Promise<never>
   #iterator: AsyncIterator<Uint8Array> | null = null
   readonly #first: FirstChunk
-  /** While the state machine is waited for. */
+  /** Times the current wait for the state machine; null if there is none. */
   #wait: AwakeWait | null = null
   #longestWaitMs = 0
   #reason: RaftError = new RaftError('RAFT_STOPPED', 'the node stopped while it took a snapshot')
 
-  /** Asks the state machine, in this turn. */
+  /** Calls the state machine's `snapshot` synchronously. */
   constructor(plan: SnapshotPlan) {
     this.#plan = plan
     const { signal } = this.#abort
@@ -51,7 +52,8 @@ export class SnapshotWriting {
       asked = plan.stateMachine.snapshot({ index, term, signal })
       if (isThenable(asked)) {
         const first = asked.then((chunks) => {
-          // It arrived after the snapshot was abandoned: nothing else would release the iterator.
+          // Don't start iterating if the snapshot was abandoned in the meantime, because the iterator would never be
+          // released.
           signal.throwIfAborted()
           return this.#pull(chunks)
         })
@@ -73,12 +75,12 @@ export class SnapshotWriting {
     return this.#longestWaitMs
   }
 
-  /** How long the state machine has taken for the next chunk, ms; 0 while it isn't waited for. Call it once per turn. */
+  /** Returns how long the current chunk has been awaited, in ms; 0 if none is. Call it once per turn. */
   waitedMs(standstillMs: number): number {
     return this.#wait?.measure(this.#plan.clock.now(), standstillMs) ?? 0
   }
 
-  /** Abandons the snapshot: nothing is waited for any more, and `run` rejects soon, with `reason`. */
+  /** Abandons the snapshot. All waits end, and `run` soon rejects with `reason`. */
   giveUp(reason: RaftError = this.#reason): void {
     this.#reason = reason
     this.#abort.abort()
@@ -111,7 +113,8 @@ export class SnapshotWriting {
   #pull(chunks: AsyncIterable<Uint8Array>): { readonly chunk: FirstChunk } {
     const iterator = chunks[Symbol.asyncIterator]()
     this.#iterator = iterator
-    // In an object, because a promise in a promise would be awaited. An iterator may answer without one, as those of arrays do.
+    // Wrapped in an object, because a nested promise would be awaited. Some iterators, like those of arrays, return
+    // plain values.
     return { chunk: Promise.resolve(iterator.next()) as FirstChunk }
   }
 
@@ -139,7 +142,7 @@ export class SnapshotWriting {
     }
   }
 
-  /** Notifies the state machine at once, and does not wait for it: it may hang. */
+  /** Releases the iterator and the sink. Doesn't wait for the state machine, which may be hung. */
   async #letGo(sink: SnapshotSink | null): Promise<void> {
     this.#abort.abort()
     const returned = async () => await this.#iterator?.return?.()
@@ -164,13 +167,14 @@ class Throttle {
     this.#sliceEndsAt = now + SLICE_MS
   }
 
-  /** Null when the next chunk may follow at once. */
+  /** Returns a promise to wait for, or null if the next chunk may follow immediately. */
   afterChunk(bytes: number): Promise<void> | null {
     this.#writtenBytes += bytes
     const now = this.#clock.now()
     const restMs = this.#pace.restMs(now, this.#writtenBytes)
     if (restMs > 0) return this.#break((goOn) => void this.#clock.schedule(now + restMs, goOn))
-    // State machine and store may both answer at once every time: other work must get its turn.
+    // Yield once per time slice, or a state machine and a store that always resolve immediately would starve other
+    // work.
     return now >= this.#sliceEndsAt ? this.#break(this.#nextTurn) : null
   }
 
@@ -195,9 +199,10 @@ function storeFailure(error: unknown): RaftError {
 }
 
 /**
- * Commits a snapshot, and checks that a restart would begin with it. The store may keep another one as the newest, which is damaged
- * and was replaced by replaying the log. Then the log must not forget anything (H53, H60).
- * @throws RaftError RAFT_CORRUPTION when the store would not begin with it, or what the store throws
+ * Commits a snapshot, and checks that a restart would use it. The store may still treat another one as the newest,
+ * namely a damaged snapshot that was bypassed by replaying the log. In that case the log must not be compacted (H53,
+ * H60).
+ * @throws RaftError RAFT_CORRUPTION if a restart wouldn't use this snapshot, or what the store throws
  */
 export async function commitNewest(store: Pick<SnapshotStore, 'latest'>, sink: SnapshotSink): Promise<StoredSnapshot> {
   const committed = await sink.commit()

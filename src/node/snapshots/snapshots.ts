@@ -1,5 +1,5 @@
-// The entry point of this room: takes, sends, receives, installs and backs up snapshots of this node's state. Creates the room's parts.
-// Whether a peer gets a snapshot is decided by the core.
+// Entry point of this component, which takes, sends, receives, installs and backs up snapshots of this node's state.
+// Creates the component's parts. The core decides whether a peer gets a snapshot.
 import type { Output } from '../../core/output.js'
 import type { SnapshotMeta } from '../../core/types.js'
 import type { Calls } from '../calls/calls.js'
@@ -37,7 +37,7 @@ export class Snapshots implements Component {
     this.#backups = new Backups(runtime, { calls, peers, snapshotter })
   }
 
-  /** How large the newest one is; 0 for none. */
+  /** Size of the latest snapshot in bytes; 0 if there is none. */
   get latestBytes(): number {
     return this.#snapshotter.latestBytes
   }
@@ -47,7 +47,9 @@ export class Snapshots implements Component {
     this.#snapshotter.begin()
   }
 
-  /** Resolves with a durable snapshot that holds at least what is applied now. @throws RaftError RAFT_OVERLOADED */
+  /**
+   * Resolves with a durable snapshot that covers at least everything applied so far. @throws RaftError RAFT_OVERLOADED
+   */
   take(options: ResolvedCallOptions): Promise<SnapshotMeta> {
     return this.#snapshotter.take(options)
   }
@@ -57,30 +59,33 @@ export class Snapshots implements Component {
     return this.#backups.begin(options)
   }
 
-  /** Between two applies: a snapshot that is due begins, and the next apply waits for the promise; null if it doesn't have to wait. */
+  /**
+   * Starts a snapshot if one is due. Called between two applies; the next apply waits for the returned promise, unless
+   * it is null.
+   */
   checkpoint(): Promise<void> | null {
     return this.#snapshotter.checkpoint()
   }
 
-  /** Sends and receives what the core asks for. */
+  /** Processes the snapshot transfers in an Output, both outgoing and incoming. */
   onOutput(output: Output): void {
     this.#streams.onOutput(output)
     if (output.chunks.length > 0) this.#reception.take(output.chunks)
     if (output.snapshotDecision !== undefined) this.#reception.decide(output.snapshotDecision)
   }
 
-  /** The core has adopted a received snapshot: log and state continue after it. */
+  /** Resumes the log and the state after a received snapshot that the core has adopted. */
   installed(meta: SnapshotMeta): void {
     this.#installation.finish(meta)
   }
 
-  /** At the end of a turn: ends the transfers that are not wanted any more, and a snapshot that hangs. */
+  /** Ends unwanted transfers and abandons a hung snapshot. Called at the end of each turn. */
   endTurn(): void {
     this.#snapshotter.giveUpIfHung()
     this.#streams.endUnwanted()
   }
 
-  /** The policy has changed from `before`. */
+  /** Handles a change of the snapshot policy from `before`. */
   onPolicy(before: ResolvedSnapshotPolicy): void {
     this.#snapshotter.onPolicy(before)
   }

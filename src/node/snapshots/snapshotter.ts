@@ -1,6 +1,7 @@
-// When a snapshot of this node's own state is taken, and how it gets into the store: one at a time, begun between two applies, written
-// while applying continues. A snapshot that fails only causes a warning: the log is only compacted when one is durable (H53). Receives no
-// snapshots, and takes none while a received one is installed.
+// Decides when to snapshot this node's state, and writes the snapshot to the store. One runs at a time; it starts
+// between two applies and is written while applying continues. A failed snapshot only causes a warning, because the log
+// is compacted only once a snapshot is durable (H53). Received snapshots are handled elsewhere, and none is taken while
+// one is being installed.
 import { nextRandom } from '../../core/prng.js'
 import type { CoreView } from '../../core/state.js'
 import type { LogIndex } from '../../core/types.js'
@@ -20,20 +21,20 @@ import type { Timer } from '../../interfaces/clock.js'
 import type { SnapshotsRuntime } from '../runtime/runtime.js'
 import { LogRetention } from './log-retention.js'
 
-/** Wait before the next attempt after a failed one, ms. It doubles with each further failure, up to the maximum. */
+/** Delay before retrying a failed snapshot, in ms. It doubles with each further failure, up to the maximum. */
 export const SNAPSHOT_RETRY_MS = 5_000
 export const MAX_SNAPSHOT_RETRY_MS = 300_000
 
 /**
- * How long the state machine may take for one chunk before the snapshot is abandoned, ms. It doubles each time, up to the maximum: one that
- * needs longer gets through in the end.
+ * How long the state machine may take for one chunk before the snapshot is abandoned, in ms. The limit doubles after
+ * each timeout, up to the maximum, so that a slow state machine eventually succeeds.
  */
 export const CHUNK_PATIENCE_MS = 20_000
 const MAX_CHUNK_PATIENCE_MS = 3_600_000
 /** While entries keep coming, the default policy is checked only once per this many entries, because each check reads the clock. */
 const DEFAULTS_ASKED_EVERY = 16
 
-/** The snapshot that the node began with, and its size; null and 0 for none. */
+/** The snapshot restored at startup, and its size; null and 0 if there was none. */
 export interface LatestSnapshot {
   readonly snapshot: SnapshotMeta | null
   readonly snapshotBytes: number
@@ -41,10 +42,10 @@ export interface LatestSnapshot {
 
 type Applied = Pick<NodeLog, 'appliedIndex' | 'appliedTimestamp' | 'appliedBytes'>
 
-/** What is known of a snapshot that is durable, besides its meta. */
+/** Details of a durable snapshot, in addition to its metadata. */
 interface Taken {
   readonly sizeBytes: number
-  /** `appliedBytes` when it began. */
+  /** `appliedBytes` when the snapshot began. */
   readonly bytes: number
   readonly beganAt: number
   readonly forgettable: ReturnType<LogRetention['forgettable']>
@@ -59,7 +60,7 @@ export class Snapshotter {
   #latest: SnapshotMeta | null
   /** `appliedBytes` when the latest snapshot began. */
   #bytesAtLatest = 0
-  /** When the last snapshot that was taken here began. */
+  /** Start time of the last locally taken snapshot. */
   #beganAt = Number.NEGATIVE_INFINITY
   /** Size of the latest snapshot. */
   #latestBytes: number
@@ -67,17 +68,17 @@ export class Snapshotter {
   #idle: Promise<void> = Promise.resolve()
   #failures = 0
   #patienceMs = CHUNK_PATIENCE_MS
-  /** The policy asks for no snapshot before this time of the clock. */
+  /** Earliest clock time at which the policy may trigger another snapshot. */
   #notBefore = Number.NEGATIVE_INFINITY
-  /** The interval of the policy is over. */
+  /** Whether the policy's `everyMs` interval has elapsed. */
   #isIntervalOver = false
-  /** What was applied when the policy was last looked at. */
+  /** The applied index at the last policy check. */
   #lookedAt: LogIndex = 0
   #interval: Timer | null = null
   #retry: Timer | null = null
-  /** A snapshot from the leader is being installed: none is taken meanwhile. */
+  /** Set while a snapshot from the leader is being installed. No local snapshot is taken in the meantime. */
   #isPaused = false
-  /** The newest snapshot turned out to be damaged. */
+  /** Set while the latest snapshot is known to be damaged and must be replaced. */
   #isReplacing = false
   #isClosed = false
 
@@ -99,7 +100,7 @@ export class Snapshotter {
     return this.#latest?.lastIncludedIndex ?? 0
   }
 
-  /** Size of that snapshot. */
+  /** Size of the latest snapshot, in bytes. */
   get latestBytes(): number {
     return this.#latestBytes
   }
@@ -110,7 +111,8 @@ export class Snapshotter {
   }
 
   /**
-   * Resolves with a snapshot that holds at least `index`, by default what is applied now; waits until something is.
+   * Resolves with a snapshot that covers at least `index`, by default the applied index. If nothing has been applied
+   * yet, waits for the first entry.
    * @throws RaftError RAFT_OVERLOADED
    */
   take(options: ResolvedCallOptions, index: LogIndex = this.#log.appliedIndex): Promise<SnapshotMeta> {
@@ -124,15 +126,15 @@ export class Snapshotter {
   }
 
   /**
-   * Called between two applies. A snapshot that is due begins here. The next apply waits for the returned promise, which never rejects.
-   * Null when applying may continue at once.
+   * Starts a snapshot if one is due. Called between two applies. The next apply waits for the returned promise, which
+   * never rejects; null means that applying may continue immediately.
    */
   checkpoint(): Promise<void> | null {
     this.#retention.onApplied(this.#log, this.#latestBytes)
     return this.#isDue() ? this.#begin() : null
   }
 
-  /** At the end of each turn: abandons the snapshot in progress if no chunk has arrived for too long. */
+  /** Abandons the snapshot in progress if no chunk has arrived for too long. Called at the end of each turn. */
   giveUpIfHung(): void {
     if (this.#writing === null) return
     const waitedMs = this.#writing.waitedMs(this.#runtime.settings.electionTimeoutMs)
@@ -148,23 +150,26 @@ export class Snapshotter {
     await this.#idle
   }
 
-  /** Resumes: no snapshot was installed. */
+  /** Resumes taking snapshots after a `pause`. */
   resume(): void {
     this.#isPaused = false
     this.#runtime.wake()
   }
 
-  /** The policy was changed from `before`. If the interval changed, the new one starts now. The next turn sees what is due. */
+  /**
+   * Handles a change of the policy from `before`. A changed interval restarts now; other thresholds are checked in the
+   * next turn.
+   */
   onPolicy(before: ResolvedSnapshotPolicy): void {
     if (before.everyMs !== this.#runtime.settings.snapshot.everyMs) this.#armInterval()
   }
 
-  /** A snapshot of that size, which the leader sent, is in the store. */
+  /** Records the size of a snapshot from the leader that is now in the store. */
   received(sizeBytes: number): void {
     this.#latestBytes = sizeBytes
   }
 
-  /** A snapshot from the leader is the newest now. It also answers the calls that wait for one of its index. */
+  /** Makes a snapshot from the leader the latest one, and resolves the pending calls that it satisfies. */
   installed(meta: SnapshotMeta): void {
     this.#latest = meta
     this.#bytesAtLatest = this.#log.appliedBytes
@@ -173,7 +178,7 @@ export class Snapshotter {
     this.resume()
   }
 
-  /** The newest snapshot can't be read: takes another one, even if nothing was applied since. */
+  /** Takes a new snapshot to replace an unreadable one, even if nothing has been applied since. */
   replace(): void {
     this.#isReplacing = true
     this.#runtime.wake()
@@ -197,7 +202,7 @@ export class Snapshotter {
     return this.#isAskedFor() && isConfigurationKnownAt(this.#runtime.state, this.#log.appliedIndex)
   }
 
-  /** Called after each entry, and when a turn begins. */
+  /** Whether a call or the policy requires a snapshot. Called after each entry and at the start of each turn. */
   #isAskedFor(): boolean {
     const { settings, clock } = this.#runtime
     const { appliedIndex: applied, appliedBytes } = this.#log
@@ -207,10 +212,10 @@ export class Snapshotter {
     const entries = applied - this.snapshotIndex
     const { everyEntries, everyBytes } = settings.snapshot
     const bytes = appliedBytes - this.#bytesAtLatest
-    // Most entries end here, without reading the clock.
+    // Fast path for most entries, which avoids reading the clock.
     if (!this.#isIntervalOver && entries < everyEntries && bytes < everyBytes) return false
-    // A threshold that was set counts at once. Checking the defaults costs more, and under load most entries come to this line. A new turn
-    // asks in any case: perhaps it is time to try again, and no entry follows.
+    // Explicit thresholds apply immediately. The defaults cost more to check, and under load most entries reach this
+    // line, so they are sampled. A new turn always checks, because a retry may be due with no further entry coming.
     const isNewTurn = applied === this.#lookedAt
     this.#lookedAt = applied
     const isExact = this.#isIntervalOver || isDueAtOnce(settings.snapshot, { entries, bytes })
@@ -260,13 +265,13 @@ export class Snapshotter {
       for (const call of answered) call.resolve(structuredClone(meta))
     })
     this.#runtime.push({ type: 'snapshotTaken', ...forgettable })
-    // Other calls may want another snapshot.
+    // Remaining calls may need a newer snapshot.
     this.#runtime.wake()
   }
 
   #onFailed(error: RaftError, { lastIncludedIndex }: SnapshotMeta): void {
     this.#writing = null
-    // Abandoned for a snapshot from the leader, which will answer the calls that wait.
+    // If paused, this snapshot was abandoned for one from the leader, which will satisfy the pending calls.
     if (this.#isClosed || this.#isPaused) return
     const { clock } = this.#runtime
     const retryMs = Math.min(MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS * 2 ** Math.min(this.#failures, 16))
@@ -279,7 +284,9 @@ export class Snapshotter {
     this.#runtime.wake()
   }
 
-  /** Begins a new interval, of random length each time, so that the nodes of a cluster don't take their snapshots at once. */
+  /**
+   * Starts a new interval with random jitter, so that the nodes of a cluster don't all take snapshots at the same time.
+   */
   #armInterval(): void {
     const { settings, clock } = this.#runtime
     const { everyMs } = settings.snapshot
@@ -303,16 +310,16 @@ function hungError(waitedMs: number, nextMs: number): RaftError {
 }
 
 /**
- * Whether the configuration at that index is known. A joining node applies entries from before the one that adds it. Only that entry,
- * or a snapshot from its leader, tells it who the members are.
+ * Whether the configuration at the index is known. A joining node applies entries that precede the one that adds it,
+ * and learns the members only from that entry or from a snapshot from its leader.
  */
 function isConfigurationKnownAt({ log }: CoreView, lastIncludedIndex: LogIndex): boolean {
   return log.configurations.some(({ index }) => index <= lastIncludedIndex)
 }
 
 /**
- * The meta of a snapshot of what is applied. It holds the configuration as of that index, never that of a later entry, which may
- * still be truncated (H59).
+ * Builds the metadata for a snapshot of the applied state. It holds the configuration as of that index, never that of a
+ * later entry, which may still be truncated (H59).
  */
 function snapshotMeta({ log }: CoreView, applied: Applied): SnapshotMeta {
   const { appliedIndex: lastIncludedIndex, appliedTimestamp: lastIncludedTimestamp } = applied
