@@ -83,14 +83,14 @@ describe('figure 2: AppendEntries RPC, receiver implementation', () => {
 })
 
 describe('figure 2: RequestVote RPC, receiver implementation', () => {
-  it('1. RequestVote is rejected if term < currentTerm', () => {
+  it('RequestVote receiver: 1. replies false if term < currentTerm', () => {
     const node = new SoloCore({ terms: [1], currentTerm: 3 })
     node.receive('b', requestVote({ term: 2, lastLogIndex: 9, lastLogTerm: 2 }))
     expect(node.last('requestVoteResponse')).toMatchObject({ term: 3, voteGranted: false })
     expect(node.state.votedFor).toBeNull()
   })
 
-  it("2. a vote is granted if votedFor is null or the candidate, and the candidate's log is at least as up to date", () => {
+  it('RequestVote receiver: 2. grants if votedFor is null or the candidate, and its log is at least as up to date', () => {
     const table = [
       { votedFor: null, lastLogTerm: 1, lastLogIndex: 2, granted: true },
       { votedFor: 'b', lastLogTerm: 1, lastLogIndex: 2, granted: true },
