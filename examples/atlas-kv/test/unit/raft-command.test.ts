@@ -13,7 +13,7 @@ describe('RAFT', () => {
     runner = new CommandRunner(STATUS, node.admin)
   })
 
-  it('adds, promotes, demotes and removes members, hands over, takes a snapshot', async () => {
+  it('RAFT ADD, PROMOTE, DEMOTE, REMOVE, UPDATE, TRANSFER and SNAPSHOT call the matching admin operation', async () => {
     expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe('+OK\r\n')
     expect(await runner.ask('raft', 'add', 'node-5', '[::1]:7004', 'learner')).toBe('+OK\r\n')
     expect(await runner.ask('RAFT', 'PROMOTE', 'node-5')).toBe('+OK\r\n')
@@ -56,7 +56,7 @@ describe('RAFT', () => {
     ['RAFT SNAPSHOT now', /^ERR wrong number of arguments for 'raft\|snapshot'/],
     ['BGSAVE now', 'ERR syntax error'],
     ['LASTSAVE now', "ERR wrong number of arguments for 'lastsave' command"],
-  ])('refuses %s', async (line, error) => {
+  ])('the invalid command %s returns an error and changes nothing', async (line, error) => {
     const reply = await runner.ask(...line.split(' '))
     expect(reply).toMatch(/^-.*\r\n$/)
     expect(reply.slice(1, -2)).toMatch(error)
@@ -77,18 +77,18 @@ describe('RAFT', () => {
       'CLUSTERDOWN this node is not a member of the cluster (any more, or not yet); not applied',
     ],
     [new Error('secret'), 'ERR internal error; see the log of this node'],
-  ])('tells of %s', async (error, line) => {
+  ])('RAFT ADD maps %s to a RESP error', async (error, line) => {
     node.refusals.push(...Array.from({ length: 100 }, () => error))
     expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe(`-${line}\r\n`)
   })
 
-  it('says CLUSTERDOWN without a quorum, and asks for nothing', async () => {
+  it('RAFT ADD without a quorum returns CLUSTERDOWN and attempts no change', async () => {
     node.error = new RaftError('RAFT_TIMEOUT', 'late')
     expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe('-CLUSTERDOWN No raft leader\r\n')
     expect(node.wishes).toEqual([])
   })
 
-  it('names the leader when a follower can not pass a transfer on', async () => {
+  it('RAFT TRANSFER on a follower that cannot forward it names the leader', async () => {
     const leader = { id: 'node-2', address: '127.0.0.1:7001', suffrage: 'voter', metadata: { resp: '127.0.0.1:6380' } }
     node.changes = { role: 'follower', leader }
     expect(await runner.ask('RAFT', 'TRANSFER')).toBe(
@@ -96,7 +96,7 @@ describe('RAFT', () => {
     )
   })
 
-  it('shows status, members and help', async () => {
+  it('RAFT STATUS, NODES and HELP show the status, the members and the help', async () => {
     const status = await runner.ask('RAFT', 'STATUS')
     for (const line of ['raft_node_id:node-1', 'raft_suffrage:voter', 'raft_voters:2', 'raft_explanation:']) {
       expect(status).toContain(`${line}\r\n`)
@@ -109,7 +109,7 @@ describe('RAFT', () => {
     expect(await runner.ask('RAFT', 'HELP')).toContain('+ADD id host:port [LEARNER]\r\n')
   })
 
-  it('shows who leaves in a joint change, where it is, and what the leader sends to it', async () => {
+  it('during a joint change, RAFT NODES and INFO show a leaving member with its address and replication state', async () => {
     const members = [{ id: 'node-1', address: 'h:1', suffrage: 'voter' as const }]
     const votersOutgoing = [...members, { id: 'node-2', address: 'h:2', suffrage: 'voter' as const }]
     const peers = [{ ...STATUS.peers[0], state: 'snapshot' as const, matchIndex: 0 }]
@@ -121,7 +121,7 @@ describe('RAFT', () => {
     )
   })
 
-  it('BGSAVE answers at once, one at a time, and LASTSAVE tells when it is done', async () => {
+  it('BGSAVE returns immediately and rejects a concurrent save, and LASTSAVE reports its completion time', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => (open = resolve))
     expect(runner.send('BGSAVE')).toBe('+Background saving started\r\n')
@@ -139,7 +139,7 @@ describe('RAFT', () => {
 describe('INFO while the membership changes', () => {
   const member = (id: string, suffrage: 'voter' | 'learner') => ({ id, address: `${id}:1`, suffrage })
 
-  it('counts everybody who has a vote, on either side of a joint configuration', () => {
+  it('INFO counts the voters of both sides of a joint configuration', () => {
     const configuration = {
       members: [member('a', 'voter'), member('b', 'voter'), member('c', 'learner'), member('d', 'learner')],
       votersOutgoing: [member('a', 'voter'), member('c', 'voter'), member('e', 'voter')],

@@ -4,7 +4,7 @@ import { raftWords } from '../../src/log/raft-words.js'
 import { textLogger } from '../../src/log/text-logger.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 
-test('settings have the names of Atlas KV', () => {
+test("library log messages are rewritten to use Atlas KV's flag and command names", () => {
   const lines: string[] = []
   const logger = raftWords(textLogger({ write: (line) => void lines.push(line.slice(20, -1)) }))
   logger.warn({ node: 'a', reason: 'check the addresses and the bootstrap lists of both' }, 'Peer refused')
@@ -19,7 +19,7 @@ test('settings have the names of Atlas KV', () => {
   ])
 })
 
-test('an election and what follows it', async () => {
+test('an election and the first replication produce the expected log lines', async () => {
   const lines: string[] = []
   const write = (line: string): void => void lines.push(line.slice(20, -1))
   const perNode = Object.fromEntries(

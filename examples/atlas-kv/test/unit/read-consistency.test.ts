@@ -49,7 +49,7 @@ describe('the read consistency of a connection', () => {
     await server.close()
   })
 
-  it("is the server's until READONLY, RAFT CONSISTENCY, READWRITE or RESET change it, in the order of the pipeline", async () => {
+  it("READONLY, RAFT CONSISTENCY, READWRITE and RESET change a connection's read consistency in pipeline order", async () => {
     await listen('linearizable')
     const commands = ['GET a', 'READONLY', 'GET a', 'GET b', 'RAFT CONSISTENCY lease', 'GET a', 'READWRITE', 'GET a']
     expect(await exchange(...commands, 'READONLY', 'RESET', 'GET a')).toBe(
@@ -64,7 +64,7 @@ describe('the read consistency of a connection', () => {
     ])
   })
 
-  it("lets a local read see the connection's own writes, and no other connection wait for them", async () => {
+  it("a local read waits for the connection's own writes, but not for those of other connections", async () => {
     await listen('local')
     await exchange('SET a 1', 'INCR a', 'GET a')
     await exchange('GET a')
@@ -74,13 +74,13 @@ describe('the read consistency of a connection', () => {
     ])
   })
 
-  it('lets a connection be stricter than the server', async () => {
+  it("a connection can request stronger consistency than the server's default", async () => {
     await listen('local')
     await exchange('RAFT CONSISTENCY linearizable', 'GET a')
     expect(node.readOptions).toEqual([{ consistency: 'linearizable' }])
   })
 
-  it('tells the level in force, in INFO that of the server, and marks a connection that reads what is there', async () => {
+  it("RAFT CONSISTENCY reports the connection's level, INFO the server's, and CLIENT INFO flags local reads", async () => {
     await listen('lease')
     const asked = await exchange(
       'RAFT CONSISTENCY',
@@ -94,7 +94,7 @@ describe('the read consistency of a connection', () => {
     expect(asked).toContain('raft_read_consistency:lease\r\n')
   })
 
-  it('is refused by name when there is no such level', async () => {
+  it('an unknown consistency level or extra argument returns an error and leaves the level unchanged', async () => {
     await listen('linearizable')
     expect(
       await exchange('RAFT CONSISTENCY eventual', 'READONLY now', 'RAFT CONSISTENCY local x', 'RAFT CONSISTENCY'),

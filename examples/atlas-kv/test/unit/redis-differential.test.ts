@@ -8,7 +8,7 @@ import { hasRedis, type RedisConnection, RedisServer } from '../clients/src/diff
 import { sized } from '../../../../test/support/sized.js'
 import { CommandRunner } from './resp-commands.js'
 
-describe.skipIf(!hasRedis)('against redis-server', () => {
+describe.skipIf(!hasRedis)('comparison with redis-server', () => {
   let server: RedisServer
   let redis: RedisConnection
 
@@ -18,7 +18,7 @@ describe.skipIf(!hasRedis)('against redis-server', () => {
   })
   afterAll(() => server.stop())
 
-  it('tries every command that both have, or says why not', async () => {
+  it('every command shared with Redis is either compared or listed with a reason', async () => {
     const names = (reply: string): string[] => reply.split('\r\n').filter((line) => /^[a-z_]+$/.test(line))
     const command = ['COMMAND', 'LIST'].map((word) => Buffer.from(word))
     const theirs = new Set(names(await redis.send(command)))
@@ -29,7 +29,7 @@ describe.skipIf(!hasRedis)('against redis-server', () => {
   it.each([
     ['sequence of commands', arbCommand],
     ['transaction', arbInTransactions],
-  ])('answers every %s with the same bytes', async (_what, arbitrary) => {
+  ])('every random %s gets byte-identical replies from Atlas KV and Redis', async (_what, arbitrary) => {
     let count = 0
     await fc.assert(
       fc.asyncProperty(fc.array(arbitrary, { minLength: 1, maxLength: 40 }), async (commands) => {
@@ -50,7 +50,7 @@ describe.skipIf(!hasRedis)('against redis-server', () => {
     expect(count).toBeGreaterThan(1_000)
   })
 
-  it('finds the same keys by every pattern', async () => {
+  it('KEYS and SCAN match the same keys as Redis for random patterns', async () => {
     const letters = fc.string({
       unit: fc.constantFrom('a', 'b', 'c', '-', '\\', '[', ']', '^', '*', '?'),
       maxLength: 8,

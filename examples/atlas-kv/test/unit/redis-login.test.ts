@@ -40,14 +40,14 @@ describe.skipIf(!hasRedis).each([
     access: () => accessOfUsers('ann read a'),
   },
   { title: 'without any password', settings: [], access: () => accessOf({}) },
-])('beside redis-server, $title', ({ settings, access }) => {
+])('comparison with redis-server $title', ({ settings, access }) => {
   let server: RedisServer
   beforeAll(async () => {
     server = await RedisServer.start(...settings)
   })
   afterAll(() => server.stop())
 
-  it('every sequence of logins and commands is answered with the same bytes', async () => {
+  it('random sequences of logins and commands get byte-identical replies from Atlas KV and Redis', async () => {
     const own = await access()
     await fc.assert(
       fc.asyncProperty(fc.array(fc.oneof(login, command), { minLength: 1, maxLength: 20 }), async (lines) => {

@@ -11,7 +11,7 @@ afterEach(async () => {
 })
 
 describe('ReplyParser', () => {
-  it('reads every kind of reply, however it is cut', () => {
+  it('ReplyParser parses every reply type, however the input is chunked', () => {
     const text = '+OK\r\n-ERR no\r\n:-7\r\n$5\r\na\r\nb\n\r\n$-1\r\n*3\r\n$0\r\n\r\n*0\r\n*2\r\n:1\r\n*-1\r\n+é\r\n'
     const replies = ['OK', new Error('ERR no'), -7, 'a\r\nb\n', null, ['', [], [1, null]], 'é']
     for (const size of [1, 2, 3, 7, 1000]) {
@@ -32,11 +32,11 @@ describe('ReplyParser', () => {
     [':1e3\r\n', /not a RESP server/],
     ['*999999999\r\n', /beyond/],
     ['$999999999\r\n', /beyond/],
-  ])('refuses %j', (text, message) => {
+  ])('ReplyParser rejects %j', (text, message) => {
     expect(() => new ReplyParser().push(Buffer.from(text))).toThrow(message)
   })
 
-  it('refuses what would cost much more than it sends: depth, many values, an endless line', () => {
+  it('ReplyParser rejects excessive nesting, too many elements and an endless line', () => {
     const push = (text: string) => () => new ReplyParser().push(Buffer.from(text))
     expect(push('*1\r\n'.repeat(100_000))).toThrow(/beyond/)
     expect(push(`${'*60000\r\n'.repeat(2)}${'+\r\n'.repeat(65_537)}`)).toThrow(/beyond/)
@@ -45,7 +45,7 @@ describe('ReplyParser', () => {
 })
 
 describe('RespClient', () => {
-  it('rejects the call when something else answers, before or after it asked', async () => {
+  it('RespClient rejects calls when the server sends an invalid reply, before or after the request', async () => {
     for (const greets of [true, false]) {
       const server = createServer((socket) => {
         socket.on('error', () => {}).resume()

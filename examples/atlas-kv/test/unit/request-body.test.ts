@@ -51,16 +51,16 @@ function send(
   })
 }
 
-describe('a request', () => {
+describe('HTTP request bodies', () => {
   const chunked = { 'Transfer-Encoding': 'chunked' }
 
-  it('needs neither body nor length', async () => {
+  it('a POST without a body or Content-Length is accepted', async () => {
     expect(await send('POST', '/admin/snapshot', {}, [])).toEqual([200, '{"index":7,"term":2}'])
     expect(await send('POST', '/admin/transfer', {}, [])).toEqual([200, '{"leader":"best"}'])
     expect(await send('POST', '/admin/transfer', { 'Content-Length': '0' }, [])).toEqual([200, '{"leader":"best"}'])
   })
 
-  it('may come in chunks, up to the limit of its route', async () => {
+  it("a chunked body is accepted up to its route's size limit", async () => {
     expect(await send('POST', '/admin/transfer', chunked, ['{"to":', '"n2"}'])).toEqual([200, '{"leader":"n2"}'])
     const [status] = await send('PUT', '/kv/a', chunked, ['{"value":', '"1"}'])
     expect(status).toBe(201)
@@ -68,7 +68,7 @@ describe('a request', () => {
     expect((await send('POST', '/admin/transfer', chunked, ['x'.repeat(4096), 'x']))[0]).toBe(413)
   })
 
-  it('is refused by its length before it is read', async () => {
+  it('a request whose Content-Length exceeds the limit gets 413 before its body is read', async () => {
     const length = { 'Content-Length': '4097' }
     expect((await send('POST', '/admin/snapshot', length, ['x'.repeat(4097)]))[0]).toBe(413)
   })

@@ -12,7 +12,7 @@ describe('ReplyWriter', () => {
     return writer.take()
   }
 
-  it('spells nulls, maps, sets and texts as each protocol wants them', () => {
+  it('ReplyWriter encodes nulls, maps, sets and verbatim strings for RESP2 and RESP3', () => {
     const all = (writer: ReplyWriter): void => {
       writer.null()
       writer.map(1)
@@ -24,7 +24,7 @@ describe('ReplyWriter', () => {
     expect(written(3, all)).toBe('_\r\n%1\r\n~2\r\n=5\r\ntxt:x\r\n:4611686018427387904\r\n')
   })
 
-  it('keeps an error on one line, whatever it quotes', () => {
+  it('ReplyWriter replaces line breaks in errors and simple strings', () => {
     expect(written(2, (writer) => writer.error('ERR a\r\n+OK'))).toBe('-ERR a  +OK\r\n')
     // Their lower bytes are CR and LF.
     expect(written(2, (writer) => writer.simple('a\u010d\u010ab\u00ff'))).toBe('+a  b\u00ff\r\n')
@@ -32,7 +32,7 @@ describe('ReplyWriter', () => {
 })
 
 describe('connection commands', () => {
-  it('HELLO 3 switches the protocol and answers in it, HELLO 4 is refused', async () => {
+  it('HELLO 3 switches the connection to RESP3, and HELLO 4 is rejected', async () => {
     const runner = new CommandRunner()
     expect(runner.send('HELLO', '4')).toBe('-NOPROTO unsupported protocol version\r\n')
     expect(runner.send('HELLO', '3', 'SETNAME', 'app')).toMatch(/^%7\r\n.*proto\r\n:3\r\n/s)
@@ -42,7 +42,7 @@ describe('connection commands', () => {
     expect(runner.send('GET', 'nothing')).toBe('$-1\r\n')
   })
 
-  it('takes any password of the default user, and none without a user, as a server without passwords does', () => {
+  it('without passwords, AUTH accepts any password for the default user and rejects one without a user name', () => {
     const runner = new CommandRunner()
     expect(runner.send('AUTH', 'x')).toMatch(/^-ERR AUTH <password> called without any password configured/)
     expect(runner.send('AUTH', 'default', 'x')).toBe('+OK\r\n')
@@ -52,7 +52,7 @@ describe('connection commands', () => {
     expect(runner.session.protocol).toBe(2)
   })
 
-  it('CONFIG GET answers what redis-benchmark asks, and stars', () => {
+  it("CONFIG GET supports redis-benchmark's queries and glob patterns", () => {
     const runner = new CommandRunner()
     expect(runner.send('CONFIG', 'GET', 'save')).toBe('*2\r\n$4\r\nsave\r\n$0\r\n\r\n')
     expect(runner.send('CONFIG', 'GET', 'append*')).toContain('appendonly\r\n$3\r\nyes')
@@ -68,7 +68,7 @@ describe('connection commands', () => {
     expect(runner.send('COMMAND', 'DOCS')).toBe('*0\r\n')
   })
 
-  it('keeps a line of CLIENT LIST a line', () => {
+  it('client names cannot contain characters that would break a CLIENT LIST line', () => {
     const runner = new CommandRunner()
     expect(runner.send('CLIENT', 'SETNAME', 'a\nid=1')).toMatch(/^-ERR Client names cannot contain/)
     expect(runner.send('CLIENT', 'SETINFO', 'LIB-NAME', 'a b')).toMatch(/^-ERR lib-name cannot contain/)
@@ -78,7 +78,7 @@ describe('connection commands', () => {
 })
 
 describe('INFO', () => {
-  it('shows every section by default, with the keys of Raft', () => {
+  it('INFO shows every section by default, including the Raft fields', () => {
     const text = new CommandRunner().send('INFO')
     for (const title of ['Server', 'Clients', 'Memory', 'Persistence', 'Stats', 'Replication', 'Keyspace', 'Raft']) {
       expect(text).toContain(`# ${title}\r\n`)
@@ -107,7 +107,7 @@ describe('INFO', () => {
     ])
   })
 
-  it('shows the sections that were asked for, and a follower without a leader as one', () => {
+  it('INFO shows only the requested sections, and a node without a leader as a disconnected replica', () => {
     const runner = new CommandRunner({ ...STATUS, role: 'preCandidate', leader: null, peers: [], quorumOk: false })
     const text = runner.send('INFO', 'RAFT', 'replication', 'nonsense')
     expect(text).toContain('raft_state:Candidate\r\nraft_leader:\r\nraft_leader_addr:\r\n')
@@ -115,13 +115,13 @@ describe('INFO', () => {
     expect(text).not.toContain('# Server')
   })
 
-  it('names the leader by the address that clients connect to', () => {
+  it("INFO replication shows the leader's client address", () => {
     const leader = { ...STATUS.leader, metadata: { resp: '[::1]:6380' } }
     const text = new CommandRunner({ ...STATUS, role: 'follower', leader }).send('INFO', 'replication')
     expect(text).toContain('master_host:::1\r\nmaster_port:6380\r\n')
   })
 
-  it('agrees with ROLE', () => {
+  it("ROLE returns the replication role in Redis's format, on a leader and a follower", () => {
     const resp = { metadata: { resp: '[::1]:6380' } }
     const members = [STATUS.configuration.members[0], { ...STATUS.configuration.members[1], ...resp }]
     const leader = new CommandRunner({ ...STATUS, configuration: { members, votersOutgoing: [] } })
@@ -130,7 +130,7 @@ describe('INFO', () => {
     expect(follower.send('ROLE')).toBe('*5\r\n$5\r\nslave\r\n$3\r\n::1\r\n:6380\r\n$9\r\nconnected\r\n:7\r\n')
   })
 
-  it('says the same of the server as HELLO', () => {
+  it('INFO and HELLO report the same version and mode', () => {
     const runner = new CommandRunner()
     const [, version = '', mode = ''] = /redis_version:(.*)\r\n[^]*redis_mode:(.*)\r\n/.exec(runner.send('INFO')) ?? []
     const hello = runner.send('HELLO')
@@ -139,7 +139,7 @@ describe('INFO', () => {
     expect(mode).toBe('standalone')
   })
 
-  it('counts keys as Redis does', () => {
+  it('INFO keyspace counts keys as Redis does', () => {
     const runner = new CommandRunner()
     expect(runner.send('INFO', 'keyspace')).not.toContain('db0')
     runner.send('MSET', 'a', '1', 'b', '2')
@@ -149,7 +149,7 @@ describe('INFO', () => {
 })
 
 describe('hashSlot', () => {
-  it('is the slot of Redis Cluster', () => {
+  it("hashSlot matches Redis Cluster's slots, including hash tags", () => {
     expect(hashSlot('123456789')).toBe(12_739)
     expect(hashSlot('foo')).toBe(12_182)
     expect(hashSlot('{foo}bar')).toBe(12_182)

@@ -37,7 +37,7 @@ describe('the RESP server', () => {
     await server.close()
   })
 
-  it('lets others have their turn within a long pipeline', async () => {
+  it('a long pipeline yields to the event loop between batches', async () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const client = await connect()
@@ -54,7 +54,7 @@ describe('the RESP server', () => {
     expect(most).toBeLessThanOrEqual(2 * BATCH_COMMANDS)
   })
 
-  it('looks for KEYS in many turns, as the keys were at one moment', async () => {
+  it('KEYS scans over many event loop turns and returns a point-in-time view', async () => {
     let clock = 0
     await listen({ now: () => clock++ })
     const pairs = Array.from({ length: 20_000 }, (_, i) => [`key:${i}`, Buffer.from('v')] as const)
@@ -76,7 +76,7 @@ describe('the RESP server', () => {
     expect(keys.filter((key) => key.startsWith('later:')).length).toBeLessThan(turns / 2)
   })
 
-  it('takes values as large as it is told to', async () => {
+  it('the RESP server accepts values up to commandBytes and rejects larger ones', async () => {
     const commandBytes = 2 * 1024 * 1024
     await listen({ commandBytes })
     const client = await connect()
@@ -88,7 +88,7 @@ describe('the RESP server', () => {
     expect(await client.exchange('CONFIG GET proto-max-bulk-len\n', `${commandBytes}\r\n`)).toContain('$7')
   })
 
-  it('closes a client that does not take its replies when the stated time is over, and no later', async () => {
+  it('a client that does not read its replies is disconnected after exactly STALLED_MS', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     try {
       await listen()
@@ -113,14 +113,14 @@ describe('the RESP server', () => {
     [100, 23],
     [65_536, 10_000],
     [Number.POSITIVE_INFINITY, 10_000],
-  ])('says how many clients it serves with %d open files', async (limit, most) => {
+  ])('maxclients is derived from an open file limit of %d', async (limit, most) => {
     await listen({ descriptors: new ClientDescriptors({ logger: { warn: () => {} }, now: () => 0, limit }) })
     const [one, other] = [await connect(), await connect()]
     expect(await one.exchange('INFO clients\n', '\r\n')).toContain(`maxclients:${most}\r\n`)
     expect(await other.exchange('CONFIG GET maxclients\n', '\r\n')).toContain(`\r\n${most}\r\n`)
   })
 
-  it('counts every client that it turns away, also those that it has no descriptor to tell', async () => {
+  it('every refused client is counted, even if there is no descriptor to send it the error', async () => {
     let clock = 0
     const descriptors = new ClientDescriptors({ logger: { warn: () => {} }, now: () => clock, limit: 100 })
     await listen({ descriptors, now: () => 0 })
@@ -140,7 +140,7 @@ describe('the RESP server', () => {
     expect(descriptors.refusals).toEqual({ count: 30, sinceLastMs: 500 })
   })
 
-  it('gives the place of a client that never said a word to a new one', async () => {
+  it('a new client takes the slot of one that has never sent anything', async () => {
     let clock = 0
     await listen({ maxConnections: 2, now: () => clock })
     const [busy, silent] = [await connect(), await connect()]

@@ -53,7 +53,7 @@ async function exchange(...lines: readonly string[]): Promise<string> {
 describe('a server with passwords', () => {
   beforeEach(async () => listen(await accessOfUsers('ann read a', 'bob write b')))
 
-  it('runs nothing but AUTH, HELLO, RESET and QUIT for a stranger', async () => {
+  it('an unauthenticated client can run only AUTH, HELLO, RESET and QUIT', async () => {
     expect(await exchange('PING', 'GET a', 'SET a 1', 'RAFT STATUS', 'INFO', 'BGSAVE', 'COMMAND')).toBe(
       NOAUTH.repeat(7),
     )
@@ -62,7 +62,7 @@ describe('a server with passwords', () => {
     expect(node.calls).toEqual([])
   })
 
-  it('lets a client in by AUTH and HELLO AUTH, for the commands behind them in the same pipeline too', async () => {
+  it('AUTH and HELLO AUTH authenticate a client, including for later commands in the same pipeline', async () => {
     expect(await exchange('GET a', 'AUTH secret', 'SET a 1', 'RESET', 'GET a')).toBe(
       `${NOAUTH}+OK\r\n+OK\r\n+RESET\r\n${NOAUTH}`,
     )
@@ -72,14 +72,14 @@ describe('a server with passwords', () => {
     )
   })
 
-  it('refuses a wrong password, and whoever is in stays in', async () => {
+  it('a wrong password is rejected, and does not log out an authenticated client', async () => {
     expect(await exchange('AUTH a', 'AUTH ann secret', 'AUTH nobody x', 'HELLO 3 AUTH default x', 'GET a')).toBe(
       WRONGPASS.repeat(4) + NOAUTH,
     )
     expect(await exchange('AUTH ann a', 'AUTH x', 'GET a')).toBe(`+OK\r\n${WRONGPASS}$-1\r\n`)
   })
 
-  it('gives each user the commands of his right', async () => {
+  it('each user can run only the commands that their right allows', async () => {
     const reads = ['GET a', 'PING', 'CLIENT ID', 'RAFT CONSISTENCY']
     const read = '$-1\r\n+PONG\r\n:1\r\n$12\r\nlinearizable\r\n'
     expect(await exchange('AUTH ann a', ...reads, 'SET a 1', 'DEL a')).toBe(
@@ -93,14 +93,14 @@ describe('a server with passwords', () => {
     expect(await exchange('AUTH secret', 'FLUSHALL', 'RAFT REMOVE node-2')).toBe('+OK\r\n+OK\r\n+OK\r\n')
   })
 
-  it('reads little from a stranger, and tells him why', async () => {
+  it('an oversized command from an unauthenticated client is discarded with an error', async () => {
     const set = (bytes: number) => `*3\r\n$3\r\nSET\r\n$1\r\na\r\n$${bytes}\r\n${'x'.repeat(bytes)}`
     expect(await exchange(set(20_000), 'AUTH bob b', set(20_000))).toBe(`${NOAUTH}+OK\r\n+OK\r\n`)
     expect(await exchange(`*11\r\n${'$1\r\nx\r\n'.repeat(11)}PING`)).toBe(NOAUTH.repeat(2))
     expect(await exchange('*2\r\n$4\r\nECHO\r\n$99999999')).toBe('-ERR Protocol error: invalid bulk length\r\n')
   })
 
-  it('keeps 10 arguments of 16 KiB of a stranger, and no more', () => {
+  it("an unauthenticated client's command is limited to 10 arguments of 16 KiB each", () => {
     const keeps = (count: number, bytes: number): boolean => {
       const parser = new RespParser(() => STRANGER_LIMITS)
       parser.push(Buffer.from(`*${count}\r\n${`$${bytes}\r\n${'x'.repeat(bytes)}\r\n`.repeat(count)}`))
@@ -109,7 +109,7 @@ describe('a server with passwords', () => {
     expect([keeps(10, 16_384), keeps(11, 1), keeps(1, 16_385)]).toEqual([true, false, false])
   })
 
-  it('closes a connection that has shown no password after a minute', async () => {
+  it('a connection that has not authenticated within a minute is closed', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
     const sockets = ['PING\r\n', 'AUTH secret\r\n'].map((line) => {
       const socket = createConnection({ host: '127.0.0.1', port: server.port })
@@ -127,7 +127,7 @@ describe('a server with passwords', () => {
     user?.destroy()
   })
 
-  it('shows no password in CLIENT LIST, CONFIG GET and errors', async () => {
+  it('passwords never appear in CLIENT LIST, CONFIG GET or error replies', async () => {
     const text = await exchange(
       'AUHT secret',
       'LOGIN secret',
@@ -146,7 +146,7 @@ describe('a server with passwords', () => {
   })
 })
 
-it('a connection ends when the password is withdrawn by which it came in', async () => {
+it('a connection is closed when the password it authenticated with is revoked', async () => {
   const access = await accessOf({ usersFile: usersFile('ann admin old\nops admin o\n') })
   await listen(access)
   const [ann, ops] = ['AUTH ann old\r\n', 'AUTH ops o\r\n'].map((line) => {
@@ -165,7 +165,7 @@ it('a connection ends when the password is withdrawn by which it came in', async
   ops?.destroy()
 })
 
-it('strangers give their places to others when all are taken', async () => {
+it('when all slots are taken, a new client evicts an unauthenticated one but not an authenticated one', async () => {
   let clock = 0
   await listen(await accessOf({ password: 'secret' }), { maxConnections: 2, now: () => clock })
   const ask = async (line: string): Promise<string> => {
@@ -184,7 +184,7 @@ it('strangers give their places to others when all are taken', async () => {
   for (const socket of sockets) socket.destroy()
 })
 
-it('a server without passwords answers AUTH as Redis does', async () => {
+it('a server without passwords replies to AUTH as Redis does', async () => {
   await listen(await accessOf({}))
   expect(await exchange('AUTH x')).toMatch(
     /^-ERR AUTH <password> called without any password configured for the default user\. /,

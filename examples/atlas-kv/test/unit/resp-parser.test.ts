@@ -30,7 +30,7 @@ const arbCommands = fc.array(fc.array(fc.uint8Array({ maxLength: 20 }), { minLen
 })
 
 describe('RespParser', () => {
-  it('finds the same commands wherever the stream is cut', () => {
+  it('RespParser returns the same commands wherever the stream is split', () => {
     fc.assert(
       fc.property(arbCommands, fc.array(fc.nat(400)), (commands, cuts) => {
         const stream = Buffer.concat(commands.map(encode))
@@ -43,7 +43,7 @@ describe('RespParser', () => {
     )
   })
 
-  it('reads inline commands with quotes and escapes, cut at every position', () => {
+  it('RespParser parses inline commands with quotes and escapes, split at any position', () => {
     const line = `SET  "a b" 'it\\'s' "\\x41\\n\\"" plain\r\n\r\nPING\n`
     const expected = [['SET', 'a b', "it's", 'A\n"', 'plain'], ['PING']]
     for (let cut = 0; cut <= line.length; cut++) {
@@ -51,7 +51,7 @@ describe('RespParser', () => {
     }
   })
 
-  it('passes over commands that are refused for the same name, and over no other', () => {
+  it('skipAlike skips only rejected commands with the same name', () => {
     const refusalOf = (name: Buffer): string | null => (name.toString('latin1') === 'SET' ? 'BUSY' : null)
     const arbArg = fc.constantFrom('SET', 'SET ', 'GET', '', 'x'.repeat(12), '\r\n', '$1')
     const arbArray = fc
@@ -98,7 +98,7 @@ describe('RespParser', () => {
     expect(() => read(`SET a\r\nSET ${'b'.repeat(5_000)}\r\n`, 0, 9_000)).toThrow('too big inline request')
   })
 
-  it('skips empty commands', () => {
+  it('RespParser skips empty commands', () => {
     expect(parse('*0\r\n*-1\r\n\r\n*1\r\n$4\r\nPING\r\n')).toEqual([['PING']])
   })
 
@@ -122,12 +122,12 @@ describe('RespParser', () => {
     ['GET / HTTP/1.1\r\n', 'this port speaks RESP, not HTTP'],
     ['Host: example.org\r\n', 'this port speaks RESP, not HTTP'],
     ['\x16\x03\x01\x02', 'this port takes no TLS'],
-  ])('refuses %j', (text, message) => {
+  ])('RespParser throws a ProtocolError for %j', (text, message) => {
     const fault = /HTTP/.test(message) ? 'httpToResp' : /TLS/.test(message) ? 'tlsToResp' : 'badResp'
     expect(() => parse(text)).toThrow(new ProtocolError(message, fault))
   })
 
-  it('takes each limit, reads one more to its end, and goes on', () => {
+  it('RespParser accepts a command at each limit, and discards one over the limit without losing the next', () => {
     const limits = { argumentCount: 3, bulkBytes: 4, argumentBytes: 6 + 3 * ARGUMENT_COST }
     const array = (...args: string[]): string => encode(args.map((arg) => Buffer.from(arg))).toString()
     const next = (...args: string[]): unknown => {
@@ -150,13 +150,13 @@ describe('RespParser', () => {
     expect(next('aaaa', 'b', 'cc')).toMatch(/^ERR command is larger than 102 bytes, .*; it was not run$/)
   })
 
-  it('ends the stream at a length that no client means, and at a long line without end', () => {
+  it('RespParser throws on an absurd bulk length and on an overlong inline command', () => {
     expect(() => parse('*1\r\n$536870913\r\n')).toThrow(new ProtocolError('invalid bulk length'))
     expect(parse('aaaaaaaa\n', { inlineBytes: 8 })).toHaveLength(1)
     expect(() => parse('aaaaaaaaa', { inlineBytes: 8 })).toThrow('too big inline request')
   })
 
-  it('asks for its limits anew when a command begins', () => {
+  it('RespParser re-reads its limits at the start of each command', () => {
     let bulkBytes = 1
     const parser = new RespParser(() => ({ ...USUAL_LIMITS, bulkBytes }))
     const command = encode([Buffer.from('PING')])
@@ -166,7 +166,7 @@ describe('RespParser', () => {
     expect(parser.next()).toEqual([Buffer.from('PING')])
   })
 
-  it('holds only what came, whatever length was announced (H91)', () => {
+  it('RespParser buffers only the bytes received, whatever length was declared (H91)', () => {
     const parser = new RespParser()
     const before = process.memoryUsage().arrayBuffers
     parser.push(Buffer.from('*1024\r\n$1048576\r\nx'))
@@ -175,7 +175,7 @@ describe('RespParser', () => {
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(64 * 1024)
   })
 
-  it('copies each byte a few times at most, however they arrive', () => {
+  it('RespParser copies each byte only a few times, however the input is chunked', () => {
     const value = Buffer.alloc(20_000, 'x')
     const commands = encode([Buffer.from('SET'), Buffer.from('a'), value])
     const copied = countCopies(() => {

@@ -42,7 +42,7 @@ describe('RespServer', () => {
     expect(reported).toEqual([])
   })
 
-  it('runs the writes of a pipeline as one append and its reads as one round, and answers in order', async () => {
+  it('consecutive pipelined writes share one append and consecutive reads one read round, with replies in order', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -54,7 +54,7 @@ describe('RespServer', () => {
     expect(node.readOptions[0]).toEqual({ consistency: 'linearizable' })
   })
 
-  it('does not begin a read before the write ahead of it is answered', async () => {
+  it('a pipelined read does not start before the preceding write completes', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -70,7 +70,7 @@ describe('RespServer', () => {
     expect(await client.until((text) => text.endsWith('$1\r\n1\r\n'))).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('runs a command in its place when the version that it has waited for is in force', async () => {
+  it('a command that waits for a state version runs in pipeline order once that version is active', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -79,7 +79,7 @@ describe('RespServer', () => {
     expect(await client.until((text) => /x\r\n$|-/.test(text))).toBe('+PONG\r\n:1\r\n$1\r\nx\r\n')
   })
 
-  it('answers commands that come while it is at work', async () => {
+  it('commands that arrive while an earlier one is in flight are processed afterwards', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -96,7 +96,7 @@ describe('RespServer', () => {
     expect(await client.exchange(' a\n', '\r\n1\r\n')).toBe('$1\r\n1\r\n')
   })
 
-  it('answers LOADING until the node serves, and connection commands all along', async () => {
+  it('until the node is serving, data commands return LOADING but connection commands work', async () => {
     await listen()
     const client = await connect()
     expect(await client.exchange('GET a\nPING\n', 'PONG\r\n')).toMatch(/^-LOADING .*\r\n\+PONG\r\n$/)
@@ -116,7 +116,7 @@ describe('RespServer', () => {
     ],
     [new RaftError('RAFT_STOPPED', 'x', { outcome: 'unknown' }), /^-UNKNOWN .*outcome unknown\r\n$/],
     [new RaftError('RAFT_STORAGE', 'x'), /^-CLUSTERDOWN RAFT_STORAGE; not applied/],
-  ])('says what is known of a write that failed with %s (H36)', async (error, line) => {
+  ])('the reply to a write that fails with %s indicates its outcome (H36)', async (error, line) => {
     await listen()
     server.serve()
     const client = await connect()
@@ -126,7 +126,7 @@ describe('RespServer', () => {
     else expect(reply).toMatch(line)
   })
 
-  it('refuses or redirects writes on a follower when told to, and reads on', async () => {
+  it('a follower rejects or redirects writes according to followerWrites, and still serves reads', async () => {
     await listen({ followerWrites: 'reject' })
     server.serve()
     node.isLeader = false
@@ -143,7 +143,7 @@ describe('RespServer', () => {
     expect(await other.exchange('SET foo 1\nGET foo\n', '$-1\r\n')).toBe('-MOVED 12182 127.0.0.1:7777\r\n$-1\r\n')
   })
 
-  it("runs an operator's command in its turn, and what follows it afterwards", async () => {
+  it('an admin command in a pipeline runs in order with the commands around it', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -152,7 +152,7 @@ describe('RespServer', () => {
     expect(node.calls).toEqual([['set'], ['increment'], 'read'])
   })
 
-  it('a command that is too large fails alone', async () => {
+  it('an oversized command fails without affecting the rest of the pipeline', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -162,7 +162,7 @@ describe('RespServer', () => {
     expect(reply).toMatch(/^\+OK\r\n-ERR command of \d+ bytes is larger than the limit of 1048576\r\n\$1\r\n1\r\n$/)
   })
 
-  it('reads a value beyond the limit to its end, and runs its neighbours once', async () => {
+  it('an oversized value is read and discarded, and the adjacent commands run exactly once', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -172,7 +172,7 @@ describe('RespServer', () => {
     expect(reply).toMatch(/^:1\r\n-ERR argument of 5242880 bytes is larger than the limit of 1048576; .*\r\n:2\r\n\$-1/)
   })
 
-  it('takes as many arguments as the bytes allow', async () => {
+  it('a command can have as many arguments as fit in the size limit', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -182,7 +182,7 @@ describe('RespServer', () => {
     expect(await client.exchange(`*50001\r\n$3\r\nDEL\r\n${keys.join('')}`, '\r\n')).toBe(':50000\r\n')
   })
 
-  it('answers what came before a protocol error, says why, and closes', async () => {
+  it('on a protocol error, the server replies to earlier commands, sends the error and closes the connection', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -191,7 +191,7 @@ describe('RespServer', () => {
     expect(client.closed).toBe(true)
   })
 
-  it('QUIT answers and closes, and nothing behind it is run', async () => {
+  it('QUIT replies and closes the connection, and later commands are not run', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -200,7 +200,7 @@ describe('RespServer', () => {
     expect(node.machine.state.size).toBe(0)
   })
 
-  it('answers a client that has said all and closed its side', async () => {
+  it('a client that half-closes still gets all its replies', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -208,7 +208,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n$1\r\n1\r\n')
   })
 
-  it('ends a WAIT without end with its client, and answers any other', async () => {
+  it('when a client half-closes, a WAIT without a timeout is aborted, but one with a timeout gets its reply', async () => {
     await listen()
     server.serve()
     let open = (): void => {}
@@ -230,7 +230,7 @@ describe('RespServer', () => {
     expect(await clients[1]?.client.until(() => false)).toBe(':1\r\n')
   })
 
-  it('closing answers what was taken up and refuses nothing half', async () => {
+  it('close() waits for an in-flight command and sends its reply', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -246,7 +246,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe('+OK\r\n')
   })
 
-  it('closing answers a pipeline to its end, however many batches that takes', async () => {
+  it('close() finishes a whole pipeline, however many batches it takes', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -263,7 +263,7 @@ describe('RespServer', () => {
     expect(await client.until(() => false)).toBe(Array.from({ length: count }, (_, at) => `:${at + 1}\r\n`).join(''))
   })
 
-  it('runs nothing more for a client that does not read, and goes on when it does (H93)', async () => {
+  it('the server pauses a client that does not read its replies, and resumes when it does (H93)', async () => {
     await listen()
     server.serve()
     const client = await connect()
@@ -294,7 +294,7 @@ describe('RespServer', () => {
     expect(await other.exchange('GET n\n', '200\r\n')).toContain('200')
   })
 
-  it('answers with an error in place of a reply that is beyond the bound, and goes on', async () => {
+  it('a reply over the size limit is replaced by an error, and the connection continues', async () => {
     await listen()
     server.serve()
     const size = 1024 * 1024 - 100
@@ -307,7 +307,7 @@ describe('RespServer', () => {
 })
 
 describe('Reader', () => {
-  it('reads for many connections in several turns when that takes long', async () => {
+  it('Reader batches concurrent reads, and splits slow batches over several event loop turns', async () => {
     const node = new SingleNode()
     let time = 0
     const now = (): number => time

@@ -26,7 +26,7 @@ const single = fc.oneof(
 const result = fc.oneof(single, fc.array(fc.oneof(single, fc.array(fc.uint8Array()))))
 
 describe('kvResultCodec', () => {
-  it('gives every result back as it was, with its type', () => {
+  it('every result round-trips through kvResultCodec with its type', () => {
     fc.assert(
       fc.property(result, (value) => {
         const decoded = kvResultCodec.decode(kvResultCodec.encode(value))

@@ -13,7 +13,7 @@ const at = (index: number, version: number) => ({ index, version, term: 1, times
 afterEach(() => vi.useRealTimers())
 
 describe('a script in the log', () => {
-  it('keeps its wrong numbers before version 4, whatever this node has run since', () => {
+  it('a script applied before state version 4 keeps the old integer formatting, even after newer scripts ran', () => {
     const machine = new KvStateMachine()
     const command = script(`return redis.call('incr', ${NAME})`)
     expect([3, 4, 4].map((version, i) => machine.apply(command, at(i + 1, version)))).toEqual([1, 1, 2])
@@ -27,11 +27,11 @@ describe('a script in the log', () => {
     ["return {tonumber('18bcfe56800', 16), #('hello'):sub(2, 2^31)}", [4294967295, 0]],
     ['return {{double = 1.5}, {map = {a = 1}}}', [[], []]],
     ['return type(cjson.encode_sparse_array) == "nil"', 1],
-  ])('answers in version 3 as nodes of that release do: %s', (text, answer) => {
+  ])('at state version 3, a script returns what that release returned: %s', (text, answer) => {
     expect(new KvStateMachine().apply(script(text), at(1, 3))).toEqual(answer)
   })
 
-  it('finds the settings of cjson as they were, whatever the script before it has set', () => {
+  it('cjson settings changed by one script are reset for the next', () => {
     const machine = new KvStateMachine()
     const command = script(
       'local before = cjson.encode_number_precision() cjson.encode_number_precision(3) return before',
@@ -39,21 +39,24 @@ describe('a script in the log', () => {
     expect([1, 2].map((index) => machine.apply(command, at(index, 4)))).toEqual([14, 14])
   })
 
-  it.each([0, 27, 28, 40])('has an answer that a session keeps as it is, in maps nested %i deep', (depth) => {
-    const text = `local t = {{double = 0.5}, {set = {[2^60] = 1}}} for i = 1, ${depth} do t = {map = {k = t}} end return t`
-    const command = { type: 'transaction' as const, watched: [], commands: [script(text)] }
-    const result = applied(new KvStateMachine().apply(command, at(1, 4)))
-    const [direct, stored] = [result, kvResultCodec.decode(kvResultCodec.encode(result))].map((each) => {
-      const writer = new ReplyWriter()
-      writer.protocol = 3
-      writeResult(writer, each, 'eval')
-      return writer.take()
-    })
-    expect(stored).toBe(direct)
-    expect(stored).toContain(depth < 28 ? ',0.5\r\n~1\r\n:1152921504606846976' : 'reached lua stack limit')
-  })
+  it.each([0, 27, 28, 40])(
+    'a script result with maps nested %i deep is unchanged when stored in a session',
+    (depth) => {
+      const text = `local t = {{double = 0.5}, {set = {[2^60] = 1}}} for i = 1, ${depth} do t = {map = {k = t}} end return t`
+      const command = { type: 'transaction' as const, watched: [], commands: [script(text)] }
+      const result = applied(new KvStateMachine().apply(command, at(1, 4)))
+      const [direct, stored] = [result, kvResultCodec.decode(kvResultCodec.encode(result))].map((each) => {
+        const writer = new ReplyWriter()
+        writer.protocol = 3
+        writeResult(writer, each, 'eval')
+        return writer.take()
+      })
+      expect(stored).toBe(direct)
+      expect(stored).toContain(depth < 28 ? ',0.5\r\n~1\r\n:1152921504606846976' : 'reached lua stack limit')
+    },
+  )
 
-  it('counts the values in a map toward the answers of its transaction', async () => {
+  it("values inside a map count towards a transaction's reply size limit", async () => {
     const large = script("local s = string.rep(string.rep('x', 1e3), 1e3) return {map = {s, s, s, s}}")
     const command = { type: 'transaction' as const, watched: [], commands: [large, large, large] }
     const results = (await new KvStateMachine().apply(command, at(1, 4))) as readonly unknown[]
@@ -62,14 +65,14 @@ describe('a script in the log', () => {
 })
 
 describe('EVAL_RO', () => {
-  it.each([3, 4])('makes the same name of a key as EVAL while version %i is in force', (version) => {
+  it.each([3, 4])('EVAL_RO formats a key name the same way as EVAL at state version %i', (version) => {
     const runner = new CommandRunner()
     runner.dataVersion.inForce = version
     runner.send('EVAL', `redis.call('set', ${NAME}, 'v')`, '0')
     expect(runner.send('EVAL_RO', `return redis.call('get', ${NAME})`, '0')).toBe('$1\r\nv\r\n')
   })
 
-  it('sees time pass while nobody writes', () => {
+  it('EVAL_RO sees time advance without any write', () => {
     const runner = new CommandRunner()
     runner.send('SET', 'k', 'v', 'PX', '10000')
     runner.timestamp += 4_000

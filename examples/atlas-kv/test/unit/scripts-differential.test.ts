@@ -157,16 +157,19 @@ describe.skipIf(!hasRedis)('scripts against redis-server', () => {
       'expiry',
       "redis.call('set', 'a', 1, 'EX', 100) return {redis.call('ttl', 'a'), redis.call('persist', 'a'), redis.call('ttl', 'a')}",
     ],
-  ] as const)('%s', async ([what, script], { skip }) => {
+  ] as const)('EVAL replies as Redis does: %s', async ([what, script], { skip }) => {
     skip(LEFT_OUT.includes(what))
     await expectSame('EVAL', script, '0')
     await expectSame('DBSIZE')
   })
 
-  it.each([...SCRIPTS, ...(isX86 ? SCRIPTS_OF_X86 : [])])('%s, over RESP2 and RESP3', async (_what, script) => {
-    await expectSame('EVAL', script, '0')
-    runner.send('HELLO', '3')
-    await redis.send(['HELLO', '3'].map((word) => Buffer.from(word)))
-    await expectSame('EVAL', script, '0')
-  })
+  it.each([...SCRIPTS, ...(isX86 ? SCRIPTS_OF_X86 : [])])(
+    'EVAL replies as Redis does over RESP2 and RESP3: %s',
+    async (_what, script) => {
+      await expectSame('EVAL', script, '0')
+      runner.send('HELLO', '3')
+      await redis.send(['HELLO', '3'].map((word) => Buffer.from(word)))
+      await expectSame('EVAL', script, '0')
+    },
+  )
 })
