@@ -1,4 +1,4 @@
-// What a client of RESP is told about an error of the node.
+// The RESP error that a client gets for each node error.
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { raftErrorLine } from '../../src/resp/raft-errors.js'

@@ -1,4 +1,4 @@
-// What the node of Atlas KV says in its log, word for word: people search for these lines.
+// The exact log lines of an Atlas KV node, because users search for them.
 import { expect, test } from 'vitest'
 import { raftWords } from '../../src/log/raft-words.js'
 import { textLogger } from '../../src/log/text-logger.js'

@@ -1,5 +1,4 @@
-// How fresh a connection's reads are: the server's level, the level that the connection asks for, and when that
-// applies.
+// A connection's read consistency: the server's default, the connection's override, and when it takes effect.
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RespServer } from '../../src/resp/resp-server.js'
@@ -30,7 +29,7 @@ describe('the read consistency of a connection', () => {
     server.serve()
   }
 
-  /** Sends commands, one a line, in one packet, and closes its side. Resolves with the answers. */
+  /** Sends the commands in one packet, one per line, and half-closes. Resolves with the replies. */
   async function exchange(...lines: readonly string[]): Promise<string> {
     const socket = createConnection({ host: '127.0.0.1', port: server.port, allowHalfOpen: true })
     sockets.push(socket)

@@ -1,4 +1,4 @@
-// Compares who gets in, and with which words, with a real redis-server that has the same password and the same users.
+// Compares authentication results and messages with a real redis-server that has the same password and users.
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { accessOf, accessOfUsers } from './access.js'
@@ -57,7 +57,7 @@ describe.skipIf(!hasRedis).each([
           const words = line.split(' ')
           const expected = inWordsOf70(await redis.send(words.map((word) => Buffer.from(word))))
           const actual = await runner.ask(...words)
-          // A greeting holds versions and numbers of its own.
+          // The HELLO reply contains server-specific versions and ids.
           if (expected.startsWith('*14')) expect(actual.slice(0, 3), lines.join('; ')).toBe('*14')
           else expect(actual, `${lines.join('; ')}: ${line}`).toBe(expected)
         }

@@ -1,4 +1,4 @@
-// Replies as the small client reads them: whole, in pieces, and from somebody who speaks another protocol.
+// The reply parser of the small RESP client: complete and fragmented replies, and servers that speak another protocol.
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { afterEach, describe, expect, it } from 'vitest'
 import { ReplyParser } from '../../src/resp/reply-parser.js'

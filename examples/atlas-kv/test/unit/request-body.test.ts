@@ -1,4 +1,4 @@
-// Bodies as they arrive over a socket: with a length, in chunks, or with neither, as `curl -X POST` sends none.
+// Request bodies over a real socket: with a Content-Length, chunked, or with neither, as from `curl -X POST`.
 import { request } from 'node:http'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { HttpServer } from '../../src/http/http-server.js'
@@ -29,7 +29,7 @@ afterEach(async () => {
   await closed
 })
 
-/** Node's client sends chunks if no length is given. For a POST without a body the headers decide. */
+/** Node's client uses chunked encoding if no length is given. For a POST without a body, the headers decide. */
 function send(
   method: string,
   path: string,
@@ -44,7 +44,7 @@ function send(
       response.on('end', () => resolve([response.statusCode ?? 0, body]))
     })
     sent.on('error', reject)
-    // Without it Node would say that there is no body.
+    // Otherwise Node would send Content-Length: 0.
     if (chunks.length === 0) sent.removeHeader('content-length')
     for (const chunk of chunks) sent.write(chunk)
     sent.end()

@@ -26,7 +26,7 @@ describe('ReplyWriter', () => {
 
   it('ReplyWriter replaces line breaks in errors and simple strings', () => {
     expect(written(2, (writer) => writer.error('ERR a\r\n+OK'))).toBe('-ERR a  +OK\r\n')
-    // Their lower bytes are CR and LF.
+    // The low bytes of these characters are CR and LF.
     expect(written(2, (writer) => writer.simple('a\u010d\u010ab\u00ff'))).toBe('+a  b\u00ff\r\n')
   })
 })

@@ -1,4 +1,4 @@
-// What one client may take of the RESP server: turns of its event loop, memory, time, places.
+// Limits on what one client can consume in the RESP server: event loop time, memory, wall time and connection slots.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
@@ -127,7 +127,7 @@ describe('the RESP server', () => {
     for (let count = 0; count < 23; count++) await (await connect()).exchange('PING\n', '\r\n')
     expect(descriptors.refusals).toBeNull()
     clock = 1_000
-    // They keep their side open, so each one that is told holds a descriptor.
+    // They keep their side open, so each one that is sent the error holds a descriptor.
     const late = Array.from(
       { length: 30 },
       () => new Client(createConnection({ host: '127.0.0.1', port: server.port, allowHalfOpen: true })),

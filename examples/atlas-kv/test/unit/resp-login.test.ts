@@ -1,4 +1,4 @@
-// AUTH, HELLO and RESET over a socket, and what each right opens. The texts are Redis's own.
+// AUTH, HELLO and RESET over a socket, and what each right allows. The messages are identical to Redis's.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
@@ -41,7 +41,7 @@ function usersFile(content: string): string {
   return path
 }
 
-/** Sends all of it at once, and closes its side. Resolves with the answers. */
+/** Sends all lines together and half-closes. Resolves with the replies. */
 async function exchange(...lines: readonly string[]): Promise<string> {
   const socket = createConnection({ host: '127.0.0.1', port: server.port, allowHalfOpen: true })
   socket.end(lines.map((line) => `${line}\r\n`).join(''))
@@ -139,7 +139,7 @@ describe('a server with passwords', () => {
     )
     expect(text).toMatch(/^-ERR unknown command 'AUHT', with args beginning with: \r\n-ERR .*\r\n\+OK\r\n-ERR /)
     expect(text).not.toContain('secret')
-    // Typed without AUTH before it, as the last command of a client that others see.
+    // A password typed without AUTH must not show up as the client's last command, which others can see.
     const runner = new CommandRunner()
     runner.send('secret')
     expect(runner.session.lastCommand).toBe('')

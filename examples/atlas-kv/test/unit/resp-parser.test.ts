@@ -1,10 +1,10 @@
-// Commands from a stream of bytes that may be cut anywhere, and the limits of the parser (H91, H92).
+// Parsing commands from a byte stream that may be split anywhere, and the parser's limits (H91, H92).
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { ARGUMENT_COST } from '../../src/resp/limits.js'
 import { type ParserLimits, ProtocolError, RefusedCommand, RespParser, USUAL_LIMITS } from '../../src/resp/parser.js'
 
-/** A refused command is shown by its error line. */
+/** A rejected command is represented by its error line. */
 function parseAll(chunks: readonly Buffer[], limits: Partial<ParserLimits> = {}): (string[] | string)[] {
   const parser = new RespParser(() => ({ ...USUAL_LIMITS, ...limits }))
   const commands: (string[] | string)[] = []
@@ -184,7 +184,7 @@ describe('RespParser', () => {
         parser.push(Buffer.of(byte))
         parser.next()
       }
-      // The same after waiting commands.
+      // The same must hold while earlier commands are still buffered.
       parser.push(commands)
       for (const byte of commands) parser.push(Buffer.of(byte))
       expect([parser.next(), parser.next(), parser.next()]).toEqual([expect.anything(), expect.anything(), null])
@@ -193,7 +193,7 @@ describe('RespParser', () => {
   })
 })
 
-/** Bytes that are copied into buffers meanwhile. */
+/** Returns the number of bytes copied into buffers while `run` executes. */
 function countCopies(run: () => void): number {
   let copied = 0
   const { set } = Uint8Array.prototype

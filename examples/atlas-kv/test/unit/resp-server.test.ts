@@ -1,4 +1,4 @@
-// The RESP server on a real socket: pipelines, order, refusals, back-pressure, the ends of connections.
+// The RESP server on a real socket: pipelining, ordering, rejections, backpressure and closing connections.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { RaftError } from 'helios-raft'
@@ -322,7 +322,7 @@ describe('Reader', () => {
         readConsistency: 'linearizable',
       } as never)
     }
-    // The first one has no company yet, and the others are read together.
+    // The first read runs alone, and the others are batched.
     expect(await Promise.all([1, 2, 3, 4].map((value) => read(value, 0)))).toEqual([[1], [2], [3], [4]])
     expect(node.calls).toHaveLength(2)
     expect(await Promise.all([5, 6, 7, 8].map((value) => read(value, 20)))).toEqual([[5], [6], [7], [8]])

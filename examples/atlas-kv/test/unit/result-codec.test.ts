@@ -1,4 +1,4 @@
-// How the table of sessions stores the results of commands.
+// How the session table stores command results.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { KvResult } from '../../src/state-machine/command.js'
@@ -22,7 +22,7 @@ const single = fc.oneof(
   ),
 )
 
-/** A transaction answers with all of them, and KEYS in it with a list of its own. */
+/** A transaction returns a list of results, in which KEYS contributes a nested list. */
 const result = fc.oneof(single, fc.array(fc.oneof(single, fc.array(fc.uint8Array()))))
 
 describe('kvResultCodec', () => {
@@ -31,7 +31,7 @@ describe('kvResultCodec', () => {
       fc.property(result, (value) => {
         const decoded = kvResultCodec.decode(kvResultCodec.encode(value))
         expect(decoded).toStrictEqual(value)
-        // As a Buffer they would be another value on another platform.
+        // A Buffer would be a different value on another platform.
         expect(Buffer.isBuffer(decoded)).toBe(false)
       }),
     )

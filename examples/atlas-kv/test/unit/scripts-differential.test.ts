@@ -10,7 +10,7 @@ import {
 import { SCRIPTS, SCRIPTS_OF_X86 } from '../clients/src/differences/scripts.js'
 import { CommandRunner } from './resp-commands.js'
 
-/** Titles of the scripts that the installed Redis answers in another way than 7.0 on x86-64. */
+/** Titles of the scripts for which the installed Redis replies differently from 7.0 on x86-64. */
 const LEFT_OUT: readonly string[] = [
   ...(isRelease70 ? [] : ['versions', 'numbers as arguments']),
   ...(isX86
