@@ -1,6 +1,6 @@
-// What the checker itself records about a node where a disk may go back in time: the earlier states of its disk, its votes, and what
-// it was told. All of it is read off the disk and the packets, never off what the core keeps for its own rules, so a core without
-// one of those rules is judged like one that has it. A record is never changed once made.
+// Ghost state that the checker keeps per node in models with disk rollbacks: the earlier states of the node's disk, its
+// votes, and what leaders reported to it. All of it is derived from the disk and the packets, never from the core's own
+// bookkeeping, so a core with a rule removed is checked in the same way as an intact one. Records are immutable.
 import type { CoreState } from '../../core/state.js'
 import type { LogIndex, Term } from '../../core/types.js'
 import type { NameOf } from './configurations.js'
@@ -9,45 +9,48 @@ import { nodeId } from './model.js'
 import type { Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
-/** What leaders told a node of their commits since its last start. */
+/** The commit position that leaders have reported to a node since its last start. */
 interface ToldCommit {
   readonly index: LogIndex
-  /** The latest term whose leader said that an entry of that term is committed; 0 for none. */
+  /** The latest term whose leader reported an entry of that term as committed; 0 if none. */
   readonly term: Term
 }
 
-/** A vote that left the node. Its own vote leaves with its requests. */
+/** A vote that the node has sent. Its vote for itself counts as sent with its vote requests. */
 export interface Vote {
   readonly term: Term
   /** Position of the candidate. */
   readonly candidate: number
   readonly told: ToldCommit
-  /** Whether it was given after the disk was put back. */
+  /** Whether the vote was cast after the disk was rolled back. */
   readonly isOfOldDisk: boolean
 }
 
 /** A term that a node leads or led. */
 export interface Leadership {
   readonly term: Term
-  /** Terms of its entries, from index 1 on. */
+  /** Terms of the leader's entries, starting at index 1. */
   readonly terms: readonly Term[]
 }
 
 export interface Witness {
-  /** What the disk may be put back to, oldest first. Empty if it can't, or was put back already. */
+  /**
+   * The states that the disk may be rolled back to, oldest first. Empty if a rollback is not allowed or has already
+   * happened.
+   */
   readonly earlierDisks: readonly Disk[]
-  /** The term on the disk just before it was put back; null if it never was. */
+  /** The term on the disk just before the rollback; null if there was no rollback. */
   readonly termBefore: Term | null
-  /** The latest term whose leader the node heard after its disk was put back; 0 for none. */
+  /** The latest term whose leader the node has heard from since the rollback; 0 if none. */
   readonly heardTerm: Term
   readonly told: ToldCommit
   readonly votes: readonly Vote[]
   /**
-   * Each term with the log at its election. An earlier leader may commit by a forgotten acknowledgement after this one has stepped
-   * down.
+   * Each term that the node has led, with its log at election time. Kept after it steps down, because an earlier leader
+   * may still commit using an acknowledgement from before a rollback.
    */
   readonly led: readonly Leadership[]
-  /** Position of the peer that told this leader that it lacks what it had acknowledged; null for none. */
+  /** Position of the peer that reported to this leader that it lacks entries it had acknowledged; null if none. */
   readonly denier: number | null
 }
 
@@ -72,7 +75,7 @@ export const NOTHING_WITNESSED: Witness = {
   denier: null,
 }
 
-/** The record after a step of the core. */
+/** Returns the ghost state after a step of the core. */
 export function witnessStep(witness: Witness, { before, after, received, sent, mayGoBack }: Observed): Witness {
   const heard = received === null ? witness : hear(witness, received, before.core)
   const isEarlier = mayGoBack && witness.termBefore === null && isWritten(before.disk, after.disk)
@@ -87,17 +90,17 @@ export function witnessStep(witness: Witness, { before, after, received, sent, m
   }
 }
 
-/** The record after a restart, which forgets what the node was told. */
+/** Returns the ghost state after a restart, which clears what was reported to the node. */
 export function witnessRestart(witness: Witness): Witness {
   return { ...witness, told: NOT_TOLD, denier: null }
 }
 
-/** The record after `disk` was replaced by an earlier state of it. */
+/** Returns the ghost state after `disk` is rolled back to an earlier state. */
 export function witnessPutBack(witness: Witness, disk: Disk): Witness {
   return { ...witnessRestart(witness), earlierDisks: [], termBefore: disk.hardState.currentTerm }
 }
 
-/** Equal for equal records. */
+/** Returns a key that is equal for equal ghost states. */
 export function witnessText(witness: Witness, name: NameOf, diskText: (disk: Disk) => string): string {
   const { earlierDisks, termBefore, heardTerm, told, denier } = witness
   const votes = witness.votes.map((vote) => {
@@ -112,7 +115,7 @@ function hear(witness: Witness, { from, message }: Packet, { currentTerm }: Core
   if (message.term < currentTerm) return witness
   if (message.type === 'heartbeatResponse' && message.index < 0) return { ...witness, denier: from }
   if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return witness
-  // A leader echoes a clock only once an entry of its own term is committed.
+  // A leader echoes a peer's clock only once an entry of its own term is committed.
   const namesTerm = message.type === 'heartbeat' && message.echoMs >= 0
   const index = Math.max(witness.told.index, message.leaderCommit)
   const told = { index, term: namesTerm ? message.term : witness.told.term }

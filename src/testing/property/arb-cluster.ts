@@ -1,4 +1,4 @@
-// The shape of a cluster: its size, its timings, its limits. Shrinks towards few voters and the default options.
+// Generates cluster shapes: size, timings and limits. Shrinks towards few voters and the default options.
 import { checkGivenKeys } from '../../option-checks.js'
 import { RaftError } from '../../errors.js'
 import type { Limits } from '../../node/options/limits.js'
@@ -9,13 +9,13 @@ import { type Arbitrary, type FastCheck, fastCheckFor } from '../base/fast-check
 
 /** Options of `arbCluster`. */
 export interface ClusterConstraints {
-  /** Inclusive range, 1 to 7. @defaultValue [1, 5] */
+  /** Inclusive range for the number of voters, within 1 to 7. @defaultValue [1, 5] */
   voters?: readonly [min: number, max: number] | undefined
-  /** Inclusive range. Voters and learners together are at most 7. @defaultValue [0, 0] */
+  /** Inclusive range for the number of learners. A cluster has at most 7 nodes in total. @defaultValue [0, 0] */
   learners?: readonly [min: number, max: number] | undefined
 }
 
-/** Pairs of timings that a node accepts. The first means the defaults. */
+/** Valid combinations of timings. The first selects the defaults. */
 const TIMINGS = [
   {},
   { electionTimeoutMs: 150, heartbeatIntervalMs: 50 },
@@ -24,10 +24,10 @@ const TIMINGS = [
 ] as const
 
 /**
- * Clusters for `simulate` and `SimulatedCluster`. Small limits are frequent, so that windows fill and batches split even in a short
- * run.
+ * Generates cluster shapes for `simulate` and `SimulatedCluster`. Small limits are frequent, so that windows fill and
+ * batches split even in a short run.
  *
- * @throws RaftError RAFT_INVALID_OPTION: a constraint is wrong, or fast-check is not installed
+ * @throws RaftError RAFT_INVALID_OPTION if a constraint is invalid, or fast-check is not installed
  */
 export function arbCluster(constraints: ClusterConstraints = {}): Arbitrary<ClusterShape> {
   const fc = fastCheckFor('arbCluster')
@@ -45,7 +45,7 @@ export function arbCluster(constraints: ClusterConstraints = {}): Arbitrary<Clus
   })
 }
 
-/** Each limit is small, or left at its default. It shrinks towards the default. */
+/** Generates limits that are each either small or left at the default. Shrinks towards the defaults. */
 function arbLimits(fc: FastCheck): Arbitrary<Limits> {
   const small = (...values: readonly number[]): Arbitrary<number | undefined> => fc.constantFrom(undefined, ...values)
   return fc

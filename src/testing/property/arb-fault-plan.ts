@@ -1,4 +1,5 @@
-// Fault plans, made of a fault and usually its end. Shrinks towards no faults, early faults, and faults without an end.
+// Generates fault plans in which most faults are paired with a recovery. Shrinks towards no faults, early faults, and
+// faults without a recovery.
 import { checkGivenKeys } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import { FAULT_TYPES, type Fault, type FaultKind, type FaultPlan } from '../cluster/fault-plan.js'
@@ -11,11 +12,11 @@ import { type Arbitrary, fastCheckFor } from '../base/fast-check.js'
 export interface FaultPlanConstraints {
   /** No fault happens later than this, in ms. @defaultValue 5,000 */
   durationMs?: number | undefined
-  /** @defaultValue 8 */
+  /** Maximum number of faults in a plan. @defaultValue 8 */
   maxFaults?: number | undefined
-  /** Nodes that faults may name besides `leader`; an absent node's faults do nothing. @defaultValue n1, n2, n3 */
+  /** Nodes that faults may target besides `leader`. Faults on an absent node do nothing. @defaultValue n1, n2, n3 */
   nodes?: readonly NodeId[] | undefined
-  /** @defaultValue all types */
+  /** The fault types to generate. @defaultValue all types */
   types?: readonly Fault['type'][] | undefined
 }
 
@@ -23,10 +24,11 @@ export interface FaultPlanConstraints {
 const DEFAULT_MAX_FAULTS = 8
 
 /**
- * Plans for `simulate`, ordered by time, in whole milliseconds. Most faults also end: a restart follows a crash, a heal follows a
- * partition, if `types` allows it. Plans are plain data, so what fast-check prints can be pasted into a test.
+ * Generates fault plans for `simulate`, ordered by time, in whole milliseconds. Most faults are followed by a recovery
+ * if `types` allows it: a restart after a crash, a heal after a partition. Plans are plain data, so fast-check's output
+ * can be pasted into a test.
  *
- * @throws RaftError RAFT_INVALID_OPTION: a constraint is wrong, or fast-check is not installed
+ * @throws RaftError RAFT_INVALID_OPTION if a constraint is invalid, or fast-check is not installed
  */
 export function arbFaultPlan(constraints: FaultPlanConstraints = {}): Arbitrary<FaultPlan> {
   const fc = fastCheckFor('arbFaultPlan')
@@ -48,7 +50,7 @@ export function arbFaultPlan(constraints: FaultPlanConstraints = {}): Arbitrary<
 interface Episode {
   readonly kind: FaultKind
   readonly atMs: number
-  /** Null if the fault doesn't end. */
+  /** Duration of the fault; null if it is never reverted. */
   readonly lastsMs: number | null
   readonly otherNode: NodeId
 }

@@ -1,5 +1,5 @@
-// A single fault, and the faults that end it. Shrinks towards the first node, whole groups, cuts in both directions, and small
-// numbers.
+// Generates a single fault, and provides the faults that revert it. Shrinks towards the first node, unsplit groups,
+// two-way cuts, and small numbers.
 import type { NodeId } from '../../core/types.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
 import { CALM_DISK } from '../disk/virtual-disk.js'
@@ -8,7 +8,7 @@ import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 
 type FaultType = FaultKind['type']
 
-/** Longest pause of a process, latency of a message and duration of a write, in ms. */
+/** Upper limits for a process pause, message latency and write latency, in ms. */
 const LONGEST_MS = { pause: 3_000, latency: 300, write: 500 } as const
 
 interface FaultConstraints {
@@ -16,7 +16,7 @@ interface FaultConstraints {
   readonly types: readonly FaultType[]
 }
 
-/** A fault of one of the types; null if none of them is possible with so few nodes. */
+/** Returns an arbitrary for a fault of one of the types, or null if none of them is possible with so few nodes. */
 export function arbFaultKind(fc: FastCheck, { nodes, types }: FaultConstraints): Arbitrary<FaultKind> | null {
   const arbitraries = [...new Set(types)].flatMap((type): Arbitrary<FaultKind>[] => {
     const isBetween = type === 'partition' || type === 'cut' || type === 'clog' || type === 'reset'
@@ -26,7 +26,7 @@ export function arbFaultKind(fc: FastCheck, { nodes, types }: FaultConstraints):
   return arbitraries.length === 0 ? null : fc.oneof(...arbitraries)
 }
 
-/** The faults that end a fault, in their order; none if it ends by itself. */
+/** Returns the faults that revert a fault, in order. Empty if it ends by itself. */
 export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[] {
   switch (fault.type) {
     case 'crash':
@@ -34,8 +34,8 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
     case 'failWrite':
     case 'wipe':
     case 'putBack':
-      // By then it is unknown which node was the leader, so some node is restarted. That does nothing to a running
-      // node.
+      // It is not known in advance which node `leader` will select, so restart an arbitrary one. Restarting a running
+      // node is a no-op.
       return [{ type: 'restart', node: fault.node === 'leader' ? otherNode : fault.node }]
     case 'hangDisk':
     case 'fullDisk': {
@@ -135,7 +135,7 @@ const MAKERS: Readonly<Record<FaultType, Maker>> = {
     return fc.tuple(arbNode(fc, nodes), maxBytes).map(([node, most]) => ({ type: 'narrowPort', node, maxBytes: most }))
   },
   clockRate: (fc, { nodes }) => {
-    // In steps of 0.001 from 1, towards which it shrinks.
+    // The rate varies in steps of 0.001 and shrinks towards 1.
     const rate = fc.integer({ min: -100, max: 100 }).map((steps) => (1_000 + steps) / 1_000)
     return fc.tuple(fc.constantFrom(...nodes), rate).map(([node, ratio]) => ({ type: 'clockRate', node, ratio }))
   },

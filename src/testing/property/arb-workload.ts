@@ -1,4 +1,4 @@
-// What clients do, and when. Shrinks towards no steps, early ones, one client.
+// Generates workloads of timed client actions. Shrinks towards no steps, early steps, and a single client.
 import { checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { Action, WorkloadStep } from '../simulate/report.js'
 import { checkWhole, DEFAULT_DURATION_MS } from '../base/constraints.js'
@@ -8,11 +8,14 @@ import { type Arbitrary, checkArbitrary, type FastCheck, fastCheckFor } from '..
 export interface WorkloadConstraints<Command, Query = never> {
   /** Generates the commands. */
   command: Arbitrary<Command>
-  /** Inputs of reads. Without it there are no reads. With it, `simulate` needs the option `query` to answer them. */
+  /**
+   * Generates the queries of reads; without it there are no reads. If set, `simulate` needs its `query` option to
+   * answer them.
+   */
   query?: Arbitrary<Query> | undefined
-  /** @defaultValue 3 */
+  /** Number of clients. @defaultValue 3 */
   clients?: number | undefined
-  /** @defaultValue 30 */
+  /** Maximum number of steps. @defaultValue 30 */
   maxSteps?: number | undefined
   /** No step happens later than this, in ms. @defaultValue 5,000 */
   durationMs?: number | undefined
@@ -22,9 +25,9 @@ export interface WorkloadConstraints<Command, Query = never> {
 const DEFAULTS = Object.freeze({ clients: 3, maxSteps: 30 })
 
 /**
- * Workloads for `simulate`: proposals and reads, in the order of their times, on any node or on the leader.
+ * Generates workloads for `simulate`: proposals and reads, ordered by time, on any node or on the leader.
  *
- * @throws RaftError RAFT_INVALID_OPTION: a constraint is wrong, or fast-check is not installed
+ * @throws RaftError RAFT_INVALID_OPTION if a constraint is invalid, or fast-check is not installed
  */
 export function arbWorkload<Command, Query = never>(
   options: WorkloadConstraints<Command, Query>,
@@ -41,7 +44,7 @@ export function arbWorkload<Command, Query = never>(
     {
       atMs: fc.integer({ min: 0, max: durationMs }),
       client: fc.nat(clients - 1),
-      // `any` first: it also finds a node before there is a leader, so a step may move to the beginning.
+      // Shrink towards `any`, which finds a node even before there is a leader, so that a step can shrink to time 0.
       on: fc.constantFrom<('any' | 'leader')[]>('any', 'leader'),
       action: arbAction(fc, options),
     },

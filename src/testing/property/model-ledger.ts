@@ -1,16 +1,17 @@
-// The possible states of the user's model. An acknowledged command is applied to it. A command of unknown outcome may have been
-// applied, may be applied later, or never, so every possibility is kept until an answer or a state rules it out.
+// Tracks the possible states of the user's model. An acknowledged command is applied to each. A command with an unknown
+// outcome may already have been applied, may be applied later, or never, so every candidate state is kept until a
+// result or an observed state rules it out.
 import { isDeepStrictEqual } from 'node:util'
 import { RaftError } from '../../errors.js'
 import { isError, isPlainObject } from '../../values.js'
 
-/** Maximum number of commands of unknown outcome at a time. At this limit, no more are proposed. */
+/** Maximum number of outstanding commands with an unknown outcome. At this limit, no more are proposed. */
 export const MAX_UNKNOWN = 3
 
-/** Maximum number of possibilities kept. Any more means that the model's results and `check` reveal too little. */
+/** Maximum number of candidate states. Exceeding it means that the model's results and `check` reveal too little. */
 const MAX_CANDIDATES = 1_000
 
-/** Possibilities that an error shows. */
+/** Maximum number of candidate states shown in an error. */
 const MAX_SHOWN = 3
 
 interface LedgerOptions<Command, Result, Model> {
@@ -19,14 +20,16 @@ interface LedgerOptions<Command, Result, Model> {
   readonly print: (value: unknown) => string
 }
 
-/** One possibility. */
+/** One possible state of the model. */
 interface Candidate<Command, Model> {
   readonly model: Model
-  /** Commands of unknown outcome that aren't applied in this possibility, by number. */
+  /** Commands with an unknown outcome that this candidate has not applied, keyed by number. */
   readonly open: ReadonlyMap<number, Command>
 }
 
-/** The possibilities of one run. The model object of the run is the possibility in which no command of unknown outcome was applied. */
+/**
+ * The candidate states of one run. The run's own model object is the candidate in which no unknown command was applied.
+ */
 export class ModelLedger<Command, Result, Model extends object> {
   readonly #options: LedgerOptions<Command, Result, Model>
   #candidates: readonly Candidate<Command, Model>[]
@@ -47,12 +50,12 @@ export class ModelLedger<Command, Result, Model extends object> {
     return this.#hasFailed
   }
 
-  /** Whether there is room for one more command of unknown outcome. */
+  /** Whether another command with an unknown outcome can be tracked. */
   get hasRoom(): boolean {
     return this.#candidates.every(({ open }) => open.size < MAX_UNKNOWN)
   }
 
-  /** @throws Error if no possibility gives this result */
+  /** Applies an acknowledged command to every candidate. @throws Error if no candidate gives this result */
   acknowledged(command: Command, result: Result): void {
     const { apply, print } = this.#options
     this.#narrow(`propose(${print(command)}) returned ${print(result)}`, (model) => {
@@ -61,14 +64,14 @@ export class ModelLedger<Command, Result, Model extends object> {
     })
   }
 
-  /** The outcome of the command is unknown: it may be applied at any time from now on. */
+  /** Records a command with an unknown outcome, which may be applied at any time from now on. */
   unknown(command: Command): void {
     const number = this.#unknownCount++
     this.#candidates = this.#candidates.map(({ model, open }) => ({ model, open: new Map(open).set(number, command) }))
   }
 
   /**
-   * Compares a state that holds all acknowledged commands. @throws the error of `check` if it rejects every possibility
+   * Checks a state that includes all acknowledged commands. @throws the error of `check` if it rejects every candidate
    */
   observed(what: string, check: (model: Model) => void): void {
     this.#narrow(what, (model) => {
@@ -81,7 +84,10 @@ export class ModelLedger<Command, Result, Model extends object> {
     })
   }
 
-  /** Keeps the possibilities for which `problemOf` returns null, each with any of its open commands applied first. */
+  /**
+   * Keeps the candidates for which `problemOf` returns null, trying each with any of its unknown commands applied
+   * first.
+   */
   #narrow(what: string, problemOf: (model: Model) => Error | string | null): void {
     const kept: Candidate<Command, Model>[] = []
     const problems: (Error | string)[] = []
@@ -118,7 +124,10 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 }
 
-/** A copy of plain data, with the prototype of the model itself: Maps, Sets, arrays and objects in it are copied. */
+/**
+ * Deep-copies a plain-data model, including its Maps, Sets, arrays and objects, and preserves the model's own
+ * prototype.
+ */
 export function cloneModel<Model extends object>(model: Model): Model {
   try {
     const copy: Model = structuredClone(model)

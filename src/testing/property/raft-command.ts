@@ -1,5 +1,5 @@
-// The commands that `raftCommands` generates. Each prints as the call that it makes. A command finds the ledger of its
-// run by the model object, so that a repeated run starts fresh.
+// The commands that `raftCommands` generates. Each prints as the call that it makes. A command looks up its run's
+// ledger by the model object, so that a repeated run starts fresh.
 import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -11,7 +11,7 @@ import type { ModelLedger } from './model-ledger.js'
 /** Deadline of each proposal and read, in simulated ms. */
 const CALL_TIMEOUT_MS = 3_000
 
-/** How long a command waits for a node if none serves, in simulated ms. */
+/** How long a command waits if no node is live, in simulated ms. */
 const START_MS = 100
 
 /** How long a healed cluster has to elect a leader before the final comparison, in simulated ms. */
@@ -19,7 +19,7 @@ const RECOVERY_MS = 5_000
 
 type Real<Command, Result> = SimulatedCluster<Command, Result>
 
-/** What every command of one `raftCommands` shares. */
+/** State shared by all commands from one `raftCommands` call. */
 export interface CommandWorld<Command, Result, Model extends object> {
   readonly ledgerOf: (model: Model) => ModelLedger<Command, Result, Model>
   readonly check: (model: Model, actual: StateMachine<Command, Result>) => void
@@ -41,7 +41,7 @@ abstract class RaftCommand<Command, Result, Model extends object>
     return true
   }
 
-  /** Makes the cluster compare everything at its end. Once per run. */
+  /** Runs the command. The first command of a run also registers the final comparison with the cluster. */
   async run(model: Model, cluster: Real<Command, Result>): Promise<void> {
     const ledger = this.world.ledgerOf(model)
     if (!ENDED_BY.has(cluster)) {
@@ -66,7 +66,7 @@ abstract class RaftCommand<Command, Result, Model extends object>
   }
 }
 
-/** Clusters that compare everything at their end. */
+/** Clusters for which the final comparison is already registered. */
 const ENDED_BY = new WeakSet<object>()
 
 export class ProposeCommand<Command, Result, Model extends object> extends RaftCommand<Command, Result, Model> {
@@ -96,7 +96,7 @@ export class ProposeCommand<Command, Result, Model extends object> extends RaftC
     })
     if (!isRaftError(outcome)) ledger.acknowledged(this.#command, outcome.result)
     else if (outcome.outcome === 'unknown') ledger.unknown(this.#command)
-    // The state shows which of the possibilities is true.
+    // Compare the nodes' states to find out which candidate is the real one.
     if (ledger.candidateCount > 1) compareCaughtUp(this.world, ledger, cluster)
   }
 }
@@ -120,7 +120,7 @@ export class ReadCommand<Command, Result, Model extends object> extends RaftComm
     try {
       await cluster.settle(at.node.read(look, { timeoutMs: CALL_TIMEOUT_MS }))
     } catch (error) {
-      // A read that finds no quorum says nothing about the state.
+      // A read that fails for lack of a quorum reveals nothing about the state.
       if (!isRaftError(error)) throw error
     }
   }
@@ -163,7 +163,7 @@ export class FaultCommand<Command, Result, Model extends object> extends RaftCom
   }
 }
 
-/** The named node, or else the first that serves; null if none does. */
+/** Returns the named node if it is live, otherwise the first live node, or null if there is none. */
 async function serving<Command, Result>(
   cluster: Real<Command, Result>,
   on: NodeId | 'leader',
@@ -182,7 +182,7 @@ async function compareAll<Command, Result, Model extends object>(
   compareCaughtUp(world, ledger, cluster)
 }
 
-/** A node that lags holds an earlier state, which isn't an error. */
+/** Compares the caught-up nodes with the model. Lagging nodes are skipped, because an older state isn't an error. */
 function compareCaughtUp<Command, Result, Model extends object>(
   world: CommandWorld<Command, Result, Model>,
   ledger: ModelLedger<Command, Result, Model>,

@@ -1,4 +1,4 @@
-// Commands for `fc.commands` and `fc.asyncModelRun`: calls of clients and faults, compared with a model of the user.
+// Commands for `fc.commands` and `fc.asyncModelRun`: client calls and faults, checked against a user-supplied model.
 import { checkFunction, checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -24,11 +24,14 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
   command: Arbitrary<Command>
   /** Applies a command to the model as the state machine would, and returns the result. Must not change `command`. */
   apply(model: Model, command: Command): Result
-  /** Throws unless the state machine agrees with the model. Changes neither. */
+  /** Throws unless the state machine agrees with the model. Must not modify either. */
   check(model: Model, actual: StateMachine<Command, Result>): void
-  /** @defaultValue crash, restart, partition, heal, pause, link; none for an empty list */
+  /**
+   * The fault types to inject; an empty list disables faults. @defaultValue crash, restart, partition, heal, pause,
+   * link
+   */
   faults?: readonly Fault['type'][] | undefined
-  /** Nodes that faults, proposals and reads name besides `leader`. @defaultValue n1, n2, n3 */
+  /** Nodes that faults, proposals and reads may target besides `leader`. @defaultValue n1, n2, n3 */
   nodes?: readonly NodeId[] | undefined
   /** Returns a copy that shares nothing with the model. @defaultValue structuredClone, which keeps Maps and Sets, but no private fields */
   clone?: ((model: Model) => Model) | undefined
@@ -40,15 +43,15 @@ const DEFAULT_FAULTS: readonly Fault['type'][] = ['crash', 'restart', 'partition
 const LONGEST_ADVANCE_MS = 2_000
 
 /**
- * Arbitraries for `fc.commands`: propose, read, compare, advance, and faults. A command fails if its result differs
- * from the model's, or if `check` rejects the state. The state is checked after a linearizable read, after `compare`,
- * and when the cluster is disposed of, when all faults are healed and all nodes agree.
+ * Returns arbitraries for `fc.commands`: propose, read, compare, advance, and faults. A command fails if its result
+ * differs from the model's, or if `check` rejects the state. The state is checked after a linearizable read, after
+ * `compare`, and on disposal of the cluster, once all faults are healed and all nodes agree.
  *
- * A command of unknown outcome, after a timeout for example, may have been applied, may be applied later, or never. Every
- * possibility is kept, and later results must agree with one of them. The model object of the run is the possibility in which none
- * was applied. Once that is ruled out, the object no longer changes.
+ * A command with an unknown outcome, for example after a timeout, may already have been applied, may be applied later,
+ * or never. Every possibility is kept, and later results must agree with one of them. The run's model object represents
+ * the possibility in which no such command was applied. Once that is ruled out, the object no longer changes.
  *
- * @throws RaftError RAFT_INVALID_OPTION: an option is wrong, or fast-check is not installed
+ * @throws RaftError RAFT_INVALID_OPTION if an option is invalid, or fast-check is not installed
  */
 export function raftCommands<Command, Result, Model extends object>(
   options: RaftCommandsOptions<Command, Result, Model>,

@@ -1,10 +1,10 @@
-// The five invariants of Raft (figure 3 of the paper), each as one function over everything that all nodes held, moment
-// by moment. They are kept short for readability. The simulator's judge checks the same rules after each event, without
-// going through whole logs.
+// The five invariants of Raft (figure 3 of the paper), each as one function over a sequence of cluster states. They are
+// kept short for readability. The simulator's invariant checker enforces the same rules after each event, without
+// scanning whole logs.
 import type { LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ClusterMoment, NodeMoment } from './cluster-moment.js'
 
-/** One rule over successive moments of a cluster. Returns a description of the violation, or null. */
+/** An invariant over a sequence of cluster states. Returns a description of the violation, or null. */
 export type ClusterInvariant = (moments: readonly ClusterMoment[]) => string | null
 
 /** Election safety: a term has at most one leader. */
@@ -32,9 +32,9 @@ export const leaderAppendOnly: ClusterInvariant = (moments) => {
   return null
 }
 
-/** Log matching: where two logs hold an entry of the same index and term, they are equal up to that entry. */
+/** Log matching: if two logs hold an entry with the same index and term, they are identical up to that entry. */
 export const logMatching: ClusterInvariant = (moments) => {
-  // An entry and the term before it are enough: the previous entry gets the same check.
+  // Comparing each entry and the preceding term is enough, because the preceding entry gets the same check.
   const known = new Map<string, { readonly entry: LogEntry; readonly previousTerm: Term | undefined }>()
   for (const { id, log } of moments.flat()) {
     for (const [at, entry] of log.entries()) {
@@ -51,7 +51,7 @@ export const logMatching: ClusterInvariant = (moments) => {
   return null
 }
 
-/** Leader completeness: what was committed in a term is in the log of the leader of each later term. */
+/** Leader completeness: an entry committed in a term is in the log of the leader of every later term. */
 export const leaderCompleteness: ClusterInvariant = (moments) => {
   const committed = new Map<LogIndex, { readonly entry: LogEntry; readonly inTerm: Term }>()
   for (const { log, commitIndex, currentTerm } of moments.flat()) {

@@ -1,26 +1,26 @@
-// What all running nodes of a simulated cluster hold at one moment, as data.
+// The state of all running nodes of a simulated cluster at one point in time, as plain data.
 import type { LogEntry, LogIndex, NodeId, Role, Term } from '../../core/types.js'
 import type { NodeObserver } from '../checkers/node-observer.js'
 
-/** What a running node holds at one moment. */
+/** The state of a running node at one point in time. */
 export interface NodeMoment {
-  /** Its id. */
+  /** The node's id. */
   readonly id: NodeId
-  /** Its role. */
+  /** The node's current role. */
   readonly role: Role
-  /** The latest term that it has seen. */
+  /** The latest term that the node has seen. */
   readonly currentTerm: Term
-  /** Index of `log[0]`. A snapshot holds what came before. */
+  /** Index of `log[0]`. Earlier entries are covered by a snapshot. */
   readonly firstIndex: LogIndex
-  /** The entries in its log. */
+  /** The entries in the node's log. */
   readonly log: readonly LogEntry[]
-  /** It knows that a majority has everything up to this index. */
+  /** The highest index that the node knows to be committed. */
   readonly commitIndex: LogIndex
-  /** Its state machine has applied everything up to this index. */
+  /** The highest index applied to the node's state machine. */
   readonly lastApplied: LogIndex
 }
 
-/** The running nodes at one moment. */
+/** The state of all running nodes at one point in time. */
 export type ClusterMoment = readonly NodeMoment[]
 
 interface Observed {
@@ -30,7 +30,7 @@ interface Observed {
   }[]
 }
 
-/** Nodes that are down, or that have not read their disk yet, are left out. */
+/** Captures the state of the running nodes, omitting nodes that are down or have not read their disk yet. */
 export function momentOf({ processes }: Observed): ClusterMoment {
   return processes.flatMap(({ id, current }) => {
     const state = current?.witness.coreState ?? null

@@ -1,17 +1,23 @@
 // The error that a simulation rejects with. When printed, it shows the description first and the call that reproduces
-// it last. The long parts are hidden properties, because hundreds of kilobytes of trace would bury the description.
+// it last. The long parts are non-enumerable, because hundreds of kilobytes of trace would bury the description.
 
-/** An invariant was violated. */
+/** The error thrown when a simulation violates an invariant. */
 export class SimulationFailure extends Error {
   /** A description of the violation. */
   declare readonly violation: string
-  /** Reproduces the run. */
+  /** The seed that reproduces the run. */
   readonly seed: bigint
-  /** Trace of a second run of the same seed, as NDJSON for `replay`. At most its first 100,000 lines. Not printed with the error. */
+  /**
+   * Trace of a second run with the same seed, as NDJSON for `replay`, limited to the first 100,000 lines. Not printed
+   * with the error.
+   */
   declare readonly trace: string
   /** The call that reproduces the failure. */
   readonly command: string
-  /** The smallest failing data that was found, as a call of `simulate` to paste. Otherwise the same as `command`. Not printed with the error. */
+  /**
+   * The smallest failing input found, as a `simulate` call to paste; otherwise the same as `command`. Not printed with
+   * the error.
+   */
   declare readonly script: string
 
   /**
@@ -42,7 +48,10 @@ export class SimulationFailure extends Error {
       Object.defineProperty(this, name, { value, enumerable: false, writable: true, configurable: true })
   }
 
-  /** What test runners such as vitest show next to the message. They would print hidden properties too. */
+  /**
+   * Limits what test runners such as vitest show next to the message. They would otherwise print non-enumerable
+   * properties too.
+   */
   toJSON(): object {
     return { seed: String(this.seed), command: this.command }
   }

@@ -1,5 +1,6 @@
-// Compares the answers that clients got with the user's model: is there an order of all calls, each between its beginning and its
-// end, in which the model gives the same answers? Local reads are left out, because they promise no such order.
+// Checks the clients' results against the user's model: there must be an order of all calls, each placed between its
+// invocation and its return, in which the model gives the same results. Local reads are excluded, because they don't
+// guarantee linearizability.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { Invariants } from '../checkers/invariants.js'
 import { checkLinearizability } from '../linearizability/check.js'
@@ -25,7 +26,7 @@ export function judgeHistory<Command, Query, Answer>(
   }
 }
 
-/** An error in the model must not look like one in the state machine. */
+/** Runs the check, wrapping errors from the model so that they aren't mistaken for state machine errors. */
 function check<Input, Output>(
   model: LinearizabilityModel<unknown, Input, Output>,
   history: readonly Operation<Input, Output>[],

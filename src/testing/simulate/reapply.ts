@@ -1,6 +1,6 @@
-// Applies what a simulated cluster has committed again, outside the cluster, and restores state machines from its
-// snapshots. A short run seldom restarts a node after a snapshot, so without this a `restore` that forgets everything
-// would pass.
+// Reapplies a simulated cluster's committed commands outside the cluster, and restores state machines from the
+// resulting snapshots. A short run seldom restarts a node after a snapshot, so without this a `restore` that loses all
+// state would pass.
 import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
@@ -13,7 +13,10 @@ const MAX_QUESTIONS = 20
 
 const UNTRIED = { fault: null, restarts: 0, installs: 0 } as const
 
-/** @returns no fault if no more state machines can be created; that is reported as a doubt */
+/**
+ * Runs the determinism and restore checks.
+ * @returns no fault if the factory stops creating state machines; that case is reported in `doubts`
+ */
 export async function lookAgain(
   tried: TriedMachine,
   cluster: Omit<Parameters<typeof rehearse>[0], 'tried'>,
@@ -47,12 +50,12 @@ export async function lookAgain(
   }
 }
 
-/** A state machine whose user has turned snapshots off needs no `restore`. */
+/** Returns whether the policy ever takes snapshots. If not, the state machine needs no `restore`. */
 function takesSnapshots({ everyEntries, everyBytes, everyMs }: SnapshotPolicy = {}): boolean {
   return everyEntries !== Number.POSITIVE_INFINITY || Number.isFinite(everyBytes) || Number.isFinite(everyMs)
 }
 
-/** The distinct queries of a workload, each with a printable name. */
+/** Returns the distinct queries of a workload, keyed by a printable name. */
 export function questionsOf<SM extends AnyStateMachine, Query>(
   queries: readonly Query[],
   ask: ((stateMachine: SM, query: Query) => unknown) | undefined,

@@ -1,5 +1,5 @@
-// Simulates a cluster of the user's own state machine: a workload and a fault plan as data, everything else from a seed.
-// The nodes are real; time, network, disks and clocks are not.
+// Simulates a cluster that runs the user's state machine. The workload and the fault plan are given as data, and
+// everything else derives from a seed. The nodes are real, while time, the network, disks and clocks are simulated.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { LogIndex, NodeId } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
@@ -36,13 +36,16 @@ const DEFAULTS = Object.freeze({
   electionTimeoutMs: 500,
 })
 
-/** Text that adds nothing after a more specific sentence. */
+/** Matches the digests at the end of a violation, which are redundant once a more specific explanation is available. */
 const DIGESTS = /: [0-9a-f]{64}, [0-9a-f]{64}$/
 
 /** Deadline of each call of the workload, in ms. */
 const CALL_TIMEOUT_MS = 5_000
 
-/** Rejects with a SimulationFailure; resolves only if every invariant and liveness hold. */
+/**
+ * Runs a simulation. Resolves only if every invariant and the liveness checks hold, and otherwise rejects with a
+ * SimulationFailure.
+ */
 export async function simulate<SM extends AnyStateMachine, Query = never, Answer = never>(
   options: SimulationOptions<SM, Query, Answer>,
 ): Promise<SimulationReport<SM, Query, Answer>> {
@@ -51,7 +54,7 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
   const simulation = new Simulation(checked, seed)
   const first = await simulation.run()
   if (first === null) {
-    // An empty workload may be what a property test has shrunk to.
+    // Don't warn about an empty workload, which a property test may have shrunk to.
     if (simulation.hasApplied || checked.workload === undefined) tell(simulation.again.doubts)
     return simulation.report()
   }
@@ -73,10 +76,10 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #seed: bigint
   readonly #random: SimulationRandom
   readonly #log: LogRecord<CommandOf<SM>>
-  /** What was found when its log was applied once more. */
+  /** The result of reapplying the run's log. */
   again: Rehearsal = { fault: null, doubts: [], restarts: 0, installs: 0 }
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
-  /** An error that one of the user's functions threw. */
+  /** The error raised when a user callback is invalid. */
   #wrongOption: RaftError | null = null
 
   constructor(options: SimulationOptions<SM, Query, Answer>, seed: bigint, traceWriter: TraceWriter | null = null) {
@@ -107,8 +110,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Resolves with what went wrong, or null.
-   * @param looksAgain - whether what was applied is checked again if nothing went wrong
+   * Runs the simulation, and resolves with the violation or null.
+   * @param looksAgain - whether to reapply the log afterwards for the determinism and restore checks
    */
   async run(looksAgain = true): Promise<RunViolation | null> {
     const { invariants, trace } = this.cluster
@@ -131,7 +134,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     return found
   }
 
-  /** Finds what the run alone didn't show, and says why states differ if it did. */
+  /** Reapplies the log to find bugs that the run did not expose, and to explain any state divergence that it did. */
   async #lookAgain(found: RunViolation | null): Promise<RunViolation | null> {
     const { stateMachine, query, digest = null, workload = [] } = this.#options
     const queries = workload.flatMap(({ action }) => (action.type === 'read' ? [action.query] : []))
@@ -158,7 +161,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const electionTimeoutMs = this.#options.cluster?.options.electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     const random = this.#random.fork('workload')
     cluster.startAll()
-    // Times in plans count from the creation of the cluster.
+    // Times in plans are relative to the end of bootstrap.
     await cluster.untilFounded()
     const beganAtMs = cluster.nowMs
     let isOver = false
@@ -210,7 +213,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     }
   }
 
-  /** The calls of the workload. */
+  /** Returns the workload's calls as history operations. */
   #operations(): readonly Operation<Action<CommandOf<SM>, Query>, ResultOf<SM> | Answer>[] {
     const ofWorkload = this.cluster.history.records.filter(({ client }) => client >= 0)
     return ofWorkload.map((record) => operationOf<SM, Query, Answer>(record))
@@ -221,7 +224,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const liveness = { cluster, caller, electionTimeoutMs, nextWrite: null, query: () => null }
     const nodes = healRandomQuorum(cluster, this.#random.fork('quorum'))
     await expectLiveness({ ...liveness, nodes })
-    // Reads alone wouldn't show that nothing can be committed any more. A new leader must commit before it serves one.
+    // Reads alone wouldn't reveal that commits are stuck. Crash the leader, because a new one must commit before it
+    // serves a read.
     cluster.leader?.crash()
     healAll(cluster)
     await expectLiveness(liveness)
@@ -296,8 +300,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 
   /**
-   * Refuses a promise from these functions. Nothing would await it: a rejection would end the process, and it would
-   * read a later state.
+   * Rejects a promise returned by `query` or `invariant`. Nothing would await it, so a rejection would crash the
+   * process, and the callback would read a later state.
    */
   #expectNoPromise<T>(name: string, returned: T): T {
     if (!isPromise(returned)) return returned
@@ -308,7 +312,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   }
 }
 
-/** Whether state machines were found to differ. */
+/** Returns whether the check is one that detects diverging state machines. */
 function isOfStates(check: Check): boolean {
   return check === 'same-results' || check === 'same-states'
 }

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-// A simulated cluster that a test controls: real nodes, and virtual time that advances only when the test says so.
-// Everything that happens depends only on the seed and the test's calls and their order. The reference above is copied
-// into the declarations. Without it, users whose `lib` lacks AsyncDisposable couldn't compile them.
+// A simulated cluster that a test controls: real nodes, and virtual time that advances only on request. Everything that
+// happens depends only on the seed and on the sequence of the test's calls. The reference directive above is copied
+// into the declarations; without it, users whose `lib` lacks AsyncDisposable couldn't compile them.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -30,7 +30,7 @@ import { TraceBuffer } from '../trace/trace-buffer.js'
 /** Longest time that `settle` runs the simulation for one promise, in simulated ms. */
 const SETTLE_BOUND_MS = 60_000
 
-/** Longest time that `settleAll` waits until the nodes have applied what is committed, in simulated ms. */
+/** Longest time that `settleAll` waits for the nodes to apply all committed entries, in simulated ms. */
 const QUIESCENCE_BOUND_MS = 20_000
 
 /** Maximum number of events in one call. A cluster that needs more would never finish. */
@@ -48,31 +48,31 @@ export interface SimulatedClusterOptions<Command, Result, SM extends StateMachin
   /** Codec for the commands. @defaultValue msgpackCodec */
   codec?: Codec<Command> | undefined
   /**
-   * Returns what must be equal wherever the same commands were applied, even after a restore.
+   * Returns a value that must be equal on all state machines that applied the same commands, even after a restore.
    * @defaultValue the fields of the state machine, and the bytes of a snapshot
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
-  /** Determines everything else, 0 to 2^64 - 1. */
+  /** Seed for all random choices, 0 to 2^64 - 1. */
   seed: number | bigint
 }
 
 /** Clusters whose test has already failed. Further errors would hide that failure. */
 const GIVEN_UP = new WeakSet<object>()
 
-/** Skips the `restore` test when that cluster is disposed of. */
+/** Makes the cluster skip its `restore` test on disposal. */
 export function giveUp(cluster: object): void {
   GIVEN_UP.add(cluster)
 }
 
-/** A node that is neither down, nor paused, nor failed. */
+/** A node that is running: not down, paused or failed. */
 export interface LiveNode<Command, Result, SM> {
-  /** Its id. */
+  /** The node's id. */
   readonly id: NodeId
-  /** The node. */
+  /** The RaftNode instance. */
   readonly node: RaftNode<Command, Result>
-  /** Its state machine. */
+  /** The node's state machine. */
   readonly stateMachine: SM
-  /** Whether it has applied everything that is committed on any node. Always true for a node that isn't a member. */
+  /** Whether the node has applied every entry committed on any node. Always true for a non-member. */
   readonly isCaughtUp: boolean
 }
 
@@ -96,9 +96,9 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   readonly #options: SimulatedClusterOptions<Command, Result, SM>
   readonly #log: LogRecord<Command>
   readonly #endings: (() => Promise<void>)[] = []
-  /** The last call that advances time. Such calls run one at a time. */
+  /** The most recent call that advances time. These calls are serialized. */
   #queue: Promise<unknown> = Promise.resolve()
-  /** Set once it was reported. */
+  /** The failure, once it has been reported. */
   #failure: SimulationFailure | null = null
   #isStopped = false
   #disposal: Promise<void> | null = null
@@ -138,12 +138,12 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     return this.#mapOf(({ stateMachine }) => stateMachine as SM)
   }
 
-  /** The node that leads the latest term, if it still runs and still considers itself the leader. */
+  /** The leader of the latest term, if it is still running and still considers itself the leader. */
   get leader(): RaftNode<Command, Result> | null {
     return this.#cluster.leader?.current?.node ?? null
   }
 
-  /** The nodes that serve at this moment, in the order of their ids. */
+  /** The nodes that are currently running and not paused, sorted by id. */
   get live(): readonly LiveNode<Command, Result, SM>[] {
     const { lastIndex } = this.#cluster.invariants.committed
     return this.#cluster.processes.flatMap(({ id, isUp, isPaused, current }) => {
@@ -156,8 +156,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * What each running node holds at this moment, for `electionSafety` and the other invariants. It copies the logs, so
-   * use it sparingly when they are long.
+   * Returns the current state of each running node, for `electionSafety` and the other invariants. It copies the logs,
+   * so use it sparingly when they are long.
    */
   look(): ClusterMoment {
     return momentOf(this.#cluster)
@@ -165,8 +165,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
 
   /**
    * Advances virtual time. A node's promises settle only during this call, `settle` and `settleAll`.
-   * @param ms - 0 runs what is due now
-   * @throws SimulationFailure: an invariant was violated
+   * @param ms - 0 runs only the events that are due now
+   * @throws SimulationFailure if an invariant was violated
    */
   advance(ms: number): Promise<void> {
     if (!(Number.isFinite(ms) && ms >= 0))
@@ -175,10 +175,10 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Advances virtual time until the promise settles, and settles in the same way. Use it for promises returned by
-   * nodes. A promise that waits for real I/O doesn't settle here.
-   * @throws RaftError RAFT_TIMEOUT: it is still pending after 60,000 simulated ms. SimulationFailure: an invariant was
-   * violated
+   * Advances virtual time until the promise settles, and adopts its result. Use it for promises returned by nodes. A
+   * promise that waits for real I/O doesn't settle here.
+   * @throws RaftError RAFT_TIMEOUT if the promise is still pending after 60,000 simulated ms; SimulationFailure if an
+   * invariant was violated
    */
   async settle<T>(promise: Promise<T>): Promise<T> {
     if (typeof (promise as Partial<Promise<T>> | null | undefined)?.then !== 'function')
@@ -206,8 +206,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Injects a fault now. Its effects show as time advances. It does nothing if there is no such leader or running
-   * process.
+   * Injects a fault now. Its effects appear as time advances. A no-op if the targeted leader or running process does
+   * not exist.
    */
   inject(fault: FaultKind): Promise<void> {
     return this.#inTurn(async () => {
@@ -216,19 +216,23 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     })
   }
 
-  /** Ends every fault: links and disks return to normal, paused processes resume, and stopped ones restart. */
+  /** Clears all faults: links and disks return to normal, paused processes resume, and stopped ones restart. */
   healAll(): Promise<void> {
     return this.#inTurn(async () => healAll(this.#cluster))
   }
 
-  /** Runs `ending` before the nodes are stopped. If it throws, the disposal rejects with that error. */
+  /**
+   * Registers `ending` to run on disposal, before the nodes are stopped. If it throws, the disposal rejects with that
+   * error.
+   */
   atEnd(ending: () => Promise<void>): void {
     this.#endings.push(ending)
   }
 
   /**
-   * Stops all nodes, and then tests `snapshot` and `restore` with what they have applied. Idempotent.
-   * @throws SimulationFailure: an invariant was violated, and no earlier call reported it; or a restored state machine differs
+   * Stops all nodes, then tests `snapshot` and `restore` with the commands that they applied. Idempotent.
+   * @throws SimulationFailure if an invariant was violated and no earlier call reported it, or if a restored state
+   * machine differs
    */
   [Symbol.asyncDispose](): Promise<void> {
     this.#disposal ??= this.#dispose()
@@ -267,7 +271,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
       process.resume()
       if (process.state !== 'up' || process.isDiskBroken) process.crash()
     }
-    // What paused processes held back arrives before the end.
+    // Deliver the events that were queued for paused processes before stopping.
     if (this.#cluster.invariants.violation === null) await this.#cluster.run(this.nowMs)
     await stopAll(this.#cluster)
     for (const process of processes) process.crash()

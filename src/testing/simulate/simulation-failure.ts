@@ -1,5 +1,5 @@
-// What a failed simulation gives the user: the full trace of a second run of the same seed, and the smallest failing data as a
-// call to paste. A run without a failure costs nothing extra.
+// Builds the error for a failed simulation: the full trace of a second run with the same seed, and the smallest failing
+// input as a call to paste. A passing run pays nothing for this.
 import type { Check } from '../checkers/checks.js'
 import { leaveOut } from '../base/leave-out.js'
 import { literalOf } from '../base/literal.js'
@@ -9,16 +9,17 @@ import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
 
-/** Maximum number of runs for shrinking the data. */
+/** Maximum number of runs spent on shrinking. */
 const MAX_SHRINK_RUNS = 100
 
 /**
- * Maximum number of events in all these runs: about a second. Test runners time out after five, even on a busy machine,
- * and then show nothing of the failure. When state machines differ, the message says it all, so fewer are enough.
+ * Maximum number of events across all shrinking runs: about a second. Test runners time out after five seconds, even on
+ * a busy machine, and then show nothing of the failure. For diverging state machines the message is already specific,
+ * so the limit is lower.
  */
 const MAX_SHRINK_EVENTS = { ofStates: 3_000, ofOthers: 15_000 }
 
-/** What went wrong in one run. */
+/** The violation found in one run. */
 export interface RunViolation {
   readonly violation: string
   readonly check: Check
@@ -40,7 +41,7 @@ interface FailedRun<SM extends AnyStateMachine, Query, Answer> {
   readonly run: (options: SimulationOptions<SM, Query, Answer>, writer: TraceWriter | null) => Promise<RunOutcome>
 }
 
-/** The complete failure of that run. */
+/** Reruns and shrinks a failed run, and returns its SimulationFailure. */
 export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   failed: FailedRun<SM, Query, Answer>,
 ): Promise<SimulationFailure> {
@@ -52,19 +53,22 @@ export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   const { violation, cause } = first
   const script = scriptOf(violation, seed, small)
   const failure = new SimulationFailure({ violation, cause, seed, trace: trace.text, script, isDecided })
-  // The first line of the stack, which Node shows with an uncaught error, is then the user's own.
+  // This makes the top stack frame, which Node shows for an uncaught error, point at the user's code.
   Error.captureStackTrace(failure, calledBy)
   return failure
 }
 
-/** A value from a clock or a random source differs each time, and the message already says where it came from. */
+/**
+ * Masks the numbers in a state divergence. Clock and random values differ on each run, and the message already names
+ * their source.
+ */
 function withoutValues({ violation, check }: RunViolation): string {
   return check === 'same-states' ? violation.replaceAll(/\d+/g, '0') : violation
 }
 
 /**
- * Finds the same failure with fewer faults and steps: removes large parts first, then one by one, until nothing more
- * can go.
+ * Reproduces the failure with fewer faults and steps: removes large chunks first, then single items, until nothing more
+ * can be removed.
  */
 async function shrink<SM extends AnyStateMachine, Query, Answer>({
   first,
@@ -95,7 +99,7 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
   return small
 }
 
-/** The data of the options as a call. The user adds the functions. */
+/** Formats the data options as a `simulate` call. The user supplies the function options. */
 function scriptOf<SM extends AnyStateMachine, Query, Answer>(
   violation: string,
   seed: bigint,

@@ -1,5 +1,5 @@
-// Checks the options of `simulate` and SimulatedCluster before anything runs. An invalid option is rejected by name, so
-// that it never looks like a failing state machine, or like a simulation without a violation.
+// Validates the options of `simulate` and SimulatedCluster before anything runs. An invalid option is rejected by name,
+// so that it is never mistaken for a failing state machine or a passing simulation.
 import type { NodeId } from '../../core/types.js'
 import { checkFaultPlan, checkTarget } from '../cluster/fault-checks.js'
 import {
@@ -57,7 +57,7 @@ export function checkClusterOptions(options: {
   checkShared(options)
 }
 
-/** The same function, but it throws RAFT_INVALID_OPTION unless it returns a new state machine each time. */
+/** Wraps the factory so that it throws RAFT_INVALID_OPTION unless it returns a new state machine each time. */
 export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): () => SM {
   const made = new WeakSet<object>()
   return () => {

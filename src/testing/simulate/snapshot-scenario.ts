@@ -1,6 +1,6 @@
-// Tests what a short run has no time for, on real nodes: one restarts from its snapshot, and one that was away gets a
-// snapshot from the leader. It uses a small separate cluster that applies the same commands, so the run itself, its
-// trace and its report stay as they are.
+// Tests the snapshot paths that a short run doesn't reach, on real nodes: one node restarts from its snapshot, and one
+// that was down receives a snapshot from the leader. It uses a small separate cluster that applies the same commands,
+// so the main run, its trace and its report are unaffected.
 import type { Codec } from '../../interfaces/codec.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { DEFAULTS } from '../../node/options/options.js'
@@ -14,23 +14,23 @@ import { Replica } from '../states/replica.js'
 /** Maximum number of commands proposed. */
 const MAX_COMMANDS = 100
 
-/** Longest time that one of its steps may take, in simulated ms. */
+/** Timeout of each step of the scenario, in simulated ms. */
 const STEP_MS = 30_000
 
 export interface Rehearsal extends Finding {
-  /** Nodes that restarted from their own snapshot. */
+  /** Number of nodes that restarted from their own snapshot. */
   readonly restarts: number
-  /** Nodes that got a snapshot from another one. */
+  /** Number of nodes that received a snapshot from another node. */
   readonly installs: number
 }
 
-/** Election timeouts after which a leader no longer waits for any node. */
+/** Number of election timeouts after which a leader stops retaining its log for an absent node. */
 const ABSENCE_TIMEOUTS = 1.5
 
 interface RehearsalOptions {
   readonly tried: TriedMachine
   readonly codec: Codec<unknown>
-  /** Of the nodes. */
+  /** The options of every node. */
   readonly options: ClusterShape['options']
   readonly random: SimulationRandom
 }
@@ -89,8 +89,8 @@ class RehearsedCluster {
   }
 
   /**
-   * Excludes faults found by the comparison. Snapshots that contain their own timestamp may differ without a faulty
-   * restore.
+   * Returns the result so far, ignoring `same-states` violations: snapshots that contain their own timestamp may differ
+   * even if `restore` is correct.
    */
   #ended(): Rehearsal {
     const { violation, violatedCheck } = this.#cluster.invariants
@@ -98,7 +98,7 @@ class RehearsedCluster {
     return { fault, doubts: [], restarts: 0, installs: 0 }
   }
 
-  /** The user's state machine without `beforePropose`: these commands went through it already. */
+  /** Creates the user's state machine without `beforePropose`, which these commands have already passed through. */
   #create(): AnyStateMachine {
     const replica = new Replica(this.#tried.create())
     const { stateMachine } = replica
@@ -119,7 +119,7 @@ class RehearsedCluster {
     return current === null ? null : (this.#replicas.get(current.stateMachine) ?? null)
   }
 
-  /** Null if it never began with a snapshot. */
+  /** Returns the node's replica if it was restored from a snapshot, otherwise null. */
   #restoredOf(node: Node): Replica | null {
     const replica = this.#replicaOf(node)
     return replica !== null && this.#restored.has(replica) ? replica : null

@@ -1,19 +1,18 @@
-// How one value differs from another, in the user's terms: the smallest part that differs, by its name in their
-// program.
+// Describes how two values differ, by naming the smallest differing part as it is written in the user's program.
 import { inspect } from 'node:util'
 import { isMap } from '../../values.js'
 import { isAlike, isNothing, partsOf } from './own-state.js'
 
-/** Longest text of a value. */
+/** Maximum length of a printed value. */
 const MAX_PRINTED = 120
 
-/** Deepest part that is named. */
+/** Maximum nesting depth of the named part. */
 const MAX_DEPTH = 3
 
-/** Puts two values into a sentence: `was 7 and is 0`. */
+/** Formats two values as a phrase, such as `was 7 and is 0`. */
 export type Contrast = (one: string, other: string) => string
 
-/** Null if they mean the same, or can't be compared. */
+/** Describes the difference, or returns null if the values are equivalent or can't be compared. */
 export function differenceOf(
   name: string,
   [one, other]: readonly [unknown, unknown],
@@ -32,7 +31,7 @@ export function differenceOf(
   return `\`${name}\` ${contrast(print(one), print(other))}`
 }
 
-/** A value in one line. */
+/** Formats a value on one line. */
 export function print(value: unknown): string {
   if (typeof value === 'object' && value !== null && isNothing(value)) return 'empty'
   const text = inspect(value, { breakLength: Number.POSITIVE_INFINITY, compact: true, depth: 3, maxArrayLength: 8 })

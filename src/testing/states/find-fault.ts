@@ -1,6 +1,6 @@
-// Applies a log once more, to state machines of its own, and does with them what happens to nodes: two apply the same,
-// one is restored from a snapshot midway, one is overtaken by a snapshot. A difference is reported by its name in the
-// user's program.
+// Reapplies a log to fresh state machines and puts them through the scenarios that nodes face: two apply the same
+// commands, one is restored from a snapshot midway, and a lagging one installs a snapshot. A difference is reported by
+// its name in the user's program.
 import { isDeepStrictEqual } from 'node:util'
 import { textOf } from '../../errors.js'
 import { isSet } from '../../values.js'
@@ -10,10 +10,10 @@ import { watchImpurity } from './impurity-watch.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { Forbidden, type LoggedCommand, Replica, Untried } from './replica.js'
 
-/** Most commands that are applied again. Any prefix of a log is itself a log. */
+/** Maximum number of commands to reapply. Any prefix of a log is itself a valid log. */
 const MAX_COMMANDS = 300
 
-/** How much later it is for the second of two state machines. */
+/** Clock offset of the second of two state machines. */
 const OTHER_CLOCK_MS = 100_000_000
 
 const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${other} on another`
@@ -24,18 +24,18 @@ const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restor
 const UNSEEN = ' (if that is no state, say what is by the option `digest`)'
 
 export interface TriedMachine {
-  /** A new one each time. */
+  /** Creates a new state machine on each call. */
   readonly create: () => AnyStateMachine
   readonly log: readonly LoggedCommand[]
-  /** What must be equal; null for the fields and the snapshots. */
+  /** Returns the value to compare; null to compare the fields and the snapshots. */
   readonly digest: ((stateMachine: AnyStateMachine) => unknown) | null
   /** @defaultValue true */
   readonly takesSnapshots?: boolean
-  /** What users ask the state, each with its name. */
+  /** The user's queries, keyed by name. */
   readonly questions?: ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown>
 }
 
-/** What is wrong, in one sentence, and what may be wrong. */
+/** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
 export interface Finding {
   readonly fault: string | null
   readonly doubts: readonly string[]
@@ -58,7 +58,10 @@ export async function findFault(tried: TriedMachine): Promise<Finding> {
   }
 }
 
-/** Why nodes may give another answer although they hold the same: later commands changed one that was given; null if none did. */
+/**
+ * Detects a result that later commands mutated, which makes results differ between nodes with equal states. Returns
+ * null if there is none.
+ */
 export async function findChangedAnswer({ create, log }: Pick<TriedMachine, 'create' | 'log'>): Promise<string | null> {
   const replica = new Replica(create())
   const given: { readonly answer: unknown; readonly text: string; readonly tell: (now: string) => string }[] = []
@@ -73,7 +76,7 @@ export async function findChangedAnswer({ create, log }: Pick<TriedMachine, 'cre
   return `${changed.tell(print(changed.answer))}: \`apply\` must return a copy of what it goes on changing`
 }
 
-/** How the second, which was restored, differs from the first; null if it doesn't. */
+/** Describes how the second, restored replica differs from the first, or returns null if they match. */
 export function compareStates(tried: TriedMachine, replicas: readonly [Replica, Replica]): Promise<string | null> {
   return new Trial(tried).stateThatDiffers(replicas, BEFORE_AND_AFTER)
 }
@@ -86,7 +89,7 @@ class Trial {
     this.#tried = tried
   }
 
-  /** Two nodes, the second with another clock. */
+  /** Applies the log to two state machines with different clocks, and compares them. */
   async compareTwins(): Promise<string | null> {
     const { log } = this.#tried
     const [one, other] = [this.#create(), this.#create()]
@@ -109,7 +112,7 @@ class Trial {
     return `\`apply\` reads ${sources}, so nodes that applied the same commands differ: ${difference}. Instead, ${advice}`
   }
 
-  /** A node that restarts, and one that gets a snapshot because it lags. */
+  /** Tests `restore` as on a restarting node, and as on a lagging node that installs a snapshot. */
   async compareRestored(): Promise<string | null> {
     const { log } = this.#tried
     const [quarter, middle] = [Math.floor(log.length / 4), Math.ceil(log.length / 2)]
@@ -123,7 +126,7 @@ class Trial {
     if (fault !== null) return fault
     return (
       (await this.#restore(this.#create(), original, 'after `restore`')) ??
-      // What a snapshot forgot may show only when the same comes again.
+      // State missing from a snapshot may show only when the same commands are applied again.
       (await this.#goOn(original, restarted, continued(log)))
     )
   }
@@ -157,7 +160,8 @@ class Trial {
       const values = [await digest(one.stateMachine), await digest(other.stateMachine)] as const
       return isDeepStrictEqual(...values) ? null : (differenceOf('digest', values, contrast) ?? 'the digests differ')
     }
-    // Fields that may be caches, with how they differ. A difference that shows elsewhere too isn't due to a cache.
+    // Differing fields that may be caches, with their differences. If the difference also shows elsewhere, a cache
+    // isn't the cause.
     const suspects = new Map<string, string>()
     const others = ownStateOf(other.stateMachine)
     for (const [name, value] of one.changed()) {
@@ -183,14 +187,15 @@ class Trial {
 
   async #snapshotThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const [first, again, second] = [await one.snapshot(), await laterSnapshot(one), await other.snapshot()]
-    // One that contains its own timestamp or number proves nothing, and neither does a different order.
+    // A snapshot that embeds its own timestamp or sequence number proves nothing, and neither does a different byte
+    // order.
     if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
     return `what \`snapshot\` gives ${contrast(printBytes(first), printBytes(second))}`
   }
 
   /**
-   * Whether a field that lost something holds more than a cache does. A cache gives one value for one question, or forgets the old one
-   * first; state is overwritten.
+   * Returns whether a field that lost data is real state rather than a cache. A cache keeps one value per key, or
+   * evicts the old value first, whereas state is overwritten.
    */
   async #isState(name: string): Promise<boolean> {
     const replica = this.#create()
@@ -208,16 +213,16 @@ class Trial {
   }
 }
 
-/** Without the values, so that many runs say it once. */
+/** Returns the warning for a field. It omits the values, so that it is emitted only once across many runs. */
 function doubtOf(name: string): string {
   const other = `after \`restore\` the field \`${name}\` doesn't hold what it held before`
   return `${other}: right for a cache, which fills again, and wrong for anything else. The option \`digest\` says what counts`
 }
 
-/** The answer of an `apply` that threw. */
+/** Stands in for the result of an `apply` that threw. */
 class Thrown extends Error {}
 
-/** An `apply` that throws ends the list with its error. */
+/** Applies the log and returns the results. If `apply` throws, its error is the last item. */
 async function answersOf(replica: Replica, log: readonly LoggedCommand[]): Promise<unknown[]> {
   const answers: unknown[] = []
   for (const command of log) {
@@ -240,7 +245,9 @@ function answerThatDiffers(
   return `the answer to ${print(log[at]?.decode())} ${contrast(print(answers[at]), print(others[at]))}`
 }
 
-/** Two caches give the same value for a question that both hold, whichever others each has forgotten. */
+/**
+ * Returns whether both values could be caches: they agree on every key that both hold, whichever keys each has evicted.
+ */
 function mayBeCaches(one: unknown, other: unknown): boolean {
   if (isNothing(other)) return true
   const [parts, others] = [partsOf(one), partsOf(other)]
@@ -251,7 +258,7 @@ function mayBeCaches(one: unknown, other: unknown): boolean {
   })
 }
 
-/** The same commands once more, after the others. */
+/** Returns the same commands again, positioned after the end of the log. */
 function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
   const { index = 0, timestamp = 0, term = 0 } = log.at(-1)?.context ?? {}
   return log.map(({ decode, context }, at) => {
@@ -263,7 +270,7 @@ function laterSnapshot(replica: Replica): Promise<Uint8Array> {
   return watchImpurity(new Set(), () => replica.snapshot(), OTHER_CLOCK_MS)
 }
 
-/** In any order. */
+/** Returns whether both arrays contain the same bytes, in any order. */
 function hasSameBytes(one: Uint8Array, other: Uint8Array): boolean {
   if (one.length !== other.length) return false
   const counts = new Int32Array(256)

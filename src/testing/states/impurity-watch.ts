@@ -1,7 +1,7 @@
-// Notices whether code reads a clock or draws random numbers, and can show it another time, as on another machine.
-// While it runs, the global sources are replaced by ones that do the same and report their use. Other code that runs
-// meanwhile, such as a test runner, is neither reported nor disturbed. A source that was saved in a variable earlier,
-// as in `const now = Date.now`, isn't noticed.
+// Detects whether code reads a clock or draws random numbers, and can skew its clocks to mimic another machine. While
+// it runs, the global sources are replaced by equivalent ones that report their use. Other concurrent code, such as a
+// test runner, is neither reported nor affected. A source that was saved in a variable earlier, as in
+// `const now = Date.now`, isn't detected.
 import { AsyncLocalStorage } from 'node:async_hooks'
 import * as nodeCrypto from 'node:crypto'
 import { syncBuiltinESMExports } from 'node:module'
@@ -12,7 +12,7 @@ interface Source {
   readonly owner: object
   readonly name: string
   readonly what: string
-  /** Whether it gives ms that a skew is added to. */
+  /** Whether the source returns a time in ms, to which the skew is added. */
   readonly givesMs?: boolean
 }
 
@@ -20,10 +20,10 @@ const WALL_CLOCK = 'the wall clock'
 const CLOCK = 'a clock'
 const CHANCE = 'random numbers'
 
-/** What `import { randomBytes } from 'node:crypto'` takes. */
+/** The random functions exported by `node:crypto`. */
 const CRYPTO_NAMES = ['randomBytes', 'randomInt', 'randomUUID', 'getRandomValues', 'randomFillSync'] as const
 
-/** Methods whose result depends on more than their arguments. */
+/** Returns the methods whose result depends on more than their arguments. */
 function sources(): readonly Source[] {
   const ofNode = (nodeCrypto as unknown as { default: object }).default
   return [
@@ -44,22 +44,22 @@ interface Reading {
   readonly skewMs: number
 }
 
-/** What the code that runs in it has read. */
+/** The sources read by the code in the current async context. */
 const readings = new AsyncLocalStorage<Reading>()
 
-/** Functions that restore the sources; empty while nothing is watched. */
+/** Functions that restore the original sources; empty while nothing is monitored. */
 let restorers: readonly (() => void)[] = []
 let watchCount = 0
 
 /**
- * Runs `body`, waits for its result, and adds the sources that it read to `found`, in words.
- * @param skewMs - how much later its clocks are than those of this machine
+ * Runs `body`, waits for its result, and adds a description of each source that it read to `found`.
+ * @param skewMs - how far the clocks that `body` sees are ahead of this machine's
  */
 export async function watchImpurity<T>(found: Set<string>, body: () => T | Promise<T>, skewMs = 0): Promise<T> {
   return whileWatched(async () => readings.run({ found, skewMs }, body))
 }
 
-/** Keeps the sources replaced until `body` ends. Many short looks within it cost little then. */
+/** Keeps the sources replaced until `body` settles, which makes many short checks inside it cheap. */
 export async function whileWatched<T>(body: () => Promise<T>): Promise<T> {
   if (watchCount++ === 0) {
     restorers = [replaceDate(), ...sources().map(replaceMethod)]
@@ -70,14 +70,14 @@ export async function whileWatched<T>(body: () => Promise<T>): Promise<T> {
   } finally {
     if (--watchCount === 0) {
       for (const restore of restorers.toReversed()) restore()
-      // While it is enabled, every promise of the process costs more.
+      // An enabled AsyncLocalStorage slows down every promise in the process.
       readings.disable()
       syncBuiltinESMExports()
     }
   }
 }
 
-/** Returns the skew. */
+/** Records the use of a source, and returns the skew. */
 function note(what: string): number {
   const reading = readings.getStore()
   reading?.found.add(what)
@@ -91,7 +91,7 @@ function replaceMethod({ owner, name, what, givesMs = false }: Source): () => vo
     const given = original.apply(this, args)
     return givesMs ? (given as number) + skewMs : given
   }
-  // process.hrtime has a method of its own.
+  // Copy the function's properties, such as process.hrtime.bigint.
   return replace(owner, name, Object.assign(watched, original))
 }
 
@@ -109,7 +109,7 @@ function replaceDate(): () => void {
   return replace(globalThis, 'Date', watched)
 }
 
-/** Does nothing to a frozen object. */
+/** Replaces a property and returns a function that restores it. A no-op on a frozen object. */
 function replace(owner: object, name: string, value: unknown): () => void {
   const before = Object.getOwnPropertyDescriptor(owner, name)
   const isDone = Reflect.defineProperty(owner, name, { configurable: true, writable: true, enumerable: false, value })

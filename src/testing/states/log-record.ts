@@ -1,4 +1,5 @@
-// Keeps each command that a simulated cluster applies, once, as bytes from before its `apply`, so that it can be applied again.
+// Records each command that a simulated cluster applies, once, encoded before `apply` runs, so that it can be
+// reapplied.
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { LoggedCommand } from './replica.js'
@@ -11,12 +12,12 @@ export class LogRecord<Command> {
     this.#codec = codec
   }
 
-  /** In the order of the log. */
+  /** The recorded commands, in log order. */
   get commands(): readonly LoggedCommand[] {
     return [...this.#commands].sort(([one], [other]) => one - other).map(([, command]) => command)
   }
 
-  /** The same state machine for a node, but what it applies is kept. */
+  /** Wraps a node's state machine to record the commands that it applies. */
   watch(machine: StateMachine<unknown, unknown>): StateMachine<unknown, unknown> {
     const { version, digest, beforePropose } = machine
     return {

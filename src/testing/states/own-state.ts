@@ -1,28 +1,28 @@
-// What a state machine holds, as far as it can be compared from outside: its own fields, including #private ones, and
-// the plain data in them. The text of a value is the same for values that mean the same: the order of maps, sets and
-// lists doesn't count, because a snapshot may sort them, and missing, null and empty are treated alike. Class instances
-// aren't compared: a tree or a heap that was restored may have a different shape.
+// Extracts the comparable state of a state machine: its own fields, including #private ones, and the plain data in
+// them. Equivalent values get the same canonical text: the order of maps, sets and arrays is ignored, because a
+// snapshot may sort them, and missing, null and empty are treated alike. Class instances aren't compared, because a
+// restored tree or heap may have a different shape.
 import { isBytes, isDate, isMap, isPlainObject, isSet } from '../../values.js'
 import { privateFieldsOf } from './private-fields.js'
 
-/** Maximum number of values of a field that are looked at. */
+/** Maximum number of values inspected per field. */
 const MAX_VALUES = 50_000
 
 /** The text for a missing or empty value. */
 const NOTHING = 'nothing'
 
-/** Text of what can't be compared: it has an instance of a class in it, or too many values. */
+/** The text for a value that can't be compared, because it contains a class instance or too many values. */
 const UNKNOWN = 'unknown'
 
-/** Names of what a correct state machine may lose: it is refilled, or only counts what this process did. */
+/** Field names that a correct state machine may lose on restore: caches that refill, and per-process counters. */
 const NOT_STATE = /cache|memo|metric|statistic|stats|logger/i
 
 const CONTEXT_NAMES = ['index', 'term', 'timestamp', 'version']
 
-/** Classes without private fields, by their prototypes. */
+/** Prototypes of the classes known to have no private fields. */
 const OPEN_CLASSES = new WeakSet<object>()
 
-/** The fields by name, without functions. */
+/** Returns the state machine's fields by name, excluding functions. */
 export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
   const fields = [...fieldsOf(machine), ...hiddenFieldsOf(machine)]
   return new Map(
@@ -30,14 +30,17 @@ export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
   )
 }
 
-/** Whether it is the context of an `apply`: a restored state machine learns its place in the log in another way. */
+/**
+ * Returns whether the value is an apply context. It isn't state, because a restored state machine learns its log
+ * position by other means.
+ */
 function isPlace(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   const names = Object.keys(value)
   return names.includes('index') && names.every((name) => CONTEXT_NAMES.includes(name))
 }
 
-/** The parts of a map or an object by their names; null for anything else. */
+/** Returns the entries of a map or plain object, or null for any other value. */
 export function partsOf(value: unknown): ReadonlyMap<unknown, unknown> | null {
   if (isMap(value)) return value
   const isRecord = typeof value === 'object' && value !== null && isPlainObject(value)
@@ -48,7 +51,7 @@ export function isNothing(value: unknown): boolean {
   return textOfState(value) === NOTHING
 }
 
-/** Whether they mean the same, as far as one can tell. */
+/** Returns whether two values are equivalent, as far as they can be compared. */
 export function isAlike(one: unknown, other: unknown): boolean {
   const texts = [textOfState(one), textOfState(other)]
   return texts[0] === texts[1] || (texts.includes(UNKNOWN) && !texts.includes(NOTHING))
@@ -99,7 +102,7 @@ class StateText {
   }
 }
 
-/** Own fields that hold a value, without asking accessors. */
+/** Returns the own enumerable fields, without invoking getters. */
 function fieldsOf(value: object): readonly (readonly [string, unknown])[] {
   const descriptors = Object.entries(Object.getOwnPropertyDescriptors(value))
   return descriptors.flatMap(([name, { enumerable, value: held }]) =>

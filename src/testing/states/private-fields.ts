@@ -1,11 +1,10 @@
-// Reads the #private fields of an object through Node's inspector, which sees what the language hides. Without an
-// inspector there are none to see, and those of Bun and Deno don't show them. Nothing is opened: the session is
-// internal to this process.
+// Reads the #private fields of an object through Node's inspector. Finds none if there is no inspector, or on Bun and
+// Deno, whose inspectors don't expose them. No port is opened: the session is internal to this process.
 import type { Session } from 'node:inspector'
 
 type Inspector = typeof import('node:inspector') & { [BAG]?: Bag }
 
-/** What is passed to the context that the inspector looks from. In Jest that isn't the one of this file. */
+/** Passes values to and from the inspector's evaluation context, which under Jest differs from this file's context. */
 interface Bag {
   readonly object: object
   values: readonly unknown[]
@@ -22,11 +21,11 @@ interface RemoteValue {
 
 interface PrivateProperty {
   readonly name: string
-  /** Missing for accessors. */
+  /** The field's value; absent for accessors. */
   readonly value?: RemoteValue
 }
 
-/** Name and value of each, including those of base classes. */
+/** Returns the name and value of each private field, including those of base classes. */
 export function privateFieldsOf(object: object): readonly (readonly [name: string, value: unknown])[] {
   const inspector = (process as Partial<typeof process>).getBuiltinModule?.('node:inspector') as Inspector | undefined
   if (inspector === undefined) return []
@@ -48,7 +47,7 @@ export function privateFieldsOf(object: object): readonly (readonly [name: strin
     post(session, 'Runtime.callFunctionOn', { objectId, functionDeclaration, arguments: fields.map(argumentOf) })
     return fields.map(({ name }, at) => [name, bag.values[at]])
   } catch {
-    // A build of Node without an inspector, or a context that it can't look from.
+    // Node was built without an inspector, or the inspector can't evaluate in this context.
     return []
   } finally {
     delete inspector[BAG]
@@ -63,8 +62,9 @@ function argumentOf({ value }: PrivateProperty): RemoteValue {
 }
 
 /**
- * A session within one thread answers at once; Deno's doesn't, and its answer is no use any more. @throws Error without
- * an answer
+ * Posts a request and returns its result. A same-thread session replies synchronously; Deno's replies too late to be of
+ * use.
+ * @throws Error if there is no synchronous reply
  */
 function post(session: Session, method: string, parameters: object): unknown {
   const answers: { readonly error: Error | null; readonly result: unknown }[] = []

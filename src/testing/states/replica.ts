@@ -1,4 +1,5 @@
-// One instance of the user's state machine, driven as a node drives it, but without a node: for a log that is known.
+// One instance of the user's state machine, driven from a known log in the way a node would drive it, but without a
+// node.
 import type { ApplyContext, SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { textOf } from '../../errors.js'
@@ -7,15 +8,15 @@ import { ownStateOf, textOfState } from './own-state.js'
 
 /** A command of the log. */
 export interface LoggedCommand {
-  /** A new copy each time, as decoded from the log. */
+  /** Returns a freshly decoded copy of the command on each call. */
   readonly decode: () => unknown
   readonly context: ApplyContext
 }
 
-/** Something can't be tested. The message says what, and why. */
+/** Thrown when a check can't be run. The message says which one, and why. */
 export class Untried extends Error {}
 
-/** The state machine did what no state machine may do. The message says it. */
+/** Thrown when the state machine violates its contract. The message says how. */
 export class Forbidden extends Error {}
 
 export class Replica {
@@ -32,7 +33,7 @@ export class Replica {
     return await this.applyIn(context, decode())
   }
 
-  /** Returns what the state machine does, a promise or not. */
+  /** Applies a command and returns the state machine's result as is, whether or not it is a promise. */
   applyIn(context: ApplyContext, command: unknown): unknown {
     this.#last = context
     return this.stateMachine.apply(command, context)
@@ -45,8 +46,8 @@ export class Replica {
   }
 
   /**
-   * The fields that `apply` has changed, by name. Others, such as what `restore` notes for itself, aren't state, and
-   * neither is the log position: the next `apply` supplies it again.
+   * Returns the fields that `apply` has changed, by name. Other fields, such as bookkeeping set by `restore`, aren't
+   * state. Neither is the log position, which the next `apply` supplies again.
    */
   changed(): ReadonlyMap<string, unknown> {
     const isChanged = ([name, value]: readonly [string, unknown]): boolean =>
@@ -56,7 +57,7 @@ export class Replica {
     return new Map([...ownStateOf(this.stateMachine)].filter(isChanged))
   }
 
-  /** @throws Untried, Forbidden */
+  /** Takes a snapshot and returns its bytes. Throws if `snapshot` fails or yields anything other than bytes. */
   async snapshot(): Promise<Uint8Array> {
     const { index, term, version } = this.#last
     const { signal } = new AbortController()
@@ -75,9 +76,9 @@ export class Replica {
   }
 
   /**
-   * Returns why it failed, or null.
-   * @param chunkBytes - how the bytes arrive: stores and transports split them differently
-   * @throws Untried: it refuses to begin, so it isn't implemented yet
+   * Restores the state machine from `bytes`. Returns the reason for a failure, or null. Throws if `restore` fails
+   * before it reads anything, which suggests that it isn't implemented yet.
+   * @param chunkBytes - chunk size, which varies between stores and transports
    */
   async restore(bytes: Uint8Array, of: Replica, chunkBytes: number): Promise<string | null> {
     const { index, term, timestamp, version = 1 } = (this.#last = of.#last)

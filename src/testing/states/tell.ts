@@ -1,8 +1,8 @@
-// Reports what a test could not check or determine where the user will see it: a passing test has no other output.
+// Emits process warnings about what a test could not check or determine, because a passing test has no other output.
 
 const TOLD = new Set<string>()
 
-/** Reports each sentence once, where the user will see it. */
+/** Emits each distinct message once, as a process warning. */
 export function tell(doubts: readonly string[]): void {
   for (const doubt of doubts) {
     if (TOLD.has(doubt)) continue

@@ -1,5 +1,5 @@
-// The framework of the published conformance suites: named cases, run by any test runner or all at once, and a few
-// assertions, so that a suite needs no test library. It doesn't know what is tested.
+// The framework of the published conformance suites: named cases that run under any test runner or standalone, plus a
+// few assertions, so that a suite needs no test library. It is independent of what is tested.
 import { checkFunction } from '../../option-checks.js'
 import { isRaftError, type RaftErrorCode, textOf } from '../../errors.js'
 import { isBytes } from '../../values.js'
@@ -9,16 +9,16 @@ export type Run = (name: string, body: () => Promise<void>) => unknown
 
 /** How a suite creates, restarts and removes the stores that it tests. One factory object serves one case. */
 export interface StoreFactory<S> {
-  /** A new, empty store. The suite opens it where the interface has an `open`. */
+  /** Creates a new, empty store. The suite calls `open` if the interface has one. */
   create(): Promise<S>
   /**
-   * The store with the data that the previous one left, as after a restart: a new object on the same storage, or the
-   * same object again. The suite has closed the last one, or called `crash`.
+   * Returns a store with the data that the previous one left, as after a restart: either a new object on the same
+   * storage, or the same object again. The suite has already closed the previous store, or called `crash`.
    */
   reopen(): Promise<S>
   /**
-   * Abandons the current store without closing it, as a power cut would, and drops what was not durable. The suite
-   * doesn't touch that store any more. Without it, only orderly restarts are tested.
+   * Abandons the current store without closing it, as a power loss would, and drops any data that was not durable. The
+   * suite never touches that store again. If omitted, only clean restarts are tested.
    */
   crash?(): Promise<void>
   /** Removes everything after the case, even if it failed. */
@@ -31,15 +31,18 @@ export interface ConformanceCase<Subject> {
   readonly body: (subject: Subject) => Promise<void>
 }
 
-/** Called before any case, so that a wrong call doesn't look like a broken contract. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates a suite's arguments first, so that a wrong call isn't mistaken for a contract violation. @throws RaftError
+ * RAFT_INVALID_OPTION
+ */
 export function checkSuite(factory: unknown, run: unknown): void {
   checkFunction('factory', factory, 'a function that makes what is tested')
   if (run !== undefined) checkFunction('run', run, 'test of vitest or node:test, or nothing')
 }
 
 /**
- * Runs each case with its own subject. With `run` it registers them there; without, it runs them in turn up to the
- * first failure.
+ * Runs each case with its own subject. If `run` is given, the cases are registered with it; otherwise they run
+ * sequentially until the first failure.
  */
 export async function runCases<Subject>(options: {
   readonly title: string
@@ -107,7 +110,7 @@ function print(value: unknown): string {
   return text.length <= MAX_PRINTED ? text : `${text.slice(0, MAX_PRINTED)}… (${text.length} characters, ${hash(text)})`
 }
 
-/** The same text for equal values, whatever the order of their keys. */
+/** Returns the same text for equal values, regardless of key order. */
 function canonical(value: unknown): string {
   if (isBytes(value)) return `bytes(${Array.from(value, (byte) => byte.toString(16).padStart(2, '0')).join('')})`
   if (Array.isArray(value)) return `[${value.map(canonical).join(', ')}]`

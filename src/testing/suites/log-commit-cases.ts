@@ -1,4 +1,4 @@
-// The rules of `noteCommitted`, which a LogStore may omit, in which case these tests pass. Sources:
+// Conformance cases for `noteCommitted`. The method is optional, and the cases pass if a LogStore omits it. Sources:
 // interfaces/log-store.ts, hazard H102.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
@@ -6,7 +6,7 @@ import { commands, type LogFixture } from './log-fixture.js'
 
 type Note = (position: LogPosition) => Promise<void>
 
-/** A case that begins with the entries 1..5 of term 2. */
+/** Creates a case that starts with entries 1..5 of term 2. */
 function noting(name: string, body: (bench: LogFixture, note: Note) => Promise<void>): ConformanceCase<LogFixture> {
   return {
     name: `noteCommitted, if there is one: ${name}`,

@@ -1,5 +1,5 @@
-// Tools for the cases of the log store suite: a store under test that can be restarted or crashed, and entries to fill it.
-// Closes every store that it opened.
+// Helpers for the log store suite: a store under test that can be restarted or crashed, and entry factories. The
+// fixture closes every store that it opened.
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import { expectEqual, type StoreFactory } from './conformance.js'
@@ -13,7 +13,7 @@ export class LogFixture {
     this.#factory = factory
   }
 
-  /** The store that is open now. */
+  /** The currently open store. */
   get store(): LogStore {
     if (this.#store === null) throw new Error('the case has no open store: call open() or restart() first')
     return this.#store
@@ -34,14 +34,14 @@ export class LogFixture {
     return await this.#reopen()
   }
 
-  /** A power cut if the factory has one, else a restart. */
+  /** Simulates a power loss if the factory supports it, and otherwise restarts the store. */
   async crash(): Promise<RestoredLog> {
     if (this.#factory.crash === undefined) return await this.restart()
     await this.#factory.crash()
     return await this.#reopen()
   }
 
-  /** Checks the whole log by `read`, and that there is nothing before or after it. */
+  /** Checks the whole log through `read`, and that no entries exist before or after it. */
   async expectLog(expected: readonly LogEntry[], what: string): Promise<void> {
     const first = expected[0]?.index ?? 1
     const last = first + expected.length - 1
@@ -70,19 +70,19 @@ export class LogFixture {
 /** For `maxBytes`: no limit. */
 export const ALL: number = Number.MAX_SAFE_INTEGER
 
-/** A command whose bytes encode its index and term. */
+/** Returns a command entry whose bytes derive from its index and term. */
 export function command(index: LogIndex, term: Term, sizeBytes: number = 12): LogEntry {
   const data = new Uint8Array(sizeBytes)
   for (let at = 0; at < sizeBytes; at++) data[at] = (index * 31 + term * 7 + at) % 256
   return { index, term, type: 'command', timestamp: 1_700_000_000_000 + index, data }
 }
 
-/** Commands `first..last` of one term. */
+/** Returns the command entries `first..last` of one term. */
 export function commands(first: LogIndex, last: LogIndex, term: Term, sizeBytes: number = 12): readonly LogEntry[] {
   return Array.from({ length: last - first + 1 }, (_, i) => command(first + i, term, sizeBytes))
 }
 
-/** A configuration entry, with every field that the contract names. */
+/** Returns a configuration entry with every field that the contract requires. */
 export function configurationEntry(index: LogIndex, term: Term): LogEntry {
   return { ...command(index, term, 40), type: 'configuration' as LogEntry['type'] }
 }

@@ -1,9 +1,10 @@
-// The simplest log: an array that follows the contract of LogStore. The random case of the log store suite compares a
-// store with it. It is written from the contract, not from a store, and to be correct rather than fast.
+// A reference implementation of the LogStore contract, backed by an array. The random case of the log store suite
+// compares a store with it. It is written from the contract rather than from a store, and favours correctness over
+// speed.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import type { LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 
-/** What a LogStore must hold after the same calls. */
+/** The expected contents of a LogStore after the same calls. */
 export class LogModel {
   hardState: HardState = { currentTerm: 0, votedFor: null }
   identity: StoreIdentity | null = null

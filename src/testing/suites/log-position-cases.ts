@@ -1,9 +1,9 @@
-// The rules of LogStore about where a log begins, ends and changes its term: truncation, compaction, reset, and the
-// edges of number encodings. Sources: interfaces/log-store.ts, hazards H83, H84, H102.
+// Conformance cases for the bounds and term runs of a LogStore: truncation, compaction, reset, and the boundaries of
+// number encodings. Sources: interfaces/log-store.ts, hazards H83, H84, H102.
 import { type ConformanceCase, expectEqual } from './conformance.js'
 import { ALL, command, commands, configurationEntry, type LogFixture } from './log-fixture.js'
 
-/** Where encodings change their width or lose precision (H83, H102). */
+/** Values at which number encodings change width or lose precision (H83, H102). */
 const EDGES: readonly number[] = [255, 256, 65_535, 2 ** 31 - 1, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 48, 2 ** 52]
 
 type Case = ConformanceCase<LogFixture>

@@ -1,4 +1,4 @@
-// The rules of LogStore, one case each, in the words of its contract. A case's messages say what it expected of the
+// Conformance cases for LogStore, one per rule of its contract. Each failure message states what was expected of the
 // store. Sources: interfaces/log-store.ts, hazards H48, H78 to H90, H96, H102.
 import type { LogEntry } from '../../core/types.js'
 import type { StoreIdentity } from '../../interfaces/log-store.js'

@@ -11,7 +11,7 @@ import { SimulationRandom } from '../base/prng.js'
 const STEPS = 150
 const MAX_SEED = 2 ** 32 - 1
 
-/** One sequence. @param seed - @defaultValue random */
+/** Creates the case for one random sequence. @param seed - @defaultValue random */
 export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogFixture> {
   return {
     name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes equals the model',
