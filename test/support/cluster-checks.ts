@@ -1,10 +1,11 @@
-// What must hold across nodes, whatever happens to the network, the disks and the processes (figure 3, and the promises
-// of messages). Fed by the harness with each step; throws with the rule's name at the first step that breaks one.
+// Checks cluster-wide safety invariants that must hold under any network, disk or process fault: figure 3, and the
+// durability that each message implies. The harness calls it on every step, and it throws with the invariant's name at
+// the first violation.
 import type { LogEntry, Message, NodeId, Output, Quorum, Term } from 'helios-raft/core'
 import { freshness, hasQuorum, quorumOf } from 'helios-raft/core'
 import { type SimulatedNode, text } from './core-node.js'
 
-/** A rule of figure 3, or a promise of a message, was broken. */
+/** A violation of a figure 3 property, or of the durability that a message implies. */
 export class SafetyViolation extends Error {
   override readonly name = 'SafetyViolation'
 }
@@ -12,9 +13,12 @@ export class SafetyViolation extends Error {
 export class ClusterChecks {
   readonly #leaders = new Map<Term, NodeId>()
   readonly #votes = new Map<string, NodeId>()
-  /** By "index:term": what stands there and before it. By induction over it, logs match. */
+  /**
+   * Each entry's data and preceding term, keyed by "index:term". If these agree everywhere, Log Matching follows by
+   * induction.
+   */
   readonly #entries = new Map<string, { readonly previousTerm: Term; readonly data: string }>()
-  /** By index: term of the committed entry and when it was first known to be committed. */
+  /** Term of each committed entry and the time it was first known to be committed, keyed by index. */
   readonly committed = new Map<number, { readonly term: Term; readonly at: number }>()
   committedIndex = 0
   readonly #nodes: ReadonlyMap<NodeId, SimulatedNode>
@@ -25,14 +29,14 @@ export class ClusterChecks {
     this.#now = now
   }
 
-  /** After an Output was taken over, before its messages leave. */
+  /** Called after the node has accepted an Output, before its messages are sent. */
   onOutput(node: SimulatedNode, output: Output): void {
     for (const entry of output.append?.entries ?? []) this.#checkEntry(node, entry)
     if (output.roles.some((change) => change.role === 'leader')) this.#checkLeader(node)
     if (output.commitIndex !== undefined) this.#checkCommit(node, output.commitIndex, quorumBefore(node, output))
   }
 
-  /** When a message leaves: its promise must already be on the disk. */
+  /** Called when a message is sent. Checks that the state it vouches for is already durable. */
   onSend(node: SimulatedNode, to: NodeId, message: Message): void {
     if (message.type === 'preVote' || message.type === 'preVoteResponse') return
     const { hardState, log, baseIndex } = node.durable
@@ -53,7 +57,7 @@ export class ClusterChecks {
     }
   }
 
-  /** A linearizable read may not miss what was committed before it was asked. */
+  /** Checks that a linearizable read sees everything committed before the read was requested. */
   checkRead(node: SimulatedNode, readIndex: number, committedAtAsking: number): void {
     demand(
       readIndex >= committedAtAsking,
@@ -61,7 +65,10 @@ export class ClusterChecks {
     )
   }
 
-  /** A node that says how old its state is must not miss anything older. Only for clocks of one rate. */
+  /**
+   * Checks that no node is missing a commit older than the staleness it reports. Valid only if all clocks run at the
+   * same rate.
+   */
   checkFreshness(): void {
     for (const node of this.#nodes.values()) {
       if (!node.isUp) continue
@@ -72,7 +79,7 @@ export class ClusterChecks {
     }
   }
 
-  /** Every entry that was ever committed is in the logs of a quorum, in memory or on disk. */
+  /** Checks that every entry ever committed is still durable on a quorum, in a log or a snapshot. */
   checkNothingLost(): void {
     const up = [...this.#nodes.values()].filter((node) => node.isUp)
     const [newest] = up.sort((one, other) => other.state.commitIndex - one.state.commitIndex)
@@ -99,7 +106,7 @@ export class ClusterChecks {
     demand(earlier === undefined, `election safety: ${earlier} and ${node.id} lead term ${currentTerm}`)
     this.#leaders.set(currentTerm, node.id)
     for (const [index, { term }] of this.committed) {
-      // What it compacted was compared when it was committed there.
+      // Compacted entries were already checked when this node committed them.
       if (index <= node.durable.baseIndex) continue
       demand(node.entry(index)?.term === term, `leader completeness: ${node.id} leads without ${index}:${term}`)
     }
@@ -136,7 +143,7 @@ export class ClusterChecks {
   }
 }
 
-/** In its log, or in a snapshot. */
+/** Returns whether the entry is in the node's durable log or covered by its snapshot. */
 function holdsDurably(node: SimulatedNode, index: number, term: Term): boolean {
   return index <= node.durable.baseIndex || durableEntry(node, index)?.term === term
 }
@@ -145,7 +152,10 @@ function durableEntry(node: SimulatedNode, index: number): LogEntry | undefined 
   return node.durable.log[index - node.durable.baseIndex - 1]
 }
 
-/** What was in force when the commit was counted: a configuration that the same Output appends came behind it. */
+/**
+ * Returns the quorum in effect when the commit was decided. A configuration appended by the same Output takes effect
+ * afterwards.
+ */
 function quorumBefore(node: SimulatedNode, { append }: Output): Quorum {
   const first = append?.entries[0]?.index ?? Number.POSITIVE_INFINITY
   const held = node.state.log.configurations.findLast(({ index }) => index < first)

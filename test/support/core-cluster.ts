@@ -1,5 +1,6 @@
-// Several cores, a network of queued messages and a clock, all under the hand of a test: nothing is delivered, dropped,
-// duplicated, persisted or lost unless the test says so. The rules of cluster-checks hold after each step.
+// A test-controlled cluster of cores, with a message queue as its network and a manual clock. Nothing is delivered,
+// dropped, duplicated, persisted or lost unless the test asks for it. The invariants in cluster-checks are checked
+// after each step.
 import {
   bootstrapConfiguration,
   type Configuration,
@@ -21,12 +22,12 @@ export interface Packet {
 interface ClusterOptions extends Partial<Omit<NodeOptions, 'id' | 'configuration'>> {
   readonly voters?: readonly NodeId[]
   readonly learners?: readonly NodeId[]
-  /** Without a configuration: they wait to be added. */
+  /** Nodes that start without a configuration and wait to be added. */
   readonly joiners?: readonly NodeId[]
   readonly disks?: Readonly<Record<NodeId, Durable>>
-  /** Clock of each node at its first start, for tests that clocks are not compared across nodes. */
+  /** Initial clock value of each node, for testing that clocks are never compared across nodes. */
   readonly clocks?: Readonly<Record<NodeId, number>>
-  /** Off for tests that move the clocks of nodes apart. */
+  /** Set to false in tests that make the nodes' clocks diverge. */
   readonly checkFreshness?: boolean
 }
 
@@ -35,18 +36,18 @@ export type Match = (packet: Packet) => boolean
 export class CoreCluster {
   readonly nodes: ReadonlyMap<NodeId, SimulatedNode>
   readonly checks: ClusterChecks
-  /** Messages on their way, oldest first. */
+  /** Messages in flight, oldest first. */
   network: Packet[] = []
-  /** Time since the beginning; the clocks of the nodes run at its rate unless a test ticks one alone. */
+  /** Elapsed time since the test started. Node clocks advance with it, unless a test ticks a single node. */
   now = 0
-  /** Called with each packet before its receiver steps. */
+  /** Called with each packet before the receiver processes it. */
   onDeliver: ((packet: Packet) => void) | null = null
-  /** Called with each event, after its node stepped it and before its Output is carried out. */
+  /** Called with each event after the node has stepped it, before the resulting Output is processed. */
   onStep: ((node: SimulatedNode, event: CoreEvent) => void) | null = null
-  /** Called with each Output before it is carried out. */
+  /** Called with each Output before it is processed. */
   onOutput: ((node: SimulatedNode, output: Output) => void) | null = null
   readonly #cuts = new Set<string>()
-  /** By node, boot and id of a read: what was committed anywhere when it was asked. */
+  /** Cluster-wide commit index at the time each read was requested, keyed by node, boot and read id. */
   readonly #asked = new Map<string, number>()
   readonly #checksFreshness: boolean
 
@@ -88,13 +89,13 @@ export class CoreCluster {
     return [...this.nodes.values()].filter((node) => node.isUp)
   }
 
-  /** The leader of the highest term. */
+  /** The leader with the highest term, or null if there is none. */
   get leader(): SimulatedNode | null {
     const leaders = this.up.filter((node) => node.state.role === 'leader')
     return leaders.sort((a, b) => b.state.currentTerm - a.state.currentTerm)[0] ?? null
   }
 
-  /** Ticks one node, its clock alone, until it campaigns. */
+  /** Advances only this node's clock until it starts an election. */
   campaign(id: NodeId): void {
     const node = this.node(id)
     const term = node.state.currentTerm
@@ -104,7 +105,7 @@ export class CoreCluster {
     }
   }
 
-  /** Campaigns and delivers until it leads and everybody knows. */
+  /** Starts an election on the node and delivers all messages, so that it becomes leader and its peers learn of it. */
   elect(id: NodeId): SimulatedNode {
     this.campaign(id)
     this.settle()
@@ -115,13 +116,14 @@ export class CoreCluster {
 
   read(id: NodeId, byLease = false): number {
     const node = this.node(id)
-    // The answer may come within the step, so what is committed now is noted for the id that the node will take next.
+    // The read may complete within the same step, so record the commit index first, under the id that the node will
+    // assign next.
     const committed = this.checks.committedIndex
     this.#asked.set(`${id} ${node.boot} ${node.nextId}`, committed)
     return node.read(byLease)
   }
 
-  /** Delivers one packet, wherever it stands in the queue. */
+  /** Delivers one packet, regardless of its position in the queue. */
   deliverPacket(packet: Packet): void {
     this.network.splice(this.network.indexOf(packet), 1)
     const node = this.node(packet.to)
@@ -131,14 +133,14 @@ export class CoreCluster {
     this.check()
   }
 
-  /** Delivers what is queued now and matches, oldest first; returns how many there were. */
+  /** Delivers the currently queued packets that match, oldest first, and returns their count. */
   deliver(match: Match = () => true): number {
     const packets = this.network.filter(match)
     for (const packet of packets) this.deliverPacket(packet)
     return packets.length
   }
 
-  /** Delivers until nothing that matches is left. */
+  /** Delivers packets until no matching ones remain. */
   settle(match: Match = () => true): void {
     for (let round = 0; this.deliver(match) > 0; round++) {
       if (round > 10_000) throw new Error('messages beget messages for ever')
@@ -155,7 +157,7 @@ export class CoreCluster {
     this.network.push(packet)
   }
 
-  /** One way, until healed. */
+  /** Cuts the link in one direction until `heal` is called. */
   cut(from: NodeId, to: NodeId): void {
     this.#cuts.add(`${from} ${to}`)
     this.drop((packet) => packet.from === from && packet.to === to)
@@ -180,7 +182,9 @@ export class CoreCluster {
     this.check()
   }
 
-  /** Lets time pass for everybody and ticks whoever is due; delivers everything when `delivers`. */
+  /**
+   * Advances all clocks and ticks each node whose deadline is reached. Also delivers all messages if `delivers` is set.
+   */
   advance(ms: number, delivers = false): void {
     const until = this.now + ms
     for (;;) {
@@ -197,12 +201,12 @@ export class CoreCluster {
     if (delivers) this.settle()
   }
 
-  /** Time passes, delivering everything. */
+  /** Advances time and delivers all messages. */
   run(ms: number): void {
     this.advance(ms, true)
   }
 
-  /** Time passes and nobody notices. */
+  /** Advances all clocks without ticking any node. */
   pass(ms: number): void {
     this.now += ms
     for (const node of this.nodes.values()) node.clock += ms
@@ -226,7 +230,7 @@ export function configurationOf(voters: readonly NodeId[], learners: readonly No
   ])
 }
 
-/** A disk whose log holds an entry for each of `terms`; its hard state is of the last one unless given. */
+/** Returns a disk with one log entry for each of `terms`. `currentTerm` defaults to the last entry's term. */
 export function diskOf(terms: readonly Term[], currentTerm?: Term, votedFor: NodeId | null = null): Durable {
   const log = terms.map((term, at) => {
     const data = new TextEncoder().encode(`${at + 1}:${term}`)
@@ -235,7 +239,7 @@ export function diskOf(terms: readonly Term[], currentTerm?: Term, votedFor: Nod
   return { ...EMPTY_DISK, hardState: { currentTerm: currentTerm ?? terms.at(-1) ?? 0, votedFor }, log }
 }
 
-/** Packets of one type, or of one link. */
+/** Packet matchers, by message type or by link. */
 export const ofType =
   (...types: readonly Message['type'][]): Match =>
   ({ message }) =>

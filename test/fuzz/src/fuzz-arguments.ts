@@ -1,16 +1,16 @@
-// The command line of `npm run fuzz`.
+// Parses the command line of `npm run fuzz`.
 import { parseCount, parseOptions, parseSeed, UsageError } from '../../tools/dist/base/command-line.js'
 import { targetsWith } from './target-lists.js'
 
 export interface FuzzArguments {
-  /** Names of those that were asked for; of all, if none was. */
+  /** Names of the requested targets, or of all targets if none was requested. */
   readonly targets: readonly string[]
   readonly lists: readonly string[]
-  /** Null: a new one for each run. */
+  /** Seed of the first input, or null to pick a random one for each run. */
   readonly firstSeed: bigint | null
-  /** Of each target. */
+  /** Maximum number of inputs per target. */
   readonly inputs: number
-  /** Of the whole run. */
+  /** Time limit for the whole run. */
   readonly forMs: number
   readonly wantsHelp: boolean
 }
@@ -25,7 +25,7 @@ export const FUZZ_USAGE: string = `usage: npm run fuzz -- [--minutes M] [--targe
 const MAX_MINUTES = 24 * 60
 const MAX_INPUTS = 1_000_000_000
 
-/** @throws UsageError that names the argument and the value */
+/** @throws UsageError naming the invalid argument and its value */
 export async function parseFuzzArguments(argv: readonly string[]): Promise<FuzzArguments> {
   const text = { type: 'string' } as const
   const {

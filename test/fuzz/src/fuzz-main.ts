@@ -1,12 +1,13 @@
-// `npm run fuzz`: gives each parser of the project mutated inputs, tells faults with the command that repeats them, and ends with one
-// line of key=value on stdout. Exit code 0 without a fault, 1 with one, 2 for a wrong command line.
+// `npm run fuzz`: feeds mutated inputs to every parser in the project, prints each failure with a command that
+// reproduces it, and ends with one key=value summary line on stdout. Exits with 0 on success, 1 on a failure, and 2 on
+// a usage error.
 import { randomBytes } from 'node:crypto'
 import { UsageError } from '../../tools/dist/base/command-line.js'
 import { FUZZ_USAGE, parseFuzzArguments } from './fuzz-arguments.js'
 import { fuzzOnThread } from './fuzz-thread.js'
 import type { FoundFault, FuzzResult } from './harness/fuzz-target.js'
 
-/** Longer inputs are only made again by their seed. */
+/** Longer inputs are not printed; reproduce them from their seed. */
 const MOST_PRINTED_BYTES = 512
 
 async function main(argv: readonly string[]): Promise<number> {

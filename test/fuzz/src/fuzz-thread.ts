@@ -1,13 +1,15 @@
-// Runs one target on a thread of its own, which can be stopped when an input never ends, and whose heap is limited.
+// Runs one fuzz target on a worker thread with a limited heap, so that it can be terminated if an input hangs.
 import { Worker } from 'node:worker_threads'
 import type { FuzzResult, FuzzRun } from './harness/fuzz-target.js'
 import type { WorkerSettings } from './fuzz-worker.js'
 
-/** An input that takes longer never ends, as far as a user can tell. */
+/** An input that takes longer than this counts as a hang. */
 const HANG_MS = 30_000
 const MOST_HEAP_MB = 1024
 
-/** Never rejects: a thread that dies is a fault of the input that it had. */
+/**
+ * Fuzzes one target on a worker thread. Never rejects: a thread crash is reported as a failure of the current input.
+ */
 export async function fuzzOnThread(
   target: string,
   lists: readonly string[],

@@ -1,18 +1,18 @@
-// A thread of `npm run fuzz`: runs one target and ends. It notes the seed of each input before it begins, so that the main thread can
-// name the input on which it hangs or runs out of memory.
+// Worker thread for `npm run fuzz`: runs one target and exits. It publishes the seed before each input, so that the
+// main thread can identify the input that caused a hang or exhausted the heap.
 import { parentPort, workerData } from 'node:worker_threads'
 import { fuzzTarget } from './harness/fuzz-target.js'
 import { targetsWith } from './target-lists.js'
 
-/** What the thread is started with. */
+/** The `workerData` passed to the thread. */
 export interface WorkerSettings {
   readonly target: string
-  /** Where it may be found, besides the list of the library. */
+  /** Extra modules to search for the target, in addition to the library's own targets. */
   readonly lists: readonly string[]
   readonly firstSeed: bigint
   readonly inputs: number
   readonly forMs: number
-  /** The seed of the input under way. */
+  /** Seed of the input being processed, shared with the main thread. */
   readonly current: BigUint64Array
 }
 

@@ -1,4 +1,5 @@
-// The targets of a run: those of the library, and those of programs on top of it, which keep their lists among their own tests.
+// Collects the fuzz targets for a run: the library's own, plus those of applications built on it, which list them in
+// their own tests.
 import { pathToFileURL } from 'node:url'
 import type { FuzzTarget } from './harness/target.js'
 import { TARGETS } from './targets.js'

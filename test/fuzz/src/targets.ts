@@ -1,4 +1,4 @@
-// The targets of the library: one for each parser that it has.
+// The library's fuzz targets, one per parser.
 import { withCorpus } from './harness/corpus.js'
 import type { FuzzTarget } from './harness/target.js'
 import { CERTIFICATE_TARGETS } from './library/certificates.js'

@@ -1,9 +1,10 @@
-// The inputs that once showed a fault: one file for each target, with a line for each input, in hexadecimal digits, and after a `#`
-// what was wrong. They are tried by the tests, and mutations begin with them, too.
+// Loads the regression corpus: inputs that once caused a failure. There is one file per target and one hex-encoded
+// input per line, followed by `#` and a description of the bug. The tests replay these inputs, and the fuzzer also
+// mutates them.
 import { readFileSync } from 'node:fs'
 import type { FuzzTarget } from './target.js'
 
-/** The same targets, each with the inputs of its file in the folder. */
+/** Returns the targets, each with the corpus loaded from its file in `folder`. */
 export function withCorpus(folder: URL, targets: readonly FuzzTarget[]): readonly FuzzTarget[] {
   return targets.map((target) => ({ ...target, corpus: inputsIn(new URL(`${target.name}.txt`, folder)) }))
 }

@@ -1,21 +1,21 @@
-// Runs one target through many inputs. Each input has a seed of its own, so that any of them can be made again alone.
+// Runs one fuzz target against many inputs. Each input has its own seed, so it can be reproduced in isolation.
 import { MAX_SEED, SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { mutated, type Prepared, prepare } from './mutate.js'
 import { shrunk } from './shrink.js'
 import type { FuzzTarget } from './target.js'
 import { tried, usedBytes, watchRejections } from './trial.js'
 
-/** Faults of one target that are told; then it ends. */
+/** Fuzzing of a target stops after this many distinct failures. */
 const MOST_FAULTS = 5
-/** Inputs between two looks at clock and memory. */
+/** Number of inputs between checks of the clock and memory usage. */
 const STRIDE = 64
 
 export interface FuzzRun {
   readonly firstSeed: bigint
-  /** It ends at the first of both. */
+  /** The run ends after `inputs` inputs or `forMs`, whichever comes first. */
   readonly inputs: number
   readonly forMs: number
-  /** Called before each input, so that somebody else can tell on which one it hangs. */
+  /** Called before each input, so that another thread can identify an input that hangs. */
   readonly onSeed?: (seed: bigint) => void
 }
 
@@ -23,14 +23,14 @@ export interface FoundFault {
   readonly target: string
   readonly seed: bigint
   readonly what: string
-  /** The smallest input that shows it. */
+  /** Smallest input found that reproduces the failure. */
   readonly input: Uint8Array
 }
 
 export interface FuzzResult {
   readonly target: string
   readonly inputs: number
-  /** Inputs that the parser didn't refuse. */
+  /** Number of inputs that the parser accepted. */
   readonly taken: number
   readonly peakBytes: number
   readonly faults: readonly FoundFault[]
@@ -71,7 +71,10 @@ function inputOf(prepared: Prepared, name: string, seed: bigint): Uint8Array {
   return mutated(prepared, new SimulationRandom(seed).fork(name))
 }
 
-/** Errors from one place are one fault, whatever their messages say of the input. So are complaints that differ in a number. */
+/**
+ * Returns a key for deduplicating failures. Errors thrown from the same location share a key regardless of their
+ * message, as do `Fault` messages that differ only in numbers.
+ */
 function kindOf(fault: string | null): string {
   if (fault === null) return ''
   const [, name, place] = /^(\w+): .* (at .*)$/s.exec(fault) ?? []

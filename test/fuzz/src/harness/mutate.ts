@@ -1,9 +1,12 @@
-// Makes an input of a valid sample: flips, cuts, repeats, length fields, numbers at a boundary, and splices of two samples. The same
-// random numbers make the same input.
+// Mutates valid samples into fuzz inputs, using bit flips, truncation, repetition, altered length fields, boundary
+// values and splices of two samples. The same random sequence produces the same input.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FuzzTarget } from './target.js'
 
-/** Longest input. Most are far shorter; some become long by repeats, so that time and memory are measured there, too. */
+/**
+ * Maximum input size. Most inputs are much shorter, but repetition grows some so that time and memory are tested on
+ * large inputs too.
+ */
 const MAX_INPUT_BYTES = 64 * 1024
 const MOST_CHANGES = 6
 
@@ -24,7 +27,7 @@ const TEXTS = [
 
 type Change = (input: Uint8Array, random: SimulationRandom, target: Prepared) => Uint8Array
 
-/** A target whose samples were made. */
+/** A target whose samples have been generated. */
 export interface Prepared {
   readonly samples: readonly Uint8Array[]
   readonly words: readonly Uint8Array[]
@@ -38,7 +41,7 @@ export async function prepare(
   return { samples: [...(await samples()), ...corpus], words: [...words, ...TEXTS].map(bytesOf), seal }
 }
 
-/** One input. Now and then it is a sample as it is. */
+/** Returns one mutated input, or occasionally an unmodified sample. */
 export function mutated(target: Prepared, random: SimulationRandom): Uint8Array {
   let input = new Uint8Array(random.pick(target.samples))
   const count = random.integer(0, MOST_CHANGES)
@@ -63,7 +66,10 @@ function setByte(input: Uint8Array, random: SimulationRandom): Uint8Array {
   return input
 }
 
-/** Lengths, counts and indexes are numbers of one to eight bytes, of either order, or varints. */
+/**
+ * Writes a boundary value. Lengths, counts and indexes are integers of one to eight bytes in either byte order, or
+ * varints.
+ */
 function setNumber(input: Uint8Array, random: SimulationRandom): Uint8Array {
   const size = random.pick([1, 2, 4, 4, 8])
   if (input.length < size) return input
@@ -92,7 +98,7 @@ function insert(input: Uint8Array, random: SimulationRandom): Uint8Array {
   return joined(input.subarray(0, at), bytes, input.subarray(at))
 }
 
-/** Mostly twice, now and then until the input is long. */
+/** Repeats a random range: usually twice, occasionally enough times to make the input large. */
 function repeat(input: Uint8Array, random: SimulationRandom): Uint8Array {
   const [from, to] = range(input, random)
   if (from === to) return input
@@ -116,7 +122,7 @@ function place(input: Uint8Array, random: SimulationRandom): number {
   return random.integer(0, input.length)
 }
 
-/** Short ones are as likely as long ones. */
+/** Picks a random byte range. Short and long ranges are equally likely. */
 function range(input: Uint8Array, random: SimulationRandom): readonly [from: number, to: number] {
   const from = place(input, random)
   const longest = random.chance(0.5) ? 8 : input.length

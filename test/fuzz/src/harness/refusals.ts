@@ -1,7 +1,7 @@
-// The errors by which parsers of the library are documented to refuse an input.
+// Matches the documented errors that the library's parsers throw to reject an input.
 import { isRaftError, type RaftErrorCode } from '../../../../dist/errors.js'
 
-/** Whether it is a RaftError with one of these codes. */
+/** Returns a predicate that matches a RaftError with one of the given codes. */
 export function refusesBy(...codes: readonly RaftErrorCode[]): (error: unknown) => boolean {
   return (error) => isRaftError(error, ...codes)
 }

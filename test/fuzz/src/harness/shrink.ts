@@ -1,11 +1,14 @@
-// Makes an input that shows a fault smaller, as long as the fault stays the same.
+// Shrinks a failing input for as long as it still reproduces the same failure.
 
-/** Most inputs that are tried, and how long. A fault may be that each of them is slow. */
+/**
+ * Limits on shrink attempts and total time. The time limit is needed because the failure may be that every attempt is
+ * slow.
+ */
 const MOST_TRIALS = 2_000
 const MOST_MS = 10_000
 const MOST_LINES = 200
 
-/** @param isSame - whether a smaller input shows the same fault */
+/** @param isSame - checks whether a smaller input reproduces the same failure */
 export async function shrunk(
   input: Uint8Array,
   isSame: (smaller: Uint8Array) => Promise<boolean>,
@@ -20,7 +23,7 @@ export async function shrunk(
     smallest = smaller
     return true
   }
-  // Of a text whole lines go first: a part of one would show another fault.
+  // For text inputs, remove whole lines first: a partial line would trigger a different failure.
   const lines = Buffer.from(smallest)
     .toString('latin1')
     .split(/(?<=\n)/)

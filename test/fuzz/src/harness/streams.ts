@@ -1,14 +1,14 @@
-// Streams of bytes for parsers that read them.
+// Byte stream helpers for fuzzing streaming parsers.
 
-/** The bytes in chunks of that size. */
+/** Yields `bytes` in chunks of `chunkBytes`. */
 export async function* inPieces(bytes: Uint8Array, chunkBytes: number): AsyncGenerator<Uint8Array> {
   for (let from = 0; from < bytes.length; from += chunkBytes) yield bytes.subarray(from, from + chunkBytes)
 }
 
-/** Most pieces that `bytewise` makes: each costs a parser some microseconds. */
+/** Maximum number of single-byte chunks from `bytewise`. Each chunk costs a parser a few microseconds. */
 const MOST_PIECES = 1_000
 
-/** The bytes one by one; of a long input the last piece has the rest. */
+/** Splits `bytes` into single-byte chunks. For a long input, the last chunk holds the remainder. */
 export function bytewise(bytes: Uint8Array): readonly Uint8Array[] {
   const pieces = Array.from(bytes.subarray(0, MOST_PIECES), (_, at) => bytes.subarray(at, at + 1))
   return [...pieces, bytes.subarray(MOST_PIECES)]

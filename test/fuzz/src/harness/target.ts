@@ -1,31 +1,31 @@
-// What a fuzz target is: a parser of the project, valid inputs that mutations begin with, and the judge of what it does.
+// Defines a fuzz target: one of the project's parsers, valid samples to mutate, and checks on the parser's behaviour.
 import { isDeepStrictEqual } from 'node:util'
 
 type Answer = void | 'refused'
 
 export interface FuzzTarget {
-  /** For `--target`, and the name of its file in the corpus. */
+  /** Name used for `--target` and for the target's corpus file. */
   readonly name: string
-  /** Valid inputs, at least one. Mutations begin with them. */
+  /** Returns at least one valid input to mutate. */
   readonly samples: () => readonly Uint8Array[] | Promise<readonly Uint8Array[]>
-  /** Inputs that once showed a fault. */
+  /** Inputs that once caused a failure. */
   readonly corpus?: readonly Uint8Array[]
-  /** Pieces that the format knows, which are put in anywhere. */
+  /** Dictionary of format-specific tokens, inserted at random positions. */
   readonly words?: readonly (string | Uint8Array)[]
-  /** Makes checksums right again, so that a mutation gets behind them. It may change the input. */
+  /** Recomputes checksums in place, so that a mutated input gets past checksum validation. */
   readonly seal?: (input: Uint8Array) => void
   /**
-   * Gives the input to the parser. Returns when the parser took it and the judge has no complaint, or `refused` where a parser says so
-   * without an error. Throws what the parser threw, or a `Fault`.
+   * Feeds the input to the parser. Returns nothing if the parser accepted it and all checks passed, or `refused` if the
+   * parser rejected it without throwing. Throws the parser's error, or a `Fault` if a check failed.
    */
   readonly feed: (input: Uint8Array) => Answer | Promise<Answer>
-  /** What an input may allocate whatever its size, bytes. @defaultValue 8 MiB */
+  /** Bytes that any input may allocate, regardless of its size. @defaultValue 8 MiB */
   readonly freeBytes?: number
-  /** Whether the parser is documented to refuse an input by this error. */
+  /** Returns whether the error is one that the parser is documented to throw for invalid input. */
   readonly isRefusal: (error: unknown) => boolean
 }
 
-/** The judge's complaint about an answer that should not have been given. */
+/** Thrown when a target's check finds that the parser returned a wrong result. */
 class Fault extends Error {
   override readonly name = 'Fault'
 }
@@ -35,7 +35,7 @@ export function expect(holds: boolean, complaint: string): asserts holds {
   if (!holds) throw new Fault(complaint)
 }
 
-/** What was decoded must encode, and decode again to the same value. @throws Fault */
+/** Asserts that a decoded value survives an encode/decode round trip. @throws Fault */
 export function comesBack<T>(value: T, encode: (value: T) => Uint8Array, decode: (bytes: Uint8Array) => T): void {
   let again: T
   try {

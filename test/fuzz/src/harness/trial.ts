@@ -1,37 +1,37 @@
-// Gives a target one input and says what is wrong with what it did: an error that isn't documented, a rejection that nobody handled,
-// too much time or memory.
+// Runs one input against a target and reports any failure: an undocumented error, an unhandled rejection, or excessive
+// time or memory.
 import { getHeapStatistics } from 'node:v8'
 import type { FuzzTarget } from './target.js'
 
-/** Of a processor. More than any input of 64 KiB needs; a loop that grows with the square of the input takes longer. */
+/** CPU time limit per input. Ample for any 64 KiB input, but too short for a quadratic loop. */
 const MOST_MS = 1_000
-/** An input that takes too long gets further chances: code may have been compiled, and garbage collected. */
+/** Number of retries for a slow input, since JIT compilation or garbage collection may have caused the delay. */
 const CHANCES = 3
-/** What an input may allocate: this, and so much for each byte of it. */
+/** Allocation limit per input: this fixed allowance, plus an allowance per input byte. */
 const FREE_BYTES = 8 * 1024 * 1024
 const MOST_BYTES_A_BYTE = 512
 
 export interface Outcome {
-  /** Whether the parser took it. */
+  /** Whether the parser accepted the input. */
   readonly isTaken: boolean
-  /** Null when all is well. */
+  /** Description of the failure, or null if there was none. */
   readonly fault: string | null
 }
 
 const REFUSED: Outcome = { isTaken: false, fault: null }
 const TAKEN: Outcome = { isTaken: true, fault: null }
 
-/** Rejections that nobody handled since `watchRejections`. */
+/** Unhandled rejections seen since `watchRejections` was called. */
 let rejections: unknown[] = []
 
-/** Counts rejections that nobody handles, until the returned function is called. */
+/** Collects unhandled rejections until the returned function is called. */
 export function watchRejections(): () => void {
   const listener = (error: unknown): void => void rejections.push(error)
   process.on('unhandledRejection', listener)
   return () => void process.off('unhandledRejection', listener)
 }
 
-/** Never rejects. */
+/** Runs one input and returns the outcome. Never rejects. */
 export async function tried(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
   const usedBefore = usedBytes()
   const startedAt = performance.now()
@@ -47,7 +47,7 @@ export async function tried(target: FuzzTarget, input: Uint8Array): Promise<Outc
 }
 
 async function fed(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
-  // The judge may look at the input again, and a parser must not change what it is given.
+  // Pass a copy: the checks may read the input again, and a parser must not modify its input.
   const given = new Uint8Array(input)
   let outcome = TAKEN
   try {
@@ -67,7 +67,7 @@ async function fed(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
   return Buffer.compare(given, input) === 0 ? outcome : { ...outcome, fault: 'the parser changed its input' }
 }
 
-/** Node tells of unhandled rejections between two turns. */
+/** Waits one event loop iteration, because Node reports unhandled rejections between iterations. */
 function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
@@ -83,7 +83,10 @@ async function fastest(target: FuzzTarget, input: Uint8Array): Promise<number> {
   return fastestMs
 }
 
-/** Heap and buffers of this thread. What the garbage collector takes away in between makes it smaller, never larger. */
+/**
+ * Returns this thread's heap and buffer usage. Garbage collection between two readings can only reduce the measured
+ * growth.
+ */
 export function usedBytes(): number {
   const { used_heap_size: heap, external_memory: external } = getHeapStatistics()
   return heap + external

@@ -1,4 +1,4 @@
-// The names in a peer's certificate, as Node prints them.
+// Fuzz target for the subject alternative names in a peer's certificate, as formatted by Node.
 import type { X509Certificate } from 'node:crypto'
 import { clusterIdOf, problemOfName } from '../../../../dist/transports/tcp/security/certificate-ids.js'
 import { expect, type FuzzTarget } from '../harness/target.js'

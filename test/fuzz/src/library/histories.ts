@@ -1,4 +1,4 @@
-// Histories of clients, which the linearizability checker judges.
+// Fuzz target for the client histories that the linearizability checker reads.
 import {
   checkLinearizability,
   type LinearizabilityModel,
@@ -13,10 +13,10 @@ const HISTORY = [
   { client: 1, input: { op: 'cas', key: 'k', from: 'a', to: 'b' }, invokedMs: 6, returnedMs: 9, outcome: 'unknown' },
   { client: 2, input: { op: 'add', key: 'n', by: 2 }, invokedMs: 6, returnedMs: 7, outcome: 'ok', output: 2 },
 ]
-/** Searches grow with the number of ways to order operations, so they end by time. */
+/** Time limit for a search, whose cost grows with the number of possible operation orderings. */
 const SEARCH_MS = 20
 
-/** What a model throws for an operation that it can't understand goes to the caller. */
+/** Wraps the error that a model throws for an invalid operation, which the checker propagates to its caller. */
 class ModelError extends Error {}
 
 const kv = models.kv() as LinearizabilityModel<unknown, unknown, unknown>

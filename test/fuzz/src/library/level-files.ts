@@ -1,4 +1,5 @@
-// LevelDB's own files, which are read before LevelDB opens them: journals and manifests, tables, and packed blocks.
+// Fuzz targets for the LevelDB files that are validated before LevelDB opens them: journals, manifests, tables and
+// compressed blocks.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -9,18 +10,18 @@ import { unpackSnappy } from '../../../../dist/stores/level/snappy.js'
 import { Scratch, tableProblem } from '../../../../dist/stores/level/table.js'
 import type { FuzzTarget } from '../harness/target.js'
 
-/** CRC-32C 4, length 2, type 1. */
+/** Header layout: CRC-32C (4 bytes), length (2), type (1). */
 const FRAGMENT_HEADER_BYTES = 7
 const WHOLE = 1
 const BLOCK_BYTES = 32_768
 
-/** Edits of a manifest: the number of the journal, and a table with its size and its keys. */
+/** Sample manifest edits: the journal number, and a table with its size and key range. */
 const EDITS = [
   Uint8Array.of(1, 3, 0x61, 0x62, 0x63, 2, 4, 3, 9),
   Uint8Array.of(7, 0, 5, 0x90, 0x03, 1, 0x04, 2, 0x04, 0x09, 6, 0, 5, 5, 1, 1, 0x04),
 ]
 
-/** How `understood` in restore.ts knows a file that makes no sense. */
+/** Matches the errors that `understood` in restore.ts treats as a malformed file. */
 function isRangeError(error: unknown): boolean {
   return error instanceof RangeError && !error.message.includes('call stack') && !error.message.includes('Invalid')
 }
@@ -51,14 +52,14 @@ function sealJournal(input: Uint8Array): void {
   }
 }
 
-/** LevelDB's form of a checksum. */
+/** Applies LevelDB's checksum masking. */
 function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
 
 const packedBlocks: FuzzTarget = {
   name: 'level-packed-blocks',
-  // Literals, and copies with an offset of one, two and four bytes.
+  // Snappy literals, and copies with one-, two- and four-byte offsets.
   samples: () => [Uint8Array.of(28, 12, 1, 2, 3, 4, 1, 4, 22, 2, 0, 43, 3, 0, 0, 0, 8, 5, 6, 7)],
   feed: (input) => void unpackSnappy(input),
   isRefusal: isRangeError,
@@ -84,7 +85,7 @@ const tables: FuzzTarget = {
   isRefusal: () => false,
 }
 
-/** Data blocks, an empty list of filters, the index, and the footer. */
+/** Builds a table file: data blocks, an empty filter list, the index and the footer. */
 function tableOf(blocks: readonly Uint8Array[]): Uint8Array {
   const parts: Uint8Array[] = []
   let offset = 0
@@ -105,7 +106,7 @@ function tableOf(blocks: readonly Uint8Array[]): Uint8Array {
   return Buffer.concat([...parts, footer])
 }
 
-/** Keys that share nothing with the one before, and one restart. */
+/** Builds a block with no shared key prefixes and a single restart point. */
 function pairsOf(pairs: readonly (readonly [key: Uint8Array, value: Uint8Array])[]): Uint8Array {
   const entries = pairs.map(([key, value]) => Uint8Array.of(0, key.length, value.length, ...key, ...value))
   return Buffer.concat([...entries, Uint8Array.of(0, 0, 0, 0, 1, 0, 0, 0)])

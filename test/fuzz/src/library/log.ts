@@ -1,4 +1,4 @@
-// What entries of the log hold, and what is kept of their results.
+// Fuzz targets for log entries, their payloads and their stored results.
 import { jsonCodec } from '../../../../dist/codec/json.js'
 import { decodeEntry, ENTRY_HEADER_BYTES, encodeEntry } from '../../../../dist/codec/entry-codec.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
@@ -62,7 +62,8 @@ const sessionEntries: FuzzTarget = {
     ].map(encodeSessionEntry),
   feed(input) {
     const entry = decodeSessionEntry(input)
-    // All releases must take the same entries of a log, also those that no encoder makes.
+    // Every release must accept the same log entries, including those no encoder produces, so these skip the round
+    // trip.
     if (Buffer.byteLength(entry.id) === 0 || Buffer.byteLength(entry.id) > 128 || entry.id.startsWith('\ufeff')) return
     comesBack(entry, encodeSessionEntry, decodeSessionEntry)
   },

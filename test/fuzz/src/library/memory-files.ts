@@ -1,4 +1,4 @@
-// The files of an append-only log in memory.
+// In-memory files for the append-only log store.
 import type { LogFile, LogFiles } from '../../../../dist/stores/wal/log-files.js'
 
 export class MemoryFiles implements LogFiles {
@@ -6,7 +6,7 @@ export class MemoryFiles implements LogFiles {
   readonly contents: Map<string, Uint8Array>
 
   constructor(contents: Iterable<readonly [name: string, content: Uint8Array]> = []) {
-    // A parser gets copies: what a store writes at its start must not change the input.
+    // Copy the contents, so that writes made when the store opens don't modify the fuzz input.
     this.contents = new Map([...contents].map(([name, content]) => [name, new Uint8Array(content)]))
   }
 

@@ -1,9 +1,9 @@
-// One plain message of each type, for the tests of the wire format and as samples of the fuzzer.
+// One simple message of each type, used by the wire format tests and as fuzzer samples.
 import type { Message } from '../../../../dist/core/index.js'
 
 const bytes = (...values: number[]): Uint8Array => Uint8Array.from(values)
 
-/** One of each type, small, with no two fields of a message alike. */
+/** One small message of each type, with distinct values in the fields of each message. */
 export const samples: { readonly [M in Message as M['type']]: M } = {
   preVote: { type: 'preVote', term: 7, round: 3, lastLogIndex: 12, lastLogTerm: 6 },
   preVoteResponse: { type: 'preVoteResponse', term: 7, round: 3, voteGranted: true },
@@ -147,7 +147,10 @@ export const samples: { readonly [M in Message as M['type']]: M } = {
   },
 }
 
-/** Nothing but commands, which is what nearly all messages with entries bring: they are read and written on a way of their own. */
+/**
+ * An AppendEntries with only command entries. This is by far the most common case, and has its own encode and decode
+ * path.
+ */
 export const commandsOnly: Extract<Message, { readonly type: 'appendEntries' }> = {
   ...samples.appendEntries,
   entries: [

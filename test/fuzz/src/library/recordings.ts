@@ -1,4 +1,4 @@
-// What `replay` and the simulator read: recordings of a node, traces, scripts, and lists of seeds.
+// Fuzz targets for the inputs of `replay` and the simulator: flight recordings, traces, scripts and seed lists.
 import { type CoreEvent, Output, RaftCore } from '../../../../dist/core/index.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { type CoreObserver, type CoreStart, INTERNALS } from '../../../../dist/node/rules/internals.js'
@@ -25,7 +25,7 @@ const START: CoreStart = {
   now: 1_000,
 }
 
-/** What a recorder keeps of a lone voter that is elected and takes a command. */
+/** Returns the flight recording of a single voter that is elected and accepts one command. */
 function recorded(redactPayloads: boolean): Uint8Array {
   const recorder = flightRecorder({ redactPayloads })
   const end = recorder.attach?.({ id: 'a' } as never) as () => void
@@ -71,12 +71,12 @@ const flights: FuzzTarget = {
     const cut = await replay(inPieces(input, 100))
     expect(JSON.stringify(whole) === JSON.stringify(cut), 'smaller chunks are replayed in another way')
   },
-  // Of payloads that were left out only the length is there.
+  // A redacted payload is stored only as a length, so a small input can allocate a lot.
   freeBytes: 300 * 1024 * 1024,
   isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
-/** Lines of the sample: the header, and the first steps of all nodes. */
+/** Number of trace lines in the sample: the header and the first steps of all nodes. */
 const TRACE_LINES = 40
 const SHORT_RUN = 'seed 22\nset durationMs 2000\nat 1000 call on=leader client=1 timeoutMs=500 propose=1/8'
 

@@ -1,4 +1,5 @@
-// Snapshots and backups: sessions before the state, the header of a file, and the records of a backup.
+// Fuzz targets for snapshots and backups: the session table that precedes the state, the snapshot file header, and
+// backup records.
 import { createHash } from 'node:crypto'
 import { BackupEncoder, PREAMBLE_BYTES, RECORD_HEAD_BYTES } from '../../../../dist/codec/backup-format.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
@@ -64,7 +65,7 @@ const snapshotFiles: FuzzTarget = {
   },
   feed(input) {
     const header = storedHeader(input)
-    // As a start does with it.
+    // Validate the configuration, as node startup does.
     if (configurationProblem(header.meta.configuration) !== null) return
     comesBack(header, encodeHeader, storedHeader)
   },
@@ -99,7 +100,7 @@ const backups: FuzzTarget = {
   isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
-/** Gives each record its right CRC, and the last one the digest of all before it. */
+/** Recomputes each record's CRC, and the last record's digest of everything before it. */
 function sealBackup(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   for (let at = PREAMBLE_BYTES; at + RECORD_HEAD_BYTES <= input.length; ) {

@@ -1,4 +1,4 @@
-// What the log stores keep on disk: segments of the append-only log, and the small records in LevelDB.
+// Fuzz targets for the log stores' on-disk formats: append-only log segments and LevelDB metadata records.
 import { entryOverheadBytes } from '../../../../dist/codec/entries-field.js'
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { encodeConfiguration, type HardState, type LogEntry } from '../../../../dist/core/index.js'
@@ -29,7 +29,7 @@ const HARD_STATE: HardState = { currentTerm: 7, votedFor: 'node-2' }
 
 type Decode<T> = (key: Uint8Array, record: Uint8Array, damage: (reason: string) => Error) => T
 
-/** A small record under the key that it has in the database. */
+/** Returns a fuzz target for a metadata record, stored under its real database key. */
 function record<T>(
   name: string,
   number: number,
@@ -49,7 +49,7 @@ function record<T>(
   }
 }
 
-/** The last four bytes are a CRC over key and content. */
+/** Recomputes the record's last four bytes, a CRC over its key and content. */
 function sealRecord(input: Uint8Array, key: Uint8Array): void {
   if (input.length < 4) return
   const crc = crc32(input.subarray(0, -4), crc32(key))
@@ -70,7 +70,7 @@ const bounds = record('log-bounds', META.bounds, { encode: encodeBounds, decode:
 
 const SEGMENT_BYTES = 4096
 
-/** The segments of a log that was written, compacted and gone on with, without the zeros behind the last batch. */
+/** Returns the segments of a log that was written, compacted and appended to again, with trailing zeros trimmed. */
 async function writtenSegments(): Promise<readonly Uint8Array[]> {
   const files = new MemoryFiles()
   const store = storeOf(files)
@@ -99,18 +99,21 @@ const walFiles: FuzzTarget = {
   samples: writtenSegments,
   seal: sealSegment,
   async feed(input) {
-    // A segment has room for the batch that seals it.
+    // A segment always has space left for the batch that seals it.
     const content = Buffer.concat([input, new Uint8Array(SEGMENT_BYTES)])
     const store = storeOf(new MemoryFiles([['0000000001.wal', content]]))
     const { firstIndex, lastIndex } = await store.open()
-    // Damage to entries shows when they are read.
+    // Corrupt entries are only detected when they are read.
     const entries = await store.read(firstIndex, lastIndex, Number.MAX_SAFE_INTEGER).finally(() => store.close())
     expect(entries.length === lastIndex - firstIndex + 1, 'a log that opened lacks entries')
   },
   isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
-/** Makes the header of the segment valid, and then each batch with its note, as far as lengths lead. */
+/**
+ * Recomputes the checksums of the segment header, then of each batch and its metadata, for as long as the length fields
+ * are valid.
+ */
 function sealSegment(input: Uint8Array): void {
   if (input.length < SEGMENT_HEADER_BYTES) return
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)

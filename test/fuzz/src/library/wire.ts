@@ -1,4 +1,4 @@
-// What comes from other nodes: frames, hellos and messages.
+// Fuzz targets for data received from peers: frames, hellos and messages.
 import { crc32 } from '../../../../dist/codec/crc32.js'
 import { decodeHello, encodeHello } from '../../../../dist/codec/hello.js'
 import { decodeMessage, encodeMessage } from '../../../../dist/codec/message-codec.js'
@@ -34,7 +34,7 @@ const messages: FuzzTarget = {
   isRefusal: refusesBy('RAFT_CORRUPTION'),
 }
 
-/** Largest payload that the sample connection takes. */
+/** Maximum payload size that the test connection accepts. */
 const MOST_PAYLOAD_BYTES = 4096
 
 const frames: FuzzTarget = {
@@ -52,7 +52,10 @@ const frames: FuzzTarget = {
   isRefusal: refusesBy('RAFT_CORRUPTION'),
 }
 
-/** The frames as text, and last the error that ended them. Nothing may come after that. */
+/**
+ * Returns the parsed frames as text, followed by the error that ended parsing, if any. Asserts that no frame follows an
+ * error.
+ */
 function framesIn(chunks: readonly Uint8Array[]): readonly (string | Error)[] {
   const found: (string | Error)[] = []
   const onFrame = (kind: FrameKind, payload: Uint8Array): boolean => {
@@ -71,7 +74,7 @@ function framesIn(chunks: readonly Uint8Array[]): readonly (string | Error)[] {
   return found
 }
 
-/** Gives each frame its right CRC, as far as lengths lead from one to the next. */
+/** Recomputes each frame's CRC, for as long as the length fields are valid. */
 function sealFrames(input: Uint8Array): void {
   const view = new DataView(input.buffer, input.byteOffset, input.byteLength)
   for (let at = 0; at + FRAME_HEADER_BYTES <= input.length; ) {
