@@ -1,9 +1,9 @@
-// What the compiler knows of the values that a cluster keeps: which ones are refused at run time, and that values read
-// back are frozen. It reports an error only where a failure is certain. So `unknown`, `any`, type parameters, and
-// unions with a storable member all pass.
+// Compile-time types for the values that a cluster stores: which values would be rejected at run time, and that values
+// read back are frozen. The compiler reports an error only where failure is certain, so `unknown`, `any`, type
+// parameters, and unions with a storable member all pass.
 
 /**
- * A value as it is read: the compiler rejects assignments to its fields, and `push`, `sort` and the like on its arrays.
+ * The type of a value that is read back: the compiler rejects assignments to its fields, and `push`, `sort` and the like on its arrays.
  * It may still be passed wherever a `V` is expected, and vice versa.
  */
 export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssignable<V>>]
@@ -11,43 +11,49 @@ export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssigna
 /** An array in a frozen value. Unlike `readonly T[]` it is assignable to `T[]`. */
 export interface FrozenArray<T> extends Array<T> {
   readonly [index: number]: T
-  /** How many elements it has. */
+  /** The number of elements. */
   readonly length: number
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   push(this: never, ...items: T[]): number
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   pop(this: never): T | undefined
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   shift(this: never): T | undefined
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   unshift(this: never, ...items: T[]): number
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   splice(this: never, start: number, deleteCount?: number, ...items: T[]): T[]
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   sort(this: never, compare?: (a: T, b: T) => number): this
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   reverse(this: never): T[]
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   fill(this: never, value: T, start?: number, end?: number): this
-  /** Refused: copy the array first. */
+  /** Not allowed: copy the array first. */
   copyWithin(this: never, target: number, start: number, end?: number): this
 }
 
-/** `Then` if a `V` may be plain data, or is generic. Otherwise a sentence that says what is wrong, which the compiler shows in its error. */
+/**
+ * Resolves to `Then` if `V` may be plain data or is generic. Otherwise it resolves to a message that describes the
+ * problem, which the compiler shows in its error.
+ */
 export type IfPlain<V, Then> =
   | { 0: Then }[[Fault<V>] extends [never] ? 0 : never]
   | `${Fault<V>} can't be stored: use plain data`
 
 /**
- * The type of a parameter that takes a `V`, unless what is given can't be stored: `set<Given = V>(value: Plain<V, Given>)`. The compiler infers
- * `Given` from the argument, so a `Date` is refused also where `V` is `unknown`.
+ * A parameter type that accepts a `V` unless the argument can't be stored: `set<Given = V>(value: Plain<V, Given>)`.
+ * The compiler infers `Given` from the argument, so a `Date` is rejected even where `V` is `unknown`.
  */
 export type Plain<V, Given = V> = V & (IfPlain<Given, unknown> | (Given extends never ? Given : never))
 
-/** `never` for every known type. For a type parameter the compiler goes by its bound, 0, and so lets generic code pass. */
+/**
+ * `never` for every concrete type. For a type parameter the compiler uses the constraint, 0, which lets generic code
+ * pass.
+ */
 type OnlyIfGeneric<V> = V extends never ? 0 : never
 
-/** In generic code the compiler goes by the bound of `Parts`. */
+/** In generic code the compiler uses the constraint of `Parts`, so the result stays assignable to `V`. */
 type StillAssignable<V> = ReadonlyParts<V> extends infer Parts extends V ? Parts : V
 
 type Leaf = string | number | boolean | null | undefined | Uint8Array
@@ -62,7 +68,7 @@ type ReadonlyParts<V> = V extends Leaf
       ? { readonly [K in keyof V]: ReadonlyParts<V[K]> }
       : V
 
-/** What makes every `V` unfit; `never` if one may fit. */
+/** The reason why no `V` can be stored; `never` if some `V` can. */
 type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V
   ? never
   : Depth['length'] extends 6
@@ -71,7 +77,7 @@ type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V
       ? never
       : Extract<Verdicts<V, Depth>, string>
 
-/** One for each member of a union. */
+/** One verdict for each member of a union. */
 type Verdicts<V, Depth extends 0[]> = V extends Leaf
   ? 'fits'
   : V extends bigint
@@ -90,7 +96,7 @@ type Verdicts<V, Depth extends 0[]> = V extends Leaf
                   { [K in keyof V]-?: IsOptional<V, K> extends true ? never : Fault<V[K], [...Depth, 0]> }[keyof V]
                 >
 
-/** Without `strictNullChecks` the type of such a field doesn't tell. */
+/** Detects an optional field. Without `strictNullChecks`, the field's type doesn't show that. */
 type IsOptional<V, K extends keyof V> = string extends K ? false : object extends Pick<V, K> ? true : false
 
 type OrFits<Faults> = [Faults] extends [never] ? 'fits' : Faults

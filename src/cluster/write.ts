@@ -1,4 +1,4 @@
-// `cluster.write`: collects changes of maps and new jobs, and proposes them as one entry.
+// `cluster.write`: collects map changes and new jobs, and proposes them as one entry.
 import { RaftError } from '../errors.js'
 import { isThenable } from '../node/platform/promises.js'
 import { checkFunction, refuse } from '../option-checks.js'
@@ -13,7 +13,7 @@ import type { AddCommand } from './state/queues/commands.js'
 import { idOf } from './state/queues/job.js'
 import type { Writes } from './types.js'
 
-/** The size is bounded by `limits.commandBytes` of the node. */
+/** Maximum number of changes and jobs per write. Their total size is bounded by the node's `limits.commandBytes`. */
 const MAX_PARTS = 1_000
 
 export async function write(
@@ -71,7 +71,7 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
   })
   isOver = true
   if (isThenable(returned)) {
-    // Its later calls are refused, and this error says why.
+    // Suppress the promise's rejection: the function's later calls will throw, and the error below explains why.
     returned.then(undefined, () => {})
     refuse('the function of write is async: await what you need before, and make all its calls at once')
   }

@@ -1,25 +1,25 @@
-// The results of hunts: for each bug the seeds that were needed and the checks that found it, as a table for a terminal and for
-// the docs.
+// Formats the results of the seeded-bug hunts as a table, for the terminal and for the docs: for each bug, how many
+// seeds it took and which checks found it.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { HuntResult } from './hunt-plan.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 
-/** All hunts of one bug. */
+/** The combined results of all hunts for one bug. */
 interface BugRow {
   readonly bug: string
-  /** Every hunt ended with a violation. */
+  /** Whether every hunt ended with a violation. */
   readonly isFound: boolean
-  /** Number of seeds of each hunt that found it, ascending. */
+  /** Number of seeds that each successful hunt needed, ascending. */
   readonly seeds: readonly number[]
-  /** The checks that found it, most frequent first. */
+  /** The checks that found the bug, most frequent first. */
   readonly checks: readonly Check[]
 }
 
-/** The table goes between these lines of a file. Everything else in the file is written by hand. */
+/** Markers around the generated table in a file. The rest of the file is left unchanged. */
 export const TABLE_BEGIN = '<!-- begin: npm run bugs -->'
 export const TABLE_END = '<!-- end: npm run bugs -->'
 
-/** A row for each bug, in the given order. */
+/** Returns a row for each bug, in the given order. */
 export function rowsOf(bugs: readonly string[], results: readonly HuntResult[]): readonly BugRow[] {
   return bugs.map((bug) => {
     const own = results.filter((result) => result.bug === bug)
@@ -53,7 +53,7 @@ export function textTable(rows: readonly BugRow[]): string {
   return [`${line(header)}  what is done wrong`, ...lines].join('\n')
 }
 
-/** The table of the docs, with where its numbers come from. */
+/** Returns the Markdown table for the docs, with a note on how its numbers were measured. */
 export function markdownTable(rows: readonly BugRow[], origin: string): string {
   const lines = rows.map((row) => {
     const { bug, isFound, seeds, checks } = row
@@ -72,14 +72,14 @@ export function markdownTable(rows: readonly BugRow[], origin: string): string {
   ].join('\n')
 }
 
-/** `text` with a new table between its markers; null if it has no such markers. */
+/** Returns `text` with the table between its markers replaced, or null if it has no markers. */
 export function withTable(text: string, table: string): string | null {
   const [begin, end] = [text.indexOf(TABLE_BEGIN), text.indexOf(TABLE_END)]
   if (begin === -1 || end < begin) return null
   return `${text.slice(0, begin + TABLE_BEGIN.length)}\n${table}\n${text.slice(end)}`
 }
 
-/** The middle number, or the lower one of two. */
+/** Returns the median; for an even count, the lower of the two middle values. */
 function medianOf(sorted: readonly number[]): number {
   const rising = [...sorted].sort((one, other) => one - other)
   return rising[(rising.length - 1) >> 1] ?? 0

@@ -1,4 +1,4 @@
-// The command line of `npm run bugs`: its options, and one clear line for any mistake.
+// Parses the command line of `npm run bugs`, with a one-line error for any mistake.
 import { oneOf } from '../../../../dist/option-checks.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
@@ -8,7 +8,7 @@ export interface BugsArguments {
   readonly bugs: readonly string[]
   readonly firstSeed: bigint
   readonly maxSeeds: number
-  /** How often each bug is hunted, from seeds `maxSeeds` apart. */
+  /** Number of hunts per bug. Their first seeds are `maxSeeds` apart. */
   readonly repeats: number
   /** File whose generated table is replaced. */
   readonly markdownFile: string | undefined

@@ -1,6 +1,6 @@
-// `npm run bugs`: hunts each seeded bug with the simulator until a seed ends with a violation, shows progress on stderr and
-// a table on stdout, and ends with one line of key=value. Exit code 0 if every bug was found, 1 if one was not, 2 on a wrong
-// command line.
+// `npm run bugs`: runs the simulator against each seeded bug until a seed ends with a violation. Prints progress on
+// stderr, and a table followed by one key=value line on stdout. Exits with 0 if every bug was found, 1 if one was not,
+// and 2 on a usage error.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { availableParallelism, cpus } from 'node:os'
 import { textOf } from '../../../../dist/errors.js'
@@ -42,7 +42,7 @@ function describe({ bug, firstSeed, seeds, check, violation }: HuntResult, maxSe
   return `${bug} in seed ${firstSeed + BigInt(seeds - 1)}, after ${seeds}, by ${check}: ${violation}`
 }
 
-/** Where the numbers of a table come from. */
+/** Describes how a table was measured: command, machine and date. */
 function originOf(argv: readonly string[]): string {
   const command = `npm run bugs -- ${argv.filter((_, at) => !isMarkdownArgument(argv, at)).join(' ')}`
   const machine = `${availableParallelism()} threads of ${cpus()[0]?.model.trim() ?? 'an unknown processor'}`

@@ -1,8 +1,8 @@
-// Decides which seed is run next, so that all hunts end soon. A hunt is over when no seed before its first violation is unfinished.
-// So it ends with the same seed on any number of threads.
+// Schedules seeds across threads so that all hunts finish quickly. A hunt is complete once every seed before its first
+// violation has finished, so it reports the same seed with any number of threads.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 
-/** Seeds from `firstSeed` on are run against one bug until one ends with a violation. */
+/** A search for one bug: runs seeds from `firstSeed` onward until one ends with a violation. */
 export interface Hunt {
   readonly bug: string
   readonly firstSeed: bigint
@@ -16,7 +16,7 @@ export interface HuntTask {
 }
 
 export interface HuntResult extends Hunt {
-  /** How many seeds it took; null if `maxSeeds` seeds found nothing. */
+  /** Number of seeds needed to find the bug; null if it wasn't found within `maxSeeds`. */
   readonly seeds: number | null
   readonly check: Check | null
   readonly violation: string | null
@@ -30,7 +30,7 @@ export interface Finding {
 
 interface Progress {
   next: number
-  /** The first attempt that found a violation; `maxSeeds` before that. Only attempts before it matter. */
+  /** The first attempt that found a violation, or `maxSeeds` if none has yet. Only earlier attempts still matter. */
   end: number
   running: number
   found: Finding | null
@@ -50,7 +50,7 @@ export class HuntPlan {
     this.#onResult = onResult
   }
 
-  /** The next task of a thread; null if nothing is left to begin. */
+  /** Returns a thread's next task, or null if none is left to start. */
   take(thread: number): HuntTask | null {
     const hunt = this.#pick(this.#threads.get(thread))
     const progress = hunt === null ? undefined : this.#progress[hunt]
@@ -82,7 +82,9 @@ export class HuntPlan {
     return this.#hunts[hunt]?.bug ?? ''
   }
 
-  /** The same hunt again, else one that hasn't begun, else one that a second thread can help with. */
+  /**
+   * Picks the thread's current hunt if it has seeds left, then a hunt that hasn't started, then any unfinished hunt.
+   */
   #pick(current: number | undefined): number | null {
     const isOpen = ({ next, end }: Progress): boolean => next < end
     if (current !== undefined && this.#progress[current] !== undefined && isOpen(this.#progress[current]))

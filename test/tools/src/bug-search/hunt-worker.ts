@@ -1,4 +1,4 @@
-// A thread of `npm run bugs`: runs one seed of one bug after the other, and ends when told to.
+// A worker thread of `npm run bugs`. It runs one seed against one bug per message, and exits on a null message.
 import { parentPort } from 'node:worker_threads'
 import { runSeedGuarded } from '../sim/guarded-run.js'
 import type { Finding } from './hunt-plan.js'

@@ -1,13 +1,13 @@
-// Runs a plan of hunts on threads, one seed at a time each.
+// Runs the hunts on worker threads, one seed per thread at a time.
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { type Hunt, HuntPlan, type HuntResult, type HuntTask } from './hunt-plan.js'
 import type { HuntAnswer, HuntOrder } from './hunt-worker.js'
 
-/** Most threads, whatever the machine has. */
+/** Maximum number of threads, regardless of the core count. */
 const MAX_THREADS = 8
 
-/** Runs all hunts; `onResult` is called once for each, as it ends. */
+/** Runs all hunts, and calls `onResult` as each one finishes. */
 export async function runHunts(
   hunts: readonly Hunt[],
   maxSeeds: number,

@@ -1,4 +1,5 @@
-// The application that runs on the cluster layer in each simulated process, and the judges of its locks, roles, jobs, map and queue.
+// The application that runs on the cluster layer in each simulated process, and the invariant checkers for its locks,
+// roles, jobs, map and queue.
 import type { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -41,7 +42,7 @@ export class Application {
     }
   }
 
-  /** The application of one life of a process. It is idle until `begin` is called. */
+  /** Creates the application for one incarnation of a process. It is idle until `begin` is called. */
   add(life: Life, cluster: LocalCluster): Member {
     const { id } = life.node
     const random = this.#options.random.fork(`member ${id} ${life.number}`)
@@ -62,7 +63,10 @@ export class Application {
     return expectService({ ...parts, memberOf, followerOf: (id) => this.#followerOf(id) }, ids, when)
   }
 
-  /** Each entry is judged once, when the first node has applied it. Other nodes, and later lives, must get the same result. */
+  /**
+   * Checks each entry once, when the first node applies it. Other nodes and later incarnations must get the same
+   * result.
+   */
   applied(entry: AppliedEntry): void {
     if (entry.index <= this.#lastIndex) return
     this.#lastIndex = entry.index

@@ -1,5 +1,5 @@
-// What tasks hold, by the true time of the simulation: at no moment do two processes have an unaborted signal of one lock or role, tokens
-// only grow, and no job begins again before its time is over.
+// Checks mutual exclusion in true simulation time: two processes never have an unaborted signal for the same lock or
+// role, fencing tokens only increase, and no `once` job runs again before its `forMs` has elapsed.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { Incarnation } from '../../../../dist/cluster/state/part.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
@@ -8,35 +8,43 @@ import type { ProcessGate } from '../../../../dist/testing/world/process-gate.js
 import type { Timeline } from '../../../../dist/testing/world/timeline.js'
 import type { AppliedEntry } from './layer-machine.js'
 
-/** What somebody was given. */
+/** A lock, role or job that was granted to a process. */
 export interface Given {
-  /** Such as `lock a`. */
+  /** Its label, such as `lock a`. */
   readonly what: string
   readonly by: NodeId
   readonly gate: ProcessGate
   readonly token: number
-  /** Only its own process may ask it, because asking can abort it. */
+  /** Only the owning process may read this signal, because reading it can abort it. */
   readonly signal: AbortSignal
-  /** Whether the listeners of the signal were called. */
+  /** Whether the signal's abort listeners have been called. */
   readonly isTold: () => boolean
 }
 
-/** A call of `once`. Its moments are true time. */
+/** A call of `once`. Its timestamps are in true simulation time. */
 interface JobCall {
   readonly askedAt: number
   readonly forMs: number
   readonly aliveMs: number
-  /** When its process last got its state from a snapshot, which says nothing of jumps before it. */
+  /**
+   * When the calling process last restored a snapshot, which carries no information about earlier jumps of log time.
+   */
   readonly restoredAt: number
 }
 
-/** By how much log time may go faster than true time: the clock of a leader by a tenth, and log time by a tenth of that. */
+/**
+ * Maximum rate of log time relative to true time: a leader's clock may run 10 % fast, and log time 10 % faster than
+ * that.
+ */
 const FASTEST_LOG_TIME = 1.21
-/** How far two wall clocks are apart, ms. A new leader that knows no log time yet begins with its own. */
+/**
+ * Maximum skew between two wall clocks, in ms. A new leader that has seen no log time yet starts from its own wall
+ * clock.
+ */
 const WALL_SKEW_MS = 1_000
-/** When all that is due at one moment has run, ms. */
+/** A delay just long enough for everything due at the current instant to run first, in ms. */
 const MOMENT_MS = 0.001
-/** Between two looks at a process that stands still, ms. */
+/** Poll interval for a paused process, in ms. */
 const PAUSED_LOOK_MS = 20
 
 export class ExclusionChecker {
@@ -46,7 +54,7 @@ export class ExclusionChecker {
   readonly #held = new Map<string, readonly Given[]>()
   readonly #lastToken = new Map<string, number>()
   readonly #jobs = new Map<string, { readonly askedAt: number; readonly by: NodeId }>()
-  /** The entries at which each life of a process was heard first and last. */
+  /** The log indexes of each incarnation's first and last heartbeat. */
   readonly #lives = new Map<Incarnation, { readonly first: number; readonly last: number }>()
 
   constructor(timeline: Timeline, invariants: Invariants, coverage: Coverage) {
@@ -55,18 +63,18 @@ export class ExclusionChecker {
     this.#coverage = coverage
   }
 
-  /** Processes that hold something now. */
+  /** The processes that currently hold a lock, role or job. */
   get holders(): readonly NodeId[] {
     return [...new Set([...this.#held.values()].flatMap((all) => all.filter(isHeld).map(({ by }) => by)))]
   }
 
-  /** Called once for each entry, in their order. */
+  /** Called once for each entry, in log order. */
   applied({ index, command, answer }: AppliedEntry): void {
     if (command[0] !== 'processes' || command[1].type === 'silent' || answer.type !== 'alive') return
     this.#lives.set(answer.process, { first: this.#lives.get(answer.process)?.first ?? index, last: index })
   }
 
-  /** A task begins. It holds what it was given until its signal aborts, also after it has ended. */
+  /** Records the start of a task. It holds its grant until its signal aborts, even after the task has returned. */
   begins(given: Given): void {
     if (given.gate.isDead || !this.#isNewer(given)) return
     const others = (this.#held.get(given.what) ?? []).filter(isHeld)
@@ -77,7 +85,7 @@ export class ExclusionChecker {
     }
   }
 
-  /** A job has ended: its signal doesn't abort then, and another process may have it. */
+  /** Records the end of a job. Its signal doesn't abort in that case, but another process may now run it. */
   ends(given: Given): void {
     const all = this.#held.get(given.what) ?? []
     this.#held.set(
@@ -86,7 +94,7 @@ export class ExclusionChecker {
     )
   }
 
-  /** A job of `once` begins. */
+  /** Records the start of a `once` job. */
   beginsJob(given: Given, call: JobCall): void {
     const { askedAt, forMs } = call
     if (given.gate.isDead) return
@@ -102,8 +110,9 @@ export class ExclusionChecker {
   }
 
   /**
-   * By how much log time has leapt ahead without the caller having to notice, ms. A leader that has had no entry since its start believes
-   * its wall clock, however wrong that is. The check `log-time-pace` sees to it that no other leader does.
+   * Returns how far log time has jumped ahead in ways that the caller needn't have detected, in ms. A leader that has
+   * seen no entry since it started trusts its wall clock, however wrong that is. The `log-time-pace` check ensures that
+   * no other leader does.
    */
   #leapsSince(atMs: number, { aliveMs, restoredAt }: JobCall): number {
     const { committed } = this.#invariants
@@ -127,7 +136,7 @@ export class ExclusionChecker {
     return false
   }
 
-  /** A task that goes on after its process stood still asks its signal before any timer has fired. */
+  /** Expects a task that resumes after a process pause to find its signal aborted, before any timer has fired. */
   #expectAnswer(other: Given, given: Given): void {
     other.gate.enterFirst(() => {
       this.#coverage.count('layer.pausedPastLease')
@@ -140,8 +149,8 @@ export class ExclusionChecker {
   }
 
   /**
-   * A process that stands still can't abort anything, and does nothing either. When it wakes it has to, before all that is due at that
-   * moment has run.
+   * Expects the previous holder's signal to abort. A paused process can't abort anything, but does no work either. It
+   * must abort on resuming, before everything due at that instant has run.
    */
   #expectAborted(other: Given, given: Given, since: number = this.#timeline.nowMs): void {
     const { isPaused } = other.gate

@@ -1,4 +1,5 @@
-// Who has each lock, entry by entry: always the first requester that is alive and still wants it. Uses only the log.
+// Checks after each entry that every lock is held by the earliest requester that is alive and still wants it. Uses only
+// the log.
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 import type { Incarnation } from '../../../../dist/cluster/state/part.js'
 import type { AppliedEntry } from './layer-machine.js'
@@ -10,14 +11,14 @@ interface Asked {
 
 export class FairnessChecker {
   readonly #invariants: Invariants
-  /** In the order in which they asked. */
+  /** Each lock's requesters, in request order. */
   readonly #queues = new Map<string, readonly Asked[]>()
 
   constructor(invariants: Invariants) {
     this.#invariants = invariants
   }
 
-  /** Called once for each entry, in their order. */
+  /** Called once for each entry, in log order. */
   applied({ index, command, answer, state }: AppliedEntry): void {
     if (command[0] === 'locks' && answer.type !== 'ended') {
       const [, process, asked] = command

@@ -1,7 +1,7 @@
-// Harm to a process that holds something: its answers come late, its clock is slow and those of the others are fast,
-// and then it is cut off, until others have been given what it held. In some runs it also stalls for that long. This
-// combination hardly ever occurs by chance. In a few runs a node starts with its clock ahead instead, with one
-// survivor, and may lead: that must not release any jobs.
+// Injects faults into a process that holds a lock, role or job: its responses are delayed, its clock runs slow while
+// the others run fast, and it is then partitioned until other processes have taken over. In some runs it is also paused
+// for that long. This combination rarely occurs by chance. In a few runs, all nodes but one restart with their clocks
+// ahead instead, and one of them may become leader; that must not release any jobs.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ExclusionChecker } from './exclusion-checker.js'
@@ -49,7 +49,7 @@ export class HolderFaults {
     if (random.chance(0.7)) this.#slewApart(holder, others)
     const lateMs = random.chance(0.5) ? random.between(0.2, 0.7) * aliveMs : 0
     if (lateMs > 0) this.#holdBack(holder, others, lateMs)
-    // Soon after the answers that were held back.
+    // Partition the holder shortly after the delayed responses arrive.
     this.#later(lateMs + aliveMs * random.between(0.02, 0.15), () => {
       cluster.inject({ type: 'partition', groups: [[holder], others] })
       const forMs = aliveMs * random.between(0.5, 2.5)
@@ -58,7 +58,10 @@ export class HolderFaults {
     })
   }
 
-  /** The survivor is cut off first, so that its log is too short for it to lead. */
+  /**
+   * Restarts all nodes but one with their wall clocks ahead. The survivor is partitioned first, so that its log is too
+   * short for it to become leader.
+   */
   #startAhead(): void {
     const { cluster, random, aliveMs } = this.#options
     const survivor = random.shuffle(cluster.ids).find((id) => id !== cluster.leader?.id)
@@ -76,7 +79,10 @@ export class HolderFaults {
     })
   }
 
-  /** Answers are held back, and soon nothing leaves any more: the last sign of life that the others heard is answered late. */
+  /**
+   * Delays inbound traffic and soon cuts outbound traffic, so that the last heartbeat that the cluster received is
+   * acknowledged late.
+   */
   #holdBack(holder: NodeId, others: readonly NodeId[], forMs: number): void {
     const { cluster, random } = this.#options
     for (const from of others) cluster.inject({ type: 'clog', from, to: holder, forMs })

@@ -1,4 +1,5 @@
-// The state machine of the nodes of such a run: the shipped ClusterState, of which the judge sees each entry.
+// The nodes' state machine in the `cluster` profile: the production ClusterState, with each applied entry reported to
+// the checkers.
 import { type ClusterAnswer, type ClusterCommand, ClusterState } from '../../../../dist/cluster/state/cluster-state.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
@@ -15,7 +16,7 @@ export class LayerMachine implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly version: number
   readonly #onApplied: (entry: AppliedEntry) => void
 
-  /** @param version - the newest that its program knows, if that is an older one */
+  /** @param version - the newest state version supported, to simulate an older release */
   constructor(onApplied: (entry: AppliedEntry) => void, version?: number) {
     this.version = version ?? this.state.version
     this.#onApplied = onApplied

@@ -1,5 +1,5 @@
-// What a run of the cluster layer is like, drawn from its seed. Signs of life are due about as often as elections, so that leases end in
-// nearly every run.
+// The settings of one simulated run of the cluster layer, drawn from its seed. The heartbeat interval is close to the
+// election timeout, so that leases expire in nearly every run.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
@@ -11,18 +11,18 @@ export interface LayerSettings {
   readonly links: LinkFaults
   readonly disk: DiskSpeed
   readonly nemesis: NemesisSettings
-  /** Those that hold something are hit, too. */
+  /** Whether faults also target the processes that hold locks, roles or jobs. */
   readonly hitsHolders: boolean
-  /** How long a process may be silent, ms. */
+  /** How long a process may go without a heartbeat, in ms. */
   readonly aliveMs: number
-  /** Length of the part with faults, ms, and most events in it. */
+  /** Duration of the fault phase, in ms, and its maximum number of events. */
   readonly durationMs: number
   readonly maxEvents: number
 }
 
 const MAX_EVENTS = 3_000
 
-/** Membership stays as it is: what a process holds doesn't hang on that. */
+/** The fault mixes. None changes the membership, because locks, roles and jobs don't depend on it. */
 const HARM: readonly (readonly NemesisKind[])[] = [
   ['isolateLeader', 'partition', 'cut'],
   ['isolateLeader', 'slewApart', 'slewApart', 'clockRate'],
@@ -75,7 +75,7 @@ export function drawLayer(random: SimulationRandom): LayerSettings {
   }
 }
 
-/** What many runs of the profile must have done at least once. */
+/** Coverage buckets that a batch of runs of this profile must hit at least once. */
 export const LAYER_BUCKETS: readonly string[] = [
   'layer.begins.job',
   'layer.begins.lock',

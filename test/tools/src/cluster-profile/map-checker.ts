@@ -1,6 +1,6 @@
-// Tracks the map according to the log, and checks that the watchers' copies match it. A follower is what an application
-// keeps of a map in its own storage: its copy and the last version outlive the process, and the next life resumes after
-// that version.
+// Tracks the map according to the log, and checks that the watchers' copies match it. A `Follower` models an
+// application's own persistent copy of a map: the copy and its last version outlive the process, and the next
+// incarnation resumes after that version.
 import { isDeepStrictEqual } from 'node:util'
 import type { Change } from '../../../../dist/cluster/types.js'
 import type { NodeId } from '../../../../dist/core/types.js'
@@ -10,7 +10,7 @@ import type { AppliedEntry } from './layer-machine.js'
 export class MapChecker {
   readonly name: string
   readonly #invariants: Invariants
-  /** After each entry that changed it. One entry may make several changes. */
+  /** The map's contents by version, recorded after each entry that changed it. One entry may make several changes. */
   readonly #contents = new Map<number, ReadonlyMap<string, unknown>>([[0, new Map()]])
   #version = 0
 
@@ -19,12 +19,12 @@ export class MapChecker {
     this.#invariants = invariants
   }
 
-  /** The newest that any node has applied. */
+  /** The latest map version that any node has applied. */
   get version(): number {
     return this.#version
   }
 
-  /** Called once for each entry, in their order. */
+  /** Called once for each entry, in log order. */
   applied({ state }: AppliedEntry): void {
     const table = state.parts.maps.table(this.name)
     if (table === undefined || table.version === this.#version) return
@@ -32,7 +32,7 @@ export class MapChecker {
     this.#contents.set(table.version, new Map([...table.entries.values()].map(({ key, value }) => [key, value])))
   }
 
-  /** Compares the copy of a map at a version with what it was then. */
+  /** Checks that a copy equals the map's contents at the given version. */
   check(by: NodeId, version: number, copy: ReadonlyMap<string, unknown>): void {
     const due = this.#contents.get(version)
     if (due === undefined || isDeepStrictEqual(copy, due)) return
@@ -55,7 +55,7 @@ export class Follower {
     this.#judge = judge
   }
 
-  /** The last version that it was notified of. */
+  /** The last version delivered to this follower. */
   get version(): number {
     return this.#version
   }

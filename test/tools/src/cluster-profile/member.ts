@@ -1,5 +1,6 @@
-// One life of a process of the application: the shipped layer on its node, and tasks that take locks, lead roles, run jobs, use a queue,
-// write the map and follow it. All of it ends with the process, because nothing reaches a dead one.
+// One incarnation of an application process: the production cluster layer on its node, plus tasks that take locks, lead
+// roles, run jobs, use a queue, and write and watch the map. All of them end with the process, because a dead process
+// receives no events.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
@@ -20,7 +21,7 @@ import { QueueUser } from './queue-user.js'
 
 export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
 
-/** What all members of a run have in common. */
+/** State shared by all members of a run. */
 export interface MemberWorld {
   readonly timeline: Timeline
   readonly trace: Trace
@@ -30,10 +31,10 @@ export interface MemberWorld {
   readonly map: MapChecker
   /** Null in runs without a queue. */
   readonly queue: QueueChecker | null
-  /** Kills a process, and starts it again soon. Null if something else decides when processes end. */
+  /** Kills a process and restarts it shortly afterwards. Null if something else controls when processes exit. */
   readonly replace: ((id: string) => void) | null
   readonly aliveMs: number
-  /** The faults are over: nobody begins anything new by itself. */
+  /** Whether the fault phase has ended, after which tasks start no new work. */
   readonly isOver: () => boolean
 }
 
@@ -46,7 +47,7 @@ interface MemberParts {
 const LOCKS = ['a', 'b']
 const ROLES = ['mailer', 'cleaner']
 const JOBS = ['report', 'backup']
-/** Share of the steps with a queue in which a process closes, as at a deployment. */
+/** Fraction of the queue steps in which the process closes instead, as during a deployment. */
 const CLOSE_RATIO = 0.05
 const KEYS = ['k1', 'k2', 'k3', 'k4']
 
@@ -74,7 +75,7 @@ export class Member {
     this.#queueUser = world.queue === null || version < QUEUES_VERSION ? null : this.#userOf(world.queue)
   }
 
-  /** The node has started. */
+  /** Starts the tasks. Call it after the node has started. */
   begin(): void {
     this.#engine.begin()
     void this.#follow()
@@ -89,7 +90,7 @@ export class Member {
     void this.#repeat('queue', () => (this.#random.chance(CLOSE_RATIO) ? this.#close() : user.act()))
   }
 
-  /** Takes each lock once, and ends the schedule of the queue. Rejects as `run` does. */
+  /** Acquires each lock once, and removes the queue's schedule. Rejects with the errors of `Lock.run`. */
   async takeEach(waitMs: number): Promise<void> {
     for (const lock of LOCKS) {
       await this.cluster.lock(lock).run({ waitMs }, (held) => this.#begins(`lock ${lock}`, held))
@@ -97,12 +98,12 @@ export class Member {
     await this.#queueUser?.end()
   }
 
-  /** Whether this process knows somebody who leads each role. */
+  /** Whether this process knows a holder for every role. */
   get knowsLeaders(): boolean {
     return ROLES.every((role) => this.cluster.leaderOf(role) !== null)
   }
 
-  /** Errors of the library end one call. Anything else is a mistake. */
+  /** Repeats an action until the fault phase ends. A RaftError only fails that call; any other error is a violation. */
   async #repeat(what: string, act: () => Promise<void>): Promise<void> {
     const { aliveMs, coverage, invariants, isOver } = this.#world
     while (!isOver()) {
@@ -143,7 +144,7 @@ export class Member {
   #stand(role: string): void {
     this.cluster.lead(role, async (held) => {
       this.#begins(`role ${role}`, held)
-      // Some keep the role until it is taken from them.
+      // Most tasks return, and so keep the role until they lose it.
       if (this.#random.chance(0.8)) return
       await this.#work()
       throw new Error('this task fails on purpose')
@@ -194,7 +195,7 @@ export class Member {
     })
   }
 
-  /** Without time for its jobs, so that it gives some back. */
+  /** Closes without draining, so that some running jobs are returned to the queue. */
   async #close(): Promise<void> {
     if (this.#world.isOver() || this.#world.replace === null) return
     await this.#engine.close()
@@ -240,7 +241,7 @@ export class Member {
     return { what, by: this.id, gate, token, signal, isTold: () => isTold }
   }
 
-  /** Takes its time, whatever its signal says: some tasks don't look. */
+  /** Simulates work that ignores the abort signal, as some real tasks do. */
   #work(): Promise<void> {
     const { aliveMs, isOver } = this.#world
     return isOver()

@@ -1,5 +1,6 @@
-// What became of each job of a queue, entry by entry: it compares the jobs before and after, and accepts only changes
-// that the entry explains. It uses only the commands, and searches where the state has an index.
+// Checks the life cycle of each job in a queue. For each entry it compares the jobs before and after, and accepts only
+// changes that the entry explains. It relies only on the commands, and uses linear scans instead of the state's
+// indexes.
 import type { Incarnation } from '../../../../dist/cluster/state/part.js'
 import type {
   AddCommand,
@@ -12,7 +13,7 @@ import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 import type { AppliedEntry } from './layer-machine.js'
 
-/** As documented. */
+/** The documented stall limit. */
 const MOST_STALLS = 3
 
 export class QueueChecker {
@@ -20,12 +21,12 @@ export class QueueChecker {
   readonly #invariants: Invariants
   readonly #coverage: Coverage
   #jobs: ReadonlyMap<string, Job> = new Map()
-  /** What was asked for each job, by its number. */
+  /** The attempts and due time requested for each job, by job number. */
   readonly #asked = new Map<number, { attempts: number; readonly dueAt: number }>()
   readonly #workers = new Map<string, { readonly process: Incarnation; readonly room: number }>()
   /** Tokens of the runs whose function has returned in time. */
   readonly #returned = new Set<number>()
-  /** Tokens of the runs that their process has reported. */
+  /** Tokens of the runs whose start was confirmed by their process. */
   readonly #begun = new Set<number>()
   #limits: Pick<RoomCommand, 'atOnceInAll' | 'atOncePerGroup'> = {}
   #isPaused = false
@@ -40,7 +41,7 @@ export class QueueChecker {
     this.#returned.add(token)
   }
 
-  /** Called once for each entry, in their order. */
+  /** Called once for each entry, in log order. */
   applied(entry: AppliedEntry): void {
     const { command, answer, state } = entry
     const before = this.#jobs
@@ -96,7 +97,7 @@ export class QueueChecker {
     this.#fail('job-kept', job, `was ${job.state}, and is gone`)
   }
 
-  /** Only its own `finish`, or the end of its process, ends a run. */
+  /** Checks the end of a run. Only its own `finish` command, or the end of its process, may end it. */
   #expectEnd(job: Job, now: Job, { command, state }: AppliedEntry): void {
     const { process, token, recall } = job.run as NonNullable<Job['run']>
     const finish =
@@ -127,11 +128,12 @@ export class QueueChecker {
     if (isBack && now.place !== job.place) this.#fail('job-handed-out', job, 'has lost its place in the line')
   }
 
-  /** A job has just been given to a worker. */
+  /** Checks a job that was just assigned to a worker. */
   #expectTurn(job: Job, logTime: number, asked: QueueCommand | null): void {
     const fail = (problem: string): void => this.#fail('job-handed-out', job, problem)
     if (logTime < (this.#asked.get(job.number)?.dueAt ?? 0)) fail('begins before it is due')
-    // What is due is handed out before the command, which may have changed a limit or brought a better job.
+    // Due jobs are dispatched before the command is applied, and the command may have changed a limit or added a
+    // higher-priority job.
     if (asked?.type === 'room' || asked?.type === 'pause' || this.#workers.get(keyOf(job.run)) === undefined) return
     const { atOnceInAll = Number.POSITIVE_INFINITY, atOncePerGroup = Number.POSITIVE_INFINITY } = this.#limits
     const room = this.#workers.get(keyOf(job.run))?.room ?? 0
@@ -143,7 +145,7 @@ export class QueueChecker {
       fail('is one more than atOncePerGroup')
   }
 
-  /** Those that could begin. */
+  /** Returns the waiting jobs that could start now. */
   #ready(): readonly Job[] {
     const { atOnceInAll = Number.POSITIVE_INFINITY, atOncePerGroup = Number.POSITIVE_INFINITY } = this.#limits
     if (this.#isPaused || this.#count(() => true) >= atOnceInAll) return []
@@ -157,7 +159,7 @@ export class QueueChecker {
     })
   }
 
-  /** Of the jobs that run. */
+  /** Counts the running jobs that match. */
   #count(test: (job: Job) => boolean): number {
     return [...this.#jobs.values()].filter((job) => job.run !== null && test(job)).length
   }

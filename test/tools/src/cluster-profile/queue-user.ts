@@ -1,5 +1,5 @@
-// What one life of a process does with the queue: it adds, cancels and retries jobs, and runs them. Some jobs throw, some take too long,
-// and some kill their process.
+// The queue workload of one process incarnation: it adds, cancels, retries and runs jobs. Some jobs throw, some time
+// out, and some kill their process.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { JobError } from '../../../../dist/cluster/queues/job-error.js'
 import type { Queue, RunningJob, Working } from '../../../../dist/cluster/queues/types.js'
@@ -18,20 +18,23 @@ export interface QueueUserOptions {
   readonly judge: QueueChecker
   readonly random: SimulationRandom
   readonly isOver: () => boolean
-  /** Tells the judge that a run begins. What it returns says that it has ended. */
+  /** Reports the start of a run to the checker. Returns a function that reports its end. */
   readonly holds: (job: RunningJob<Kind>) => () => void
-  /** Takes some time. */
+  /** Simulates work of a random duration. */
   readonly work: () => Promise<void>
-  /** Kills this process, which is started again. Null if jobs may not do that. */
+  /** Kills this process, which is then restarted. Null if jobs aren't allowed to do that. */
   readonly kill: (() => void) | null
-  /** A cluster can't start to use queues while a member is down or runs an older program, and in this run that may last. */
+  /**
+   * Whether queues may never become available in this run. They can't be activated while a member is down or runs an
+   * older release.
+   */
   readonly mayStayUnavailable: boolean
 }
 
 export class QueueUser {
   readonly #options: QueueUserOptions
   #working: Working | null = null
-  /** A run that has ended here. */
+  /** An earlier run that has finished in this process. */
   #former: { readonly id: string; readonly token: number } | null = null
 
   constructor(options: QueueUserOptions) {
@@ -47,7 +50,7 @@ export class QueueUser {
     })
   }
 
-  /** One step, by chance. */
+  /** Performs one random action. */
   async act(): Promise<void> {
     const { queue, random, engine, isOver } = this.#options
     if (isOver()) return
@@ -62,7 +65,7 @@ export class QueueUser {
     else await Promise.all(Array.from({ length: random.integer(1, 3) }, () => this.#add()))
   }
 
-  /** After the faults nothing new comes, so that the queue can run empty. */
+  /** Removes the schedule after the fault phase, so that the queue can drain. */
   async end(): Promise<void> {
     const { engine, queue, mayStayUnavailable } = this.#options
     if (!mayStayUnavailable || engine.state.versionInForce >= QUEUES_VERSION) await queue.unschedule('digest')
@@ -81,7 +84,7 @@ export class QueueUser {
     })
   }
 
-  /** As a copy of its entry that comes late would. */
+  /** Proposes a stale `finish`, as a delayed duplicate of the command would. */
   async #finishAgain(): Promise<void> {
     const { engine, queue } = this.#options
     if (this.#former === null) return
@@ -109,7 +112,10 @@ export class QueueUser {
   }
 }
 
-/** The stack of a failed job goes into the log. Its paths and line numbers would give a seed another hash on each machine. */
+/**
+ * Strips the stack trace. A failed job's stack goes into the log, and its paths and line numbers would make a seed's
+ * hash differ between machines.
+ */
 function withoutStack(error: Error): Error {
   return Object.assign(error, { stack: String(error) })
 }

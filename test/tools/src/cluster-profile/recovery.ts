@@ -1,4 +1,5 @@
-// After the faults the layer must work again, and also with one process that is gone for good: whatever it held is free.
+// Checks that the cluster layer recovers after the faults, even if one process is permanently gone: everything it held
+// must be released.
 import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -10,7 +11,7 @@ export type LayerCluster = Cluster<ClusterCommand, ClusterAnswer, LayerMachine>
 
 interface RecoveryOptions {
   readonly cluster: LayerCluster
-  /** Of the present life of each process. */
+  /** Returns the member for a process's current incarnation. */
   readonly memberOf: (id: NodeId) => Member | undefined
   readonly followerOf: (id: NodeId) => Follower
   readonly map: MapChecker
@@ -18,10 +19,16 @@ interface RecoveryOptions {
   readonly electionTimeoutMs: number
 }
 
-/** Constants of the layer that a bound must leave room for, ms: deadlines of calls, and pauses after a task that failed. */
+/**
+ * Allowance in the liveness bound for the layer's fixed delays, in ms: call timeouts, and the backoff after a failed
+ * task.
+ */
 const OWN_TIMES_MS = 20_000
 
-/** Runs until each of these processes has taken each lock, knows who leads, has seen each job end, and has followed the map to its end. */
+/**
+ * Runs until each of these processes has acquired each lock, knows every role's holder, has seen every job finish, and
+ * has caught up with the map.
+ */
 export async function expectService(options: RecoveryOptions, ids: readonly NodeId[], when: string): Promise<void> {
   const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
   const withinMs = OWN_TIMES_MS + 10 * aliveMs + 20 * electionTimeoutMs
@@ -52,7 +59,8 @@ export async function expectService(options: RecoveryOptions, ids: readonly Node
       : null
   }
   await cluster.run(cluster.nowMs + withinMs, () => {
-    // A job may have killed its process in the last moment of the harm. That life never answers, so the next one is asked.
+    // A job may have killed its process at the very end of the fault phase. That incarnation never responds, so retry
+    // with the next one.
     for (const [id, member] of asked) if (memberOf(id) !== member && asked.delete(id)) void attempt(id)
     return ids.every((id) => problemOf(id) === null)
   })

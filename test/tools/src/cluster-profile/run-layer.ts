@@ -1,4 +1,5 @@
-// One run of the profile `cluster`: processes with the shipped layer of locks, roles, jobs, maps and queues, harm to them, and then service again.
+// One run of the `cluster` profile: processes that use the production locks, roles, jobs, maps and queues, a fault
+// phase, and then a recovery check.
 import { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import { clusterRules } from '../../../../dist/cluster/rules.js'
@@ -22,9 +23,9 @@ import { drawLayer, type LayerSettings } from './layer-settings.js'
 import type { Life } from './member.js'
 import type { LayerCluster } from './recovery.js'
 
-/** Share of runs in which a process is killed at the end, and doesn't come back. */
+/** Fraction of runs in which a process is killed permanently at the end. */
 const GONE_RATIO = 0.3
-/** Share of runs with a queue. Its entries would crowd out the rest if all had one. */
+/** Fraction of runs that use a queue. If all did, queue entries would crowd out everything else. */
 const QUEUE_RATIO = 0.5
 
 export interface LayerRunOptions {
@@ -34,7 +35,7 @@ export interface LayerRunOptions {
   readonly writerOf: (shape: ClusterShape) => TraceWriter | null
 }
 
-/** Runs one seed, and returns the cluster with what the judge found. */
+/** Runs one seed, and returns the cluster with the checkers' findings. */
 export async function runLayer(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
   const random = new SimulationRandom(seed)
   const settings = drawLayer(random.fork('layer'))

@@ -1,13 +1,13 @@
-// The command line of `npm run crash`: its options, and one clear line for any mistake.
+// Parses the command line of `npm run crash`, with a one-line error for any mistake.
 import { oneOf } from '../../../../dist/option-checks.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { CRASH_STORES } from './crash-stores.js'
 
 interface CrashArguments {
-  /** A single one, except for `damage` without a name. */
+  /** The stores to test: a single one, except for `--damage` without `--store`. */
   readonly stores: readonly string[]
   readonly task: (typeof TASKS)[number]
-  /** How often to kill a writer or to put a disk back, or how many bits to flip. */
+  /** Number of writer kills, disk rollbacks or bit flips. */
   readonly count: number
   readonly seed: bigint
   /** Where the logs are stored; a temporary directory by default. */

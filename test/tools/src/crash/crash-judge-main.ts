@@ -1,14 +1,14 @@
-// Opens a numbered log and judges it: `crash-judge-main.js STORE DIRECTORY NUMBER`. In a process of its own, because a
-// damaged file may end the process. Prints a line of JSON.
+// Opens a numbered log and verifies it: `crash-judge-main.js STORE DIRECTORY NUMBER`. Runs in its own process, because
+// a corrupt file may crash the process. Prints one line of JSON.
 import { isRaftError } from '../../../../dist/errors.js'
 import { CRASH_STORES } from './crash-stores.js'
 import { judgeLog } from './log-judge.js'
 
 /** The result of opening a log. */
 export interface Verdict {
-  /** The error of the store; null if it returned all of its entries. */
+  /** The store's error; null if it returned all of its entries. */
   readonly said: string | null
-  /** Whether that came at the start, and not when the entries were read. */
+  /** Whether the error came from `open`, rather than from reading the entries. */
   readonly isRefused: boolean
   /** How many of the last writes are silently missing. */
   readonly missing: number
@@ -27,7 +27,7 @@ async function judge(store: ReturnType<NonNullable<typeof make>>['logStore'], nu
     isOpen = true
     const found = await judgeLog(store, restored, { least: number, most: number })
     const missing = Math.max(0, number - found.number)
-    // The first complaint then says the same as the number.
+    // If writes are missing, the first problem only repeats that count, so skip it.
     const wrong = [...found.lost.slice(missing > 0 ? 1 : 0), ...found.invented]
     return { said: null, isRefused: false, missing, wrong }
   } catch (error) {

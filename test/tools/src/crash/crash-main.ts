@@ -1,7 +1,7 @@
-// `npm run crash`: kills a process that writes to a log store, flips bits in its files, or damages them in other ways,
-// and judges what the store says afterwards; or puts disks of a cluster back in time. Progress and violations on
-// stderr; on stdout one line of key=value, and before it a table for `--damage`. Exit code 0 if nothing was lost or
-// invented and every node came back, 1 otherwise, 2 on a wrong command line.
+// `npm run crash`: kills a process that is writing to a log store, flips bits in its files, or damages them in other
+// ways, and checks what the store reports afterwards. It can also roll back the disks of a cluster. Prints progress and
+// violations on stderr, and one key=value line on stdout, preceded by a table for `--damage`. Exits with 0 if nothing
+// was lost or invented and every node recovered, 1 otherwise, and 2 on a usage error.
 import { tmpdir } from 'node:os'
 import { UsageError } from '../base/command-line.js'
 import { CRASH_USAGE, parseCrashArguments } from './crash-arguments.js'
@@ -30,7 +30,7 @@ async function main(argv: readonly string[]): Promise<number> {
 
 type Options = Omit<Parameters<typeof runKills>[0], 'kills'>
 
-/** What a run prints, and how many things went wrong. */
+/** A run's output, and its number of failures. */
 interface Outcome {
   readonly text: string
   readonly wrongs: number

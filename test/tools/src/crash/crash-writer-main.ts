@@ -1,6 +1,6 @@
 // The process that `npm run crash` kills: `crash-writer-main.js STORE DIRECTORY [WRITES [wait]]`. Continues the
 // numbered log and prints the number of each write once it is acknowledged, one per line. After WRITES writes it closes
-// the store and ends; with `wait` it prints `idle` instead, and leaves the store open until it is killed.
+// the store and exits; with `wait` it prints `idle` instead, and leaves the store open until it is killed.
 import { setTimeout as wait } from 'node:timers/promises'
 import { CRASH_STORES } from './crash-stores.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
