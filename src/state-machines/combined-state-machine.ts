@@ -1,5 +1,6 @@
-// The state machine behind `combine`. The log determines which rules are in force for each part: a command may request newer rules, which
-// then apply to all later commands. A node adds that request to its commands once every member supports the newer rules.
+// The state machine behind `combine`. The log determines the active version of each part: a command may request a newer
+// version, which then applies to all later commands. A node adds that request to its commands once every member
+// supports the newer version.
 import type { LogIndex } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { ApplyContext, SnapshotContext, SnapshotMeta } from '../interfaces/state-machine.js'
@@ -19,7 +20,7 @@ import { Part } from './part.js'
 import { restoreParts } from './restore-parts.js'
 import { takeSnapshot } from './take-snapshot.js'
 
-/** In force until the first leader of a cluster has heard which version its members know. */
+/** The active version until a cluster's first leader learns which version its members support. */
 const FIRST_VERSION = 1
 
 export class CombinedStateMachine<Parts extends StateMachineParts> implements Combined<Parts> {
@@ -27,7 +28,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   readonly version: number
   readonly digest?: () => string | Promise<string>
   readonly #parts: ReadonlyMap<string, Part>
-  /** The log position of the state. */
+  /** Log position of the last restored snapshot, or the empty position. */
   #meta: SnapshotMeta = {
     lastIncludedIndex: 0,
     lastIncludedTerm: 0,
@@ -70,7 +71,10 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     }
   }
 
-  /** Refuses what no member could apply, and asks for newer rules as soon as every member can. */
+  /**
+   * Rejects commands that some member couldn't apply, and requests newer part versions as soon as every member supports
+   * them.
+   */
   beforePropose(given: CombinedCommand<Parts>, { version }: { readonly version: number }): CombinedCommand<Parts> {
     checkKeys(given, ['part', 'command', 'versions'], 'field of a command')
     const part = this.#parts.get(given.part)
@@ -119,7 +123,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     )
   }
 
-  /** Whether a part asks for more than what is in force. */
+  /** Whether any part wants a newer version than its active one. */
   #mayRaise(): boolean {
     for (const { version, wantedVersion } of this.#parts.values()) if (version < wantedVersion) return true
     return false

@@ -1,7 +1,7 @@
 // Named items ordered by expiry time, for callers that remove them one by one.
 import { type DueTotals, DueTree } from './due-tree.js'
 
-/** How many items there are. */
+/** Subtree totals that consist only of the item count. */
 export class ItemCount implements DueTotals<ItemCount> {
   keys: number
 
@@ -30,8 +30,8 @@ export class DueQueue<Item> extends DueTree<Item, ItemCount> {
 }
 
 /**
- * FNV-1a, mixed once more: names that differ only in their last characters must not collide. It can never change, because the order in
- * which replicated states remove items depends on it.
+ * FNV-1a with an extra mixing step, so that names differing only in their last characters don't collide. It must never
+ * change, because it determines the order in which replicated state machines remove items.
  */
 function hashOf(name: string): number {
   let hash = 0x811c9dc5

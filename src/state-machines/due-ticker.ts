@@ -56,21 +56,21 @@ export class DueTicker {
     this.#disarm()
   }
 
-  /** A new leader brings log time up to date at once, so that countdowns on all nodes start from it. */
+  /** On a new leader, advances log time immediately, so that countdowns on all nodes start from a current value. */
   #begin(): void {
     if (this.#nextDue() === null) this.#look()
     else void this.#tick()
   }
 
   #look(): void {
-    // Do this even if nothing else is due now: log time seen later would count as if no time had passed since.
+    // Observe log time even if nothing is due. Observing it later would lose the time that passed in between.
     this.#logClock.observe()
     if (this.#isTicking || this.#isStopped) return
     const next = this.#nextDue()
     if (next !== this.#armedFor) this.#arm(next, 0)
   }
 
-  /** Null on a follower. */
+  /** Returns the next expiry time; null if there is none or this node isn't the leader. */
   #nextDue(): number | null {
     return this.#options.node.isLeader ? this.#options.nextDue() : null
   }
@@ -91,7 +91,7 @@ export class DueTicker {
 
   #due(next: number): void {
     this.#disarm()
-    // An earlier tick would carry a timestamp that expires nothing.
+    // Tick only when the item is due. An earlier tick would carry a timestamp that expires nothing.
     if (next <= this.#logClock.now() || next <= this.#clock.wallTime()) void this.#tick()
     else this.#look()
   }
@@ -103,7 +103,7 @@ export class DueTicker {
     try {
       await this.#options.tick()
     } catch {
-      // Another leader ticks, or this one tries again at its next check.
+      // Ignore the failure. Either a new leader ticks, or this node retries at its next check.
     }
     this.#isTicking = false
     this.#arm(this.#nextDue(), MIN_INTERVAL_MS)

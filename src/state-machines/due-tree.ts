@@ -2,7 +2,7 @@
 // branch knows its totals. However many items are due, they are removed as a few branches, without visiting each one. The tree never
 // decides what has expired: log time does.
 
-/** Totals for a group of items, so that the whole group can be removed at once. */
+/** Totals for a group of items, so that the whole group can be removed in one step. */
 export interface DueTotals<Self> {
   /** The number of items. */
   readonly keys: number
@@ -33,16 +33,16 @@ const TIME_DIGITS = 9
 const LOW_DIGITS = 5
 const LOW = 2 ** (LOW_DIGITS * DIGIT_BITS)
 const HASH_DIGITS = 5
-/** So few leaves are nearly empty. */
+/** Default leaf capacity, large enough that few leaves are nearly empty. */
 const LEAF_KEYS = 512
 
-/** Items that expire at about the same time. Once it has left the tree it never changes again. */
+/** A subtree of items that expire at about the same time. It is immutable once removed from the tree. */
 export class DueBranch<Item, Totals> {
   /** Totals of all its items, including those of its children. */
   readonly totals: Totals
   /** The names in a leaf, in any order; empty for a branch. */
   readonly names: string[] = []
-  /** In the order of `names`. */
+  /** The items in a leaf, in the same order as `names`. */
   readonly items: Item[] = []
   /** Indexed by digit; null in a leaf. */
   children: (DueBranch<Item, Totals> | undefined)[] | null = null
@@ -59,7 +59,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
   readonly #totals: DueTreeOptions<Item, Totals>['totals']
   readonly #leafKeys: number
   readonly #root: DueBranch<Item, Totals>
-  /** Nothing expires before this time, and possibly nothing at it either. */
+  /** A lower bound on the earliest expiry time. */
   #earliest = Number.POSITIVE_INFINITY
 
   constructor({ dueOf, hashOf, totals, leafKeys = LEAF_KEYS }: DueTreeOptions<Item, Totals>) {
@@ -127,7 +127,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return new DueBranch(this.#totals.none())
   }
 
-  /** Null when there is no item. */
+  /** Returns the leaf with the earliest items; null if the tree is empty. */
   #firstLeaf(): DueBranch<Item, Totals> | null {
     let branch = this.#root
     while (branch.children !== null) {
@@ -186,7 +186,10 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
       : hashDigit(this.#hashOf(name), level - TIME_DIGITS)
   }
 
-  /** Moves what is due from a branch whose times begin at `start` to `due`. Returns the totals that it lost. */
+  /**
+   * Moves the due items of a branch, whose time range begins at `start`, to `due`. Returns the totals of what was
+   * removed.
+   */
   #cutDue(branch: DueBranch<Item, Totals>, cut: Cut<Item, Totals>): Totals {
     const { level, start, now, due } = cut
     const lost = this.#totals.none()
@@ -216,7 +219,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return lost
   }
 
-  /** A new leaf with this leaf's due items. */
+  /** Moves a leaf's due items into a new leaf, and returns it. */
   #cutLeaf(branch: DueBranch<Item, Totals>, now: number): DueBranch<Item, Totals> {
     const leaf = this.#newBranch()
     const { names, items } = branch
@@ -231,7 +234,10 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return leaf
   }
 
-  /** Items that expire at the same moment are ordered by their position in the tree, whether or not it has branches for them. */
+  /**
+   * Returns a leaf's due items in order. Ties are broken by hash digits as in the tree, so the order doesn't depend on
+   * whether the leaf was split.
+   */
   #dueInOrder(leaf: DueBranch<Item, Totals> | null, now: number): (readonly [string, Item])[] {
     const due = leaf === null ? [] : [...itemsOf(leaf)].filter(([, item]) => this.#dueOf(item) <= now)
     return due.sort(([oneName, one], [otherName, other]) => {
@@ -273,7 +279,7 @@ function takeOut<Item>({ names, items }: DueBranch<Item, unknown>, at: number): 
   items[at] = item
 }
 
-/** Uses 32-bit integers, because it runs for each level of each write. */
+/** Returns the digit of `due` at a tree level. Uses 32-bit arithmetic, because it runs for each level of each write. */
 function timeDigit(due: number, level: number): number {
   const isLow = level >= TIME_DIGITS - LOW_DIGITS
   const part = isLow ? due % LOW : Math.floor(due / LOW)

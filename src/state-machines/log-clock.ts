@@ -1,5 +1,6 @@
-// Log time between two entries: the last entry's timestamp plus the time since it was applied here. It only shows how much time something
-// has left; the log alone decides what has expired. It follows the leader's clock, so a node whose own clock is wrong shows the same time.
+// Estimates log time between entries, as the last entry's timestamp plus the time since it was applied locally. It is
+// only used to show remaining time; the log alone decides what has expired. It follows the leader's clock, so a node
+// whose own clock is wrong shows the same time.
 
 /** Options of `LogClock`. */
 export interface LogClockOptions {
@@ -21,7 +22,10 @@ export class LogClock {
     this.#now = now
   }
 
-  /** Call it right after entries are applied: if a new log time is noticed later, the time in between is not counted. */
+  /**
+   * Records the current log time. Call it right after entries are applied, because any delay until the call is not
+   * counted.
+   */
   observe(): void {
     const logTime = this.#logTime()
     if (logTime === this.#base) return

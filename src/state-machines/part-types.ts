@@ -13,8 +13,8 @@ export interface PartCommand<Part extends string = string, Command = unknown> {
   /** The command for that part. */
   readonly command: Command
   /**
-   * The versions of all parts from this command on. The node adds them after a newer program has taken over; a codec of your own has to
-   * preserve them. @defaultValue those in force
+   * The versions of all parts from this command onward. The node adds them once every member runs a newer program. A
+   * custom codec must preserve them. @defaultValue the active versions
    */
   readonly versions?: Readonly<Record<string, number>> | undefined
 }

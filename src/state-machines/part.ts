@@ -1,4 +1,4 @@
-// One part of a combined state machine: the state machine itself, and which version of its rules is in force.
+// One part of a combined state machine: the state machine itself and its active version.
 import { isRaftError, RaftError, textOf } from '../errors.js'
 import type { LogIndex } from '../core/types.js'
 import type { AnyStateMachine } from '../interfaces/state-machine-types.js'
@@ -6,15 +6,15 @@ import type { ApplyContext } from '../interfaces/state-machine.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
-/** The version of a part that older programs may not know, and that no command has reached. */
+/** Version of a part that hasn't received a command yet, and that older programs may not know. */
 const NEW = 0
 
 export class Part {
   readonly name: string
   readonly machine: AnyStateMachine
-  /** The version in force: the highest that a command has requested, so it is the same on every node. */
+  /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
-  /** Why its state is neither the old nor the new one; null when it is sound. */
+  /** Why the state is inconsistent after a failed restore; null if it is intact. */
   damage: string | null = null
 
   constructor(name: string, machine: AnyStateMachine) {
@@ -27,7 +27,7 @@ export class Part {
     return this.machine.version ?? FIRST_VERSION
   }
 
-  /** The version that it asks for now. */
+  /** The version that the part currently requests. */
   get wantedVersion(): number {
     return Math.max(this.versionInForce, Math.min(this.newestVersion, this.machine.wantedVersion ?? this.newestVersion))
   }
@@ -37,17 +37,20 @@ export class Part {
     return this.#version
   }
 
-  /** Whether some member may not know it. If so, it is still in its initial state. */
+  /** Whether some members may not know this part yet. If so, it is still in its initial state. */
   get isNew(): boolean {
     return this.#version === NEW
   }
 
-  /** The version that is passed to its state machine. */
+  /** The version that is passed to the part's state machine. */
   get versionInForce(): number {
     return Math.max(FIRST_VERSION, this.#version)
   }
 
-  /** From now on that version is in force, or a newer one that already was. @throws RaftError RAFT_VERSION: this program can't apply it */
+  /**
+   * Activates `version`, unless a newer one is already active. @throws RaftError RAFT_VERSION if this program doesn't
+   * support it
+   */
   raise(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw this.tooOldError(version, `entry ${index}`)
     this.#version = Math.max(this.#version, version)
@@ -60,13 +63,13 @@ export class Part {
     return machine.apply(command, { index, term, timestamp, version: this.#version })
   }
 
-  /** Returns the part. @throws Error when its state is neither the old nor the new one */
+  /** Returns the part if its state is intact. @throws Error if a failed restore left it inconsistent */
   sound(): this {
     if (this.damage !== null) throw new Error(this.damage)
     return this
   }
 
-  /** The part's state now comes from a snapshot. */
+  /** Records that the part was restored from a snapshot. */
   restored(version: number): void {
     this.#version = version
     this.damage = null
@@ -80,7 +83,7 @@ export class Part {
     )
   }
 
-  /** The same error, with the name of the part. */
+  /** Wraps an error with the name of the part. */
   failed(error: unknown): Error {
     const text = `part '${this.name}': ${textOf(error)}`
     return isRaftError(error) ? new RaftError(error.code, text, { cause: error }) : new Error(text, { cause: error })

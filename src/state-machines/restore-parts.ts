@@ -1,5 +1,6 @@
-// Restores a snapshot into the parts: into all of them or, as `StateMachine.restore` requires, into none. Each part restores its own bytes
-// completely or not at all. So that earlier parts can be rolled back too, their previous state is kept until the last part has been restored.
+// Restores a snapshot into the parts atomically, as `StateMachine.restore` requires. Each part restores its own bytes
+// completely or not at all. The previous state of each part is kept until the last one has been restored, so that
+// earlier parts can be rolled back.
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/peekable-stream.js'
@@ -8,15 +9,16 @@ import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, letGo } from './take-snapshot.js'
 
 /**
- * Maximum number of bytes kept for one part. This matters at startup, when the parts are empty and the node replays its log because the
- * snapshot is damaged. A running node can't continue after a failed restore, whatever its state.
+ * Maximum size of the rollback state kept for one part. Rollback matters at startup, when the parts are empty and the
+ * node replays its log because the snapshot is damaged. A running node can't continue after a failed restore in any
+ * case.
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
 interface Restore {
   readonly parts: ReadonlyMap<string, Part>
   readonly meta: SnapshotMeta
-  /** The meta of the state being replaced. */
+  /** Metadata of the state being replaced. */
   readonly before: SnapshotMeta
 }
 
@@ -60,11 +62,11 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
   }
 }
 
-/** Runs before anything is changed. */
+/** Validates the snapshot's sections against the parts, before anything is changed. */
 function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Section[]): void {
   for (const { name, version } of sections) {
     const part = parts.get(name)
-    // An older program may omit a part that no command has ever reached.
+    // This program may lack a part, as long as that part has never received a command.
     if (part === undefined && version > 0) throw unknownPart(name, parts)
     if (part !== undefined && version > part.newestVersion) throw part.tooOldError(version, 'the snapshot')
   }
@@ -94,12 +96,12 @@ async function replace(part: Part, chunks: AsyncIterable<Uint8Array>, meta: Snap
   }
 }
 
-/** The meta as the part sees it, with its own version. */
+/** Returns the snapshot metadata for one part, with that part's own version. */
 function metaFor(meta: SnapshotMeta, version: number): SnapshotMeta {
   return { ...meta, configuration: { ...meta.configuration, stateVersion: Math.max(1, version) } }
 }
 
-/** The part's current state; null when that is too large. */
+/** Captures the part's current state for rollback; null if it is too large. */
 async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: SnapshotMeta): Promise<Uint8Array[] | null> {
   const controller = new AbortController()
   const context = { index: lastIncludedIndex, term: lastIncludedTerm, signal: controller.signal }
@@ -121,7 +123,7 @@ async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: Snapsho
   return kept
 }
 
-/** Never rejects: a part that can't be rolled back refuses all further calls. */
+/** Rolls a part back. Never rejects: a part that can't be rolled back refuses all further calls. */
 async function putBack({ part, before }: Replaced, meta: SnapshotMeta, reason: string): Promise<void> {
   try {
     if (before === null) throw new Error(`its state had more than ${MAX_KEPT_BYTES} bytes`)

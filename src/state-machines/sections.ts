@@ -1,5 +1,5 @@
-// The format of a snapshot that is made of parts: first the name and version of each, then their bytes, one part after the other, in blocks
-// of one size. So the same states give the same bytes, however a part splits its chunks.
+// The format of a combined snapshot: a table with the name and version of each part, followed by each part's bytes in
+// fixed-size blocks. Equal states therefore produce equal bytes, regardless of how a part splits its chunks.
 import { ByteReader, ByteWriter } from '../codec/binary.js'
 import { RaftError } from '../errors.js'
 import type { ChunkBuffer } from '../node/platform/peekable-stream.js'
@@ -8,18 +8,18 @@ import { isBytes, kindOf } from '../values.js'
 /** "HRSTPART" */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x50, 0x41, 0x52, 0x54)
 const FORMAT = 1
-/** magic 8, format 1, length of the table 4. */
+/** Header size in bytes: magic (8), format (1), table length (4). */
 const HEAD_BYTES = 13
 const LENGTH_BYTES = 4
 /** Size of every block except the last one of a part. */
 const BLOCK_BYTES: number = 64 * 1024
-/** 255 names of 64 characters are far smaller. */
+/** Sanity limit. A table with 255 names of 64 characters is far smaller. */
 const MAX_TABLE_BYTES: number = 64 * 1024
 
-/** What the snapshot says of one part. */
+/** One part's entry in the snapshot's table. */
 export interface Section {
   readonly name: string
-  /** The version in force in the part; 0 for a part that was new and empty. */
+  /** The part's active version; 0 for a part that was new and empty. */
   readonly version: number
 }
 
@@ -85,14 +85,14 @@ export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGen
     }
   }
   if (used > 0) yield sealed(block, used)
-  // A block without bytes ends the part.
+  // An empty block terminates the part.
   yield new Uint8Array(LENGTH_BYTES)
 }
 
-/** The bytes of one part in a snapshot. Its blocks come next in `pieces`. */
+/** Reads the bytes of one part of a snapshot, whose blocks come next in `pieces`. */
 export class SectionReader {
   readonly #pieces: ChunkBuffer
-  /** Nothing may follow it. */
+  /** Whether this is the last part, after which the stream must end. */
   readonly #isLast: boolean
   #isAtEnd = false
 
@@ -116,7 +116,7 @@ export class SectionReader {
     const length = new ByteReader(await take(this.#pieces, LENGTH_BYTES), 'The length of a block').uint32('length')
     if (length > BLOCK_BYTES) throw damaged(`a block claims ${length} bytes`)
     if (length > 0) return new Uint8Array(await take(this.#pieces, length))
-    // Checked before the part can treat this as the end of an intact snapshot.
+    // Check for trailing bytes before the part treats this as the end of an intact snapshot.
     if (this.#isLast && (await this.#pieces.has(1))) throw damaged('bytes follow its last part')
     this.#isAtEnd = true
     return null

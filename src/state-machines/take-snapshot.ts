@@ -1,5 +1,5 @@
-// One snapshot of all parts, as of one moment: each part is asked, and its first chunk pulled, before anything else is applied. Later
-// chunks are pulled when the ones before were taken, one part after the other.
+// Takes a consistent snapshot of all parts. Each part's snapshot is started, and its first chunk pulled, before
+// anything else is applied. Later chunks are pulled on demand, one part after the other.
 import type { SnapshotContext } from '../interfaces/state-machine.js'
 import { ignore, isThenable } from '../node/platform/promises.js'
 import { kindOf } from '../values.js'
@@ -8,15 +8,18 @@ import { encodeBlocks, encodeTable } from './sections.js'
 
 type Chunks = AsyncIterable<Uint8Array>
 
-/** A part's own snapshot, whose first chunk is on its way. */
+/** One part's snapshot, whose first chunk has already been requested. */
 export interface PartSnapshot {
   readonly part: Part
-  /** In force as of the snapshot. */
+  /** The part's active version at the time of the snapshot. */
   readonly version: number
   readonly chunks: AsyncIterator<Uint8Array>
 }
 
-/** Returns a promise if a part does: nothing may be applied before it resolves. @throws what a part throws, with its name */
+/**
+ * Starts a snapshot of all parts. Returns a promise if any part does, and nothing may be applied until it resolves.
+ * @throws a part's error, with its name
+ */
 export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): Chunks | Promise<Chunks> {
   const begun: (PartSnapshot | Promise<PartSnapshot>)[] = []
   try {
@@ -32,7 +35,7 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
   })
 }
 
-/** Asks one part. @throws what it throws, with its name */
+/** Starts the snapshot of one part. @throws the part's error, with its name */
 export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapshot | Promise<PartSnapshot> {
   const { version } = part
   const open = (given: Chunks): PartSnapshot => ({ part, version, chunks: new Begun(given) })
@@ -47,7 +50,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
   }
 }
 
-/** Chunks whose first one was requested immediately, so that it reflects the state at that moment. */
+/** A chunk iterator that requests its first chunk eagerly, so that the snapshot reflects the state at construction. */
 class Begun implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
   #first: Promise<IteratorResult<Uint8Array>> | null
@@ -90,7 +93,7 @@ async function* encode(snapshots: readonly PartSnapshot[]): AsyncGenerator<Uint8
   }
 }
 
-/** Never rejects. */
+/** Releases the iterators of these snapshots. Never rejects. */
 export async function letGo(snapshots: readonly (PartSnapshot | Promise<PartSnapshot>)[]): Promise<void> {
   await Promise.allSettled(snapshots.map(async (each) => (await each).chunks.return?.()))
 }

@@ -8,7 +8,7 @@ import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'
 import type { PageQueue } from './view/queues.js'
 
-/** The part of a request that the page reads. Requests of node:http and Express fit. */
+/** The part of a request that the page reads. Compatible with node:http and Express requests. */
 export interface PageRequest {
   readonly method?: string | undefined
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>
@@ -37,7 +37,7 @@ const HEADERS: Readonly<Record<string, string>> = {
 interface HandlerOptions {
   readonly node: PageNode
   readonly recorder: Recorder
-  /** Null when the page can't ask the others. */
+  /** Polls the other members; null if the page has no `others` option. */
   readonly inquiry: StatusPoller | null
   readonly clock: Clock
   readonly queues: () => readonly PageQueue[]
@@ -52,7 +52,7 @@ export class PageHandler {
     this.#options = options
   }
 
-  /** Never rejects: if the server doesn't await it, a rejection would end the process. */
+  /** Handles a request. Never rejects, because an unhandled rejection would crash a server that doesn't await it. */
   async answer(request: PageRequest, response: PageResponse): Promise<void> {
     try {
       await this.#answer(request, response)
@@ -98,7 +98,7 @@ export class PageHandler {
     const answers = inquiry === null ? null : await inquiry.ask(others)
     const overview = overviewOf(node.status(), answers)
     const { leader, self } = overview
-    // A remote leader answered at the start of the query, which a silent member then held up.
+    // Date a remote leader's status at the start of the poll, since an unresponsive member may have delayed the end.
     if (leader !== null) recorder.observe(leader, leader === self ? clock.wallTime() : askedAt)
     return documentOf(overview, recorder, { now: clock.now(), wallTime: clock.wallTime(), queues: queues() })
   }

@@ -22,7 +22,7 @@ export interface PageCluster {
 export interface StatusPageOptions {
   /**
    * Returns the statuses of the other members, or promises of them, in any order. Rejected and late ones are left out.
-   * @defaultValue the page shows what this node knows, and says so
+   * @defaultValue none: the page shows only this node's view, with a note saying so
    */
   others?: Others | undefined
   /** How long to wait for the others, ms. @defaultValue 1000 */
@@ -30,7 +30,7 @@ export interface StatusPageOptions {
 }
 
 const TIMEOUT_MS = 1_000
-/** Its timers don't keep the process alive. */
+/** A clock whose timers don't keep the process alive. */
 const backgroundClock: Clock = {
   ...systemClock,
   schedule: (atMs, fire) => ({ cancel: inBackground(Math.max(0, atMs - systemClock.now()), fire) }),

@@ -4,7 +4,7 @@ import { isUnderRepair } from '../node/diagnosis/rollback-findings.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 
-/** A member that lacks entries for this long is behind. Shorter lags are normal. */
+/** Lag duration after which a member is shown as behind. Shorter lags are normal. */
 const BEHIND_MS = 2_000
 
 export interface MemberState {
@@ -23,7 +23,7 @@ export interface MemberState {
     | 'unknown'
   /** The label on the page. */
   readonly word: string
-  /** Whether it is the leader or in contact with it. */
+  /** Whether the member is the leader or in contact with it. */
   readonly isHeard: boolean
 }
 
@@ -31,16 +31,16 @@ export interface StandingFacts {
   readonly id: NodeId
   readonly suffrage: Member['suffrage']
   readonly isMember: boolean
-  /** Whether its absence is harmless. */
+  /** Whether the member's absence is harmless. */
   readonly mayStayAway: boolean
-  /** Whether a finding reports it as missing. */
+  /** Whether a finding reports the member as down. */
   readonly isMissed: boolean
-  /** Whether the connection was refused, if it didn't answer. */
+  /** Whether the connection was refused, for a member that didn't respond. */
   readonly isRefused: boolean
   readonly own: RaftStatus | null
   readonly peer: PeerStatus | null
   readonly leaderId: NodeId | null
-  /** Whether the page asks the others at all. */
+  /** Whether the page polls the other members at all. */
   readonly isAsked: boolean
 }
 
@@ -64,7 +64,7 @@ function byLeader(facts: StandingFacts, peer: PeerStatus): MemberState {
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
 }
 
-/** Without the leader's view of it. */
+/** Derives the state from the member's own status, when the leader's view isn't available. */
 function byItself(facts: StandingFacts): MemberState {
   const { own, suffrage, isAsked, isMissed } = facts
   if (own === null) return isMissed ? absence(facts) : standing('unknown', isAsked ? 'No answer' : 'Not asked')
@@ -75,7 +75,10 @@ function byItself(facts: StandingFacts): MemberState {
   return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
 }
 
-/** Silence alone doesn't show that a process has ended: it may be frozen, or the network may be. */
+/**
+ * Classifies an unresponsive member. Silence alone doesn't prove that the process has exited: it may be frozen or
+ * partitioned.
+ */
 function absence({ mayStayAway, isRefused }: StandingFacts): MemberState {
   if (mayStayAway) return standing('away', 'Away')
   return isRefused ? standing('down', 'Down') : standing('silent', 'Silent')

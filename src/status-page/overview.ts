@@ -14,33 +14,33 @@ import { type MemberState, standingOf } from './member-state.js'
 export interface MemberView {
   readonly member: Member
   readonly standing: MemberState
-  /** Its own status; null if it wasn't asked or didn't answer. */
+  /** The member's own status; null if it wasn't polled or didn't respond. */
   readonly own: RaftStatus | null
-  /** The leader's view of it; null for the leader itself, and without a status of the leader. */
+  /** The leader's view of the member; null for the leader itself, or if the leader's status is unavailable. */
   readonly peer: PeerStatus | null
-  /** Committed entries that it lacks; null if unknown. */
+  /** Number of committed entries that the member is missing; null if unknown. */
   readonly lag: number | null
 }
 
 export interface Overview {
   /** The node that serves the page. */
   readonly self: RaftStatus
-  /** Null unless the leader answered and has a quorum. */
+  /** The leader's status; null unless it responded and has a quorum. */
   readonly leader: RaftStatus | null
   readonly leaderId: NodeId | null
   readonly term: number
   /** Whether writes are possible, as far as is known. */
   readonly isWorking: boolean
   readonly findings: readonly Finding[]
-  /** In this order, then by id: the leader, other voters, spares, other learners, members that are away. */
+  /** The members, sorted by group and then by id: the leader, other voters, spares, other learners, absent members. */
   readonly members: readonly MemberView[]
   /** Whether the page has no `others`, and so knows only this node's status. */
   readonly isAlone: boolean
-  /** Why the others could not be asked; null if they were. */
+  /** Why the other members couldn't be polled; null if they were. */
   readonly problem: string | null
 }
 
-/** @param answers - null when the page can't ask the others */
+/** @param answers - the other members' responses; null if the page doesn't poll them */
 export function overviewOf(self: RaftStatus, answers: Answers | null): Overview {
   // This node's own status is fresher than any copy among the answers.
   const statuses = [self, ...(answers?.statuses ?? []).filter(({ id }) => id !== self.id)]
@@ -50,7 +50,7 @@ export function overviewOf(self: RaftStatus, answers: Answers | null): Overview 
   const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
   const findings = diagnose(statuses)
   const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
-  // Answers come in any order, so a refusal can be attributed only if every member without an answer was refused.
+  // Responses come in any order, so refusals can be attributed to members only if every unanswered request was refused.
   const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))
   const isRefused = answers !== null && answers.refusals >= Math.max(1, unanswered.length)
   const known = { leaderId, isAsked: answers !== null, isRefused, missed }
@@ -68,7 +68,10 @@ export function overviewOf(self: RaftStatus, answers: Answers | null): Overview 
   }
 }
 
-/** `diagnose` counts every member that nobody hears as down. The page says "down" only if it knows that the process is gone. */
+/**
+ * Rewords a `down` finding for members that are merely silent. `diagnose` treats every unresponsive member as down, but
+ * the page does so only if the process is known to be gone.
+ */
 function aboutSilence(finding: Finding, members: readonly MemberView[]): Finding {
   const concerned = members.filter(({ member }) => finding.members.includes(member.id))
   if (finding.kind !== 'down' || !concerned.some(({ standing }) => standing.kind === 'silent')) return finding
@@ -92,7 +95,7 @@ interface Known {
   readonly leaderId: NodeId | null
   readonly isAsked: boolean
   readonly isRefused: boolean
-  /** Members that `diagnose` reports as missing. */
+  /** Members that `diagnose` reports as down. */
   readonly missed: readonly NodeId[]
 }
 
@@ -117,7 +120,7 @@ function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
   return views.sort((a, b) => (rank(a) < rank(b) ? -1 : 1))
 }
 
-/** The few members that the cluster depends on come first. */
+/** Returns a member's sort group. The few members that the cluster depends on come first. */
 function groupOf({ member, standing }: MemberView, { leaderId }: Known): number {
   if (member.id === leaderId) return 0
   if (member.suffrage === 'voter') return 1
@@ -125,7 +128,7 @@ function groupOf({ member, standing }: MemberView, { leaderId }: Known): number 
   return tagsOf(member)?.votes === 'may' ? 2 : 3
 }
 
-/** A new leader doesn't know a member's log until it has heard from it. */
+/** Returns a member's lag in entries; null if unknown, as when a new leader hasn't heard from the member yet. */
 function lagOf(leader: RaftStatus | null, peer: PeerStatus | null): number | null {
   return leader === null || peer === null || peer.lastContactMs === null
     ? null

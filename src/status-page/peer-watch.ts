@@ -1,5 +1,6 @@
-// Turns successive statuses of the leader into events about its peers. An event gets the time at which it happened. Where a status
-// doesn't reveal that time, the event says so instead of passing off the time of the observation as exact.
+// Turns successive statuses of the leader into timeline events about its peers. Each event is dated when it happened.
+// If a status doesn't reveal that time, the event is marked as approximate rather than given the time of the
+// observation.
 import type { NodeId } from '../core/types.js'
 import { evidenceOf } from '../node/diagnosis/evidence.js'
 import { mayStayAway } from '../node/diagnosis/votes.js'
@@ -10,7 +11,10 @@ import type { PageEvent, Timeline } from './timeline.js'
 type Contact = 'heard' | 'silent' | 'refused'
 type When = Pick<PageEvent, 'atMs' | 'afterMs'>
 
-/** Observations this close together date an event well enough. An open page refreshes every two to three seconds. */
+/**
+ * Maximum gap between observations for an event's time to count as exact. An open page refreshes every two to three
+ * seconds.
+ */
 const EXACT_MS = 4_000
 
 export class PeerWatch {
@@ -23,7 +27,7 @@ export class PeerWatch {
     this.#timeline = timeline
   }
 
-  /** This node has learned who leads `term`. */
+  /** Records when this node learned the leader of `term`. */
   onElection(term: number, atMs: number): void {
     if (this.#election?.term !== term) this.#election = { term, atMs }
   }
@@ -35,7 +39,7 @@ export class PeerWatch {
     for (const peer of leader.peers) {
       const before = this.#contacts.get(peer.id)
       const seen = contactOf(peer)
-      // Every deployment leaves some non-voters behind. Their silence is not an event.
+      // Every deployment leaves some departed non-voters behind, so their silence is not an event.
       const isExpected = seen === 'silent' && evidence !== null && mayStayAway(peer.id, evidence)
       const contact = isExpected || seen === null ? before : seen
       if (contact === undefined) continue
@@ -55,7 +59,7 @@ export class PeerWatch {
     this.#add('trouble', `'${id}' did not answer the new leader`, when)
   }
 
-  /** Some time between the previous observation and this one. */
+  /** Dates an event that happened between the previous observation and this one. */
   #by(atMs: number): When {
     const afterMs = this.#observedAtMs
     return afterMs !== null && atMs - afterMs <= EXACT_MS ? { atMs } : { atMs, afterMs }
@@ -66,7 +70,10 @@ export class PeerWatch {
   }
 }
 
-/** Null while it is too early to tell: a new leader has not heard from everybody yet. */
+/**
+ * Classifies the leader's contact with a peer; null while it is too early to tell, because a new leader hasn't heard
+ * from it yet.
+ */
 function contactOf({ refusal, silent, lastContactMs }: PeerStatus): Contact | null {
   if (typeof refusal === 'string') return 'refused'
   if (silent === true) return 'silent'

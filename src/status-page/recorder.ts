@@ -1,5 +1,5 @@
-// Records what a single status can't show: recent events, and the number of entries in each second. It never listens to `fatal`,
-// because an error that nobody else handles must go to stderr.
+// Records what a single status can't show: recent events, and the number of entries per second. It never listens to
+// `fatal`, because an otherwise unhandled error must still go to stderr.
 import type { Configuration, LogIndex, Member } from '../core/types.js'
 import type { Clock } from '../interfaces/clock.js'
 import { isRunning } from '../node/diagnosis/evidence.js'
@@ -27,15 +27,15 @@ export class Recorder {
   readonly timeline: Timeline = new Timeline()
   /** Entries that this node applied in each second. */
   readonly entries: Series = new Series()
-  /** The leader's commit latency in each second, ms. A follower learns it only while somebody views the page. */
+  /** The leader's commit latency in each second, in ms. A follower learns it only while the page is being viewed. */
   readonly commitMs: Series = new Series()
   #appliedIndex: LogIndex | null = null
   #second = Number.NaN
-  /** Entries that are applied while the node catches up are not client load. */
+  /** Whether the node is ready. Entries applied while it catches up aren't counted as client load. */
   #isReady = false
   #isLeader: boolean
   #isSampling = false
-  /** Having no leader is normal until the first election. */
+  /** Whether a leader has ever been known. Having none is normal until the first election. */
   #hadLeader: boolean
   #members: Configuration | null = null
 

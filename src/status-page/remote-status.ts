@@ -9,7 +9,7 @@ const MOST = 2 ** 52
 const MOST_MEMBERS = 256
 const MOST_CONNECTED = 4_096
 const isText: Check = (value) => typeof value === 'string'
-/** A larger number of ms is not a valid date, and indexes and terms stay below it. */
+/** Accepts numbers up to 2^52. A larger ms value isn't a valid date, and indexes and terms stay below it. */
 const isNumber: Check = (value) => typeof value === 'number' && Math.abs(value) <= MOST
 const isFlag: Check = (value) => typeof value === 'boolean'
 const isMissing: Check = (value) => value === undefined || value === null
@@ -17,7 +17,10 @@ const maybe =
   (check: Check): Check =>
   (value) =>
     isMissing(value) || check(value)
-/** No real status has a longer list. The work is quadratic in its length and would block the node. */
+/**
+ * Checks a list of bounded length. No real status has a longer one, and processing it would take quadratic time and
+ * block the node.
+ */
 const listOf =
   (check: Check, most: number = MOST_MEMBERS): Check =>
   (value) =>

@@ -18,7 +18,7 @@ export class Series {
     this.#values[second % SECONDS] = value
   }
 
-  /** Oldest first, without the current second; null where nothing was recorded. */
+  /** Returns the values oldest first, excluding the current second; null where nothing was recorded. */
   last(nowMs: number): readonly (number | null)[] {
     const second = this.#turn(nowMs)
     return Array.from({ length: SECONDS - 1 }, (_, at) => {

@@ -17,19 +17,21 @@ export type Others = (asked: MembersToAsk) => readonly unknown[] | Promise<reado
 
 export interface Answers {
   readonly statuses: readonly RaftStatus[]
-  /** How many connections were refused: nothing listens there. A frozen process still accepts connections. */
+  /**
+   * Number of refused connections, which mean that no process is listening. A frozen process still accepts connections.
+   */
   readonly refusals: number
-  /** Why the others could not be asked; null if they were. */
+  /** Why the other members couldn't be polled; null if they were. */
   readonly problem: string | null
 }
 
-/** Without a limit, requests that never settle would fill the memory. */
+/** Maximum number of pending requests, so that requests that never settle can't exhaust memory. */
 const MOST_OPEN = 256
 
 export class StatusPoller {
   readonly #others: Others
   readonly #timeoutMs: number
-  /** Requests that have not settled. */
+  /** Number of unsettled requests. */
   #open = 0
 
   constructor(others: Others, timeoutMs: number) {
@@ -37,7 +39,7 @@ export class StatusPoller {
     this.#timeoutMs = timeoutMs
   }
 
-  /** Never rejects. */
+  /** Polls the members for their statuses. Never rejects. */
   async ask(members: readonly Member[]): Promise<Answers> {
     if (this.#open >= MOST_OPEN)
       return failed(`${this.#open} earlier requests are still pending. Cancel them when their signal aborts.`)

@@ -1,4 +1,4 @@
-// Recent events, newest first. Its size is bounded, however long the node runs.
+// Recent events, newest first. The list is bounded, however long the node runs.
 
 /** Each kind has its own shape on the page. */
 export type EventKind = 'leader' | 'election' | 'members' | 'snapshot' | 'trouble' | 'relief'
@@ -17,7 +17,7 @@ export interface PageEvent {
 }
 
 interface HeldEvent extends PageEvent {
-  /** How often it happened in a row. */
+  /** Number of consecutive occurrences. */
   readonly times: number
 }
 
@@ -31,7 +31,7 @@ export class Timeline {
   }
 
   add(event: PageEvent): void {
-    // An event may be noticed after later ones.
+    // Insert by time, because an event may be detected after later ones.
     const at = this.#events.findIndex(({ atMs }) => atMs <= event.atMs)
     const before = at < 0 ? this.#events.length : at
     const earlier = this.#events[before]

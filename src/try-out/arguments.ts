@@ -17,7 +17,7 @@ While it runs, type
 export interface TryArguments {
   readonly ids: readonly string[]
   readonly program: string
-  /** For the program. */
+  /** Arguments to pass to the program. */
   readonly rest: readonly string[]
 }
 

@@ -1,5 +1,5 @@
-// The copies of a program that is tried out: starts, kills and ends them. They share a directory, which is removed at
-// the end.
+// Manages the child processes of `helios-raft try`: starts, kills and stops the copies of the program. They share a
+// temporary directory, which is removed at the end.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -11,7 +11,7 @@ import { join, resolve } from 'node:path'
 import type { TryArguments } from './arguments.js'
 import { Lines } from './lines.js'
 
-/** How long the program has to exit by itself, ms. Then it is killed. */
+/** Time that the program has to exit gracefully before it is killed, in ms. */
 const GRACE_MS = 5_000
 const COMMANDS = new Set(['kill', 'stop', 'start'])
 
@@ -32,7 +32,7 @@ export class ChildProcesses {
     this.#lines = new Lines(options.ids)
   }
 
-  /** Resolves with an exit code when all copies have ended, and nothing of them is left. */
+  /** Runs the copies. Resolves with an exit code when all have exited and their directory is removed. */
   async run(): Promise<number> {
     const { ids, program } = this.#options
     checkIsThere(program)
@@ -43,7 +43,7 @@ export class ChildProcesses {
         `${ids.length} copies of ${program}: ${ids.join(', ')}. Type 'kill ${ids[0]}' or 'start ${ids[0]}'; Ctrl+C ends all`,
       )
       const ended = new Promise<void>((resolve) => (this.#onEnded = resolve))
-      // Asked to end before it had begun.
+      // Start nothing if shutdown was requested during setup.
       if (!this.#isEnding) for (const id of ids) this.#start(id)
       if (this.#running.size > 0) await ended
     } finally {
@@ -90,7 +90,7 @@ export class ChildProcesses {
       HELIOS_RAFT_TRY: JSON.stringify(place),
     }
     const preload = new URL('copy-main.js', import.meta.url).href
-    // The channel lets a copy notice when this process is killed.
+    // The IPC channel lets a copy notice when this process is killed.
     const stdio = ['ignore', 'pipe', 'pipe', 'ipc'] as const
     const child = spawn(process.execPath, ['--import', preload, program, ...rest], { env, stdio: [...stdio] })
     this.#running.set(id, child)
@@ -107,7 +107,7 @@ export class ChildProcesses {
         `${id} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}; 'start ${id}' starts it again`,
       )
     if (code !== null && code !== 0) this.#exitCode = code
-    // Somebody may still want to start one that was killed.
+    // Keep running after a copy was killed by a signal, because the user may want to restart it.
     const isOver = this.#isEnding || signal === null
     if (this.#running.size === 0 && isOver) this.#onEnded()
   }
@@ -117,7 +117,10 @@ export class ChildProcesses {
   }
 }
 
-/** Once for all copies, which would each print a stack. @throws Error if node wouldn't find the program either */
+/**
+ * Checks once that the program exists, so that each copy doesn't print its own stack trace. @throws Error if node
+ * wouldn't find it either
+ */
 function checkIsThere(program: string): void {
   try {
     createRequire(import.meta.url).resolve(resolve(program))
@@ -126,7 +129,7 @@ function checkIsThere(program: string): void {
   }
 }
 
-/** Held open at the same time, so that they all differ. */
+/** Finds free ports. They are all held open at the same time, so that they are distinct. */
 async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer())
   const ports: number[] = []

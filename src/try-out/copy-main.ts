@@ -1,9 +1,9 @@
-// Loaded into each copy before the program: tells `openCluster` its place in the cluster, and ends the copy when
-// `helios-raft try` is gone.
+// Preloaded into each copy before the program. Passes the copy's id, members and directory to `openCluster`, and kills
+// the copy when `helios-raft try` is gone.
 import { rmSync } from 'node:fs'
 
 const { HELIOS_RAFT_TRY: place } = process.env
-// Not for programs that this one starts.
+// Keep the variable from being inherited by the program's own child processes.
 delete process.env['HELIOS_RAFT_TRY']
 if (place !== undefined) {
   const tryOut = JSON.parse(place) as { readonly directory: string }
@@ -15,6 +15,6 @@ if (place !== undefined) {
       process.kill(process.pid, 'SIGKILL')
     }
   })
-  // The program may end by itself.
+  // Don't let the IPC channel keep the process alive, so that the program can exit on its own.
   process.channel?.unref()
 }

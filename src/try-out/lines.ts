@@ -1,4 +1,4 @@
-// What the copies print, line by line, each prefixed with the id of its copy; in colour on a terminal only.
+// Relays the output of the copies line by line, prefixed with each copy's id. Colours are used only on a terminal.
 import type { Readable, Writable } from 'node:stream'
 import { createInterface } from 'node:readline'
 
@@ -14,7 +14,7 @@ export class Lines {
     this.#width = Math.max(...ids.map((id) => id.length))
   }
 
-  /** Until `from` ends. */
+  /** Relays the lines of `from` to `to` until `from` ends. */
   follow(id: string, from: Readable, to: Writable & { readonly isTTY?: boolean }): void {
     const prefix = `${id.padEnd(this.#width)} |`
     const colour = COLOURS[this.#ids.indexOf(id) % COLOURS.length]
@@ -25,7 +25,7 @@ export class Lines {
     )
   }
 
-  /** A message from `helios-raft try` itself. */
+  /** Prints a message from `helios-raft try` itself. */
   say(text: string): void {
     process.stdout.write(`${'-'.repeat(this.#width)} | ${text}\n`)
   }

@@ -1,4 +1,4 @@
-// The command line of `helios-raft vote`. It checks the form; `openCluster` checks the values.
+// The command line of `helios-raft vote`. This file checks the syntax; `openCluster` checks the values.
 import { parseArgs } from 'node:util'
 import type { ClusterOptions } from '../cluster/options.js'
 import { textOf } from '../errors.js'
@@ -43,7 +43,7 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-/** @param given - what follows `vote` */
+/** @param given - the arguments after `vote` */
 export function voteArgumentsOf(
   given: readonly string[],
 ): VoteArguments | { readonly help: true } | { readonly problem: string } {

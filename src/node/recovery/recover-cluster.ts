@@ -1,6 +1,6 @@
-// The offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, under a new nonce, so
-// that it never listens to an old member again (H50, H120). The cluster continues with this node's data; entries that only the lost nodes
-// had are gone. A single durable write does all of it.
+// Offline last resort after a quorum is permanently lost. One survivor becomes the only voter of its cluster, under a
+// new nonce, so that it never accepts an old member again (H50, H120). The cluster continues with this node's data;
+// entries that only the lost nodes had are gone. The whole recovery is a single durable write.
 import { encodeConfiguration } from '../../core/configuration-codec.js'
 import { withStateVersion } from '../../core/state-version.js'
 import type { Configuration, LogEntry, LogIndex, MemberSpec, Term } from '../../core/types.js'

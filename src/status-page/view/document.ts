@@ -17,7 +17,7 @@ const [SCRIPT_HASH, STYLE_HASH] = [SCRIPT, STYLE].map(hashOf)
 const PAGE = hashOf(`${SCRIPT}${STYLE}${ALL_SHAPES.text}`)
 const ICONS = { good: '#0a7a55', warn: '#d98200', bad: '#c3342b' }
 
-/** For the header Content-Security-Policy. */
+/** Value of the Content-Security-Policy header. */
 export const POLICY: string = [
   "default-src 'none'",
   `script-src '${SCRIPT_HASH}'`,
@@ -30,9 +30,9 @@ export const POLICY: string = [
 ].join('; ')
 
 interface Moment {
-  /** On the recorder's clock, ms. */
+  /** Current time on the recorder's clock, in ms. */
   readonly now: number
-  /** Since 1970, ms. */
+  /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: number
   readonly queues?: readonly PageQueue[]
 }

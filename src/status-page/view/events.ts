@@ -6,11 +6,14 @@ import { shape } from './shapes.js'
 import { duration, moment } from './words.js'
 
 interface EventsOptions {
-  /** The node that recorded them. */
+  /** Id of the node that recorded the events. */
   readonly id: string
-  /** Ms since 1970. */
+  /** Current time, in ms since the Unix epoch. */
   readonly now: number
-  /** Trouble that is over is shown in grey, so that a healthy page has no warning colours. */
+  /**
+   * Whether the cluster is healthy now. Past problems are then shown in grey, so that a healthy page has no warning
+   * colours.
+   */
   readonly isHealthy: boolean
 }
 

@@ -1,4 +1,4 @@
-// The numbers that people look for first.
+// Renders the page's headline figures: throughput, commit latency, commit index and fault tolerance.
 import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
 import { curve } from './curve.js'
@@ -8,7 +8,7 @@ import { count, counted, duration } from './words.js'
 /** The rate is averaged over this many seconds. */
 const RECENT_SECONDS = 5
 
-/** @param now - on the recorder's clock, ms */
+/** @param now - current time on the recorder's clock, in ms */
 export function figures({ self, leader, isWorking }: Overview, recorder: Recorder, now: number): Markup {
   const entries = recorder.entries.last(now)
   const rate = entries.slice(-RECENT_SECONDS).reduce<number>((sum, each) => sum + (each ?? 0), 0) / RECENT_SECONDS

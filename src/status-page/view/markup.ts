@@ -12,7 +12,7 @@ const ENTITIES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 }
 
-/** Create it only with `html` or from constants. */
+/** Trusted HTML. Create it only with `html` or from constants. */
 export class Markup {
   readonly text: string
 

@@ -16,7 +16,10 @@ export function membersTable(overview: Overview): Markup {
   return table('members', 'Members', ['Member', 'State', 'Follows', 'Term', 'Lag', 'Last heard', 'Round trip'], rows)
 }
 
-/** A member without a status keeps its row: during an outage it is the one that the reader looks for. */
+/**
+ * Renders the logs table. A member without a status keeps its row, because during an outage that is the row the reader
+ * looks for.
+ */
 export function logsTable({ members, isAlone }: Overview): Markup {
   const rows = members
     .filter(({ standing }) => standing.kind !== 'away')
@@ -56,7 +59,7 @@ function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
 function voteOf({ member, standing }: MemberView): readonly Markup[] {
   const marks = tagsOf(member)
   if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
-  // Only the leader's setting has an effect.
+  // Show the `voters` setting only for the leader, because only its value takes effect.
   const wanted = standing.kind === 'leader' ? marks?.voters : undefined
   const words = [...voteWords(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
   return words.map((word) => html`<small class="vote">${word}</small>`)
@@ -84,7 +87,7 @@ function missingLogOf({ standing, own, peer }: MemberView, isAlone: boolean): Ma
 
 function logCellsOf(view: MemberView, isAlone: boolean): readonly Cell[] {
   const { own } = view
-  // The status of a node that isn't running has zeros in place of its log.
+  // A node that isn't running reports zeros for its log, so don't show them.
   if (own === null || !isRunning(own)) return [['', missingLogOf(view, isAlone), LOG_COLUMNS.length]]
   const { commitIndex, lastApplied, firstIndex, lastIndex, logBytes, snapshotIndex, snapshotBytes, slowestWriteMs } =
     own

@@ -17,7 +17,10 @@ export interface PageQueue {
 
 const STATES = { Waiting: 'waiting', Delayed: 'delayed', Running: 'running', Done: 'done', Failed: 'failed' } as const
 
-/** Null if there are no queues. @param isCurrent - whether this process is in contact with a leader */
+/**
+ * Renders the queues table; null if there are no queues. @param isCurrent - whether this process is in contact with a
+ * leader
+ */
 export function queuesTable(queues: readonly PageQueue[], isCurrent: boolean): Markup | null {
   const rows = queues.map((queue) => {
     const counts = Object.entries(STATES).map(([title, state]): Cell => [title, count(queue.counts[state])])

@@ -1,7 +1,7 @@
 // The icons of the page. They differ in shape, not only in colour, and each has a label next to it.
 import { html, Markup } from './markup.js'
 
-/** On a grid of 16 by 16. */
+/** SVG shapes, drawn on a 16×16 grid. */
 const SHAPES = {
   good: '<circle cx="8" cy="8" r="7.5"/><path class="hole" d="m4.6 8.2 2.4 2.4 4.6-5"/>',
   warn: '<path d="M8 .8 15.6 14.6H.4z"/><path class="hole" d="M8 5.6v4.2M8 12v.2"/>',
@@ -28,14 +28,14 @@ const SHAPES = {
 
 export type Shape = keyof typeof SHAPES
 
-/** Included once in the page. */
+/** The symbol definitions of all shapes, included once in the page. */
 export const ALL_SHAPES: Markup = new Markup(
   `<svg class="shapes" aria-hidden="true">${Object.entries(SHAPES)
     .map(([name, drawing]) => `<symbol id="shape-${name}" viewBox="0 0 16 16">${drawing}</symbol>`)
     .join('')}</svg>`,
 )
 
-/** Hidden from screen readers, which read the label next to it. */
+/** Renders an icon. It is hidden from screen readers, which read the label next to it. */
 export function shape(name: Shape): Markup {
   return html`<svg class="shape ${name}" aria-hidden="true"><use href="#shape-${name}"/></svg>`
 }

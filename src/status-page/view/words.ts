@@ -6,12 +6,12 @@ const MINUTE = 60 * SECOND
 const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 
-/** `1,234,567`. */
+/** Formats an integer with thousands separators, as in `1,234,567`. */
 export function count(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+$)/g, ',')
 }
 
-/** `1 entry`, `2,000 entries`. */
+/** Formats a count with its noun, as in `1 entry` or `2,000 entries`. */
 export function counted(value: number, one: string, many: string): string {
   return `${count(value)} ${value === 1 ? one : many}`
 }
@@ -28,13 +28,13 @@ export function duration(ms: number): string {
   return ms < 2 * DAY ? `${Math.floor(ms / HOUR)} h` : `${Math.floor(ms / DAY)} days`
 }
 
-/** `17:03:22`, in UTC, with the date unless it is today. */
+/** Formats a UTC time as `17:03:22`, with the date unless it is today. */
 export function moment(atMs: number, nowMs: number): string {
   const [day = '', time = ''] = new Date(atMs).toISOString().split('T')
   return `${new Date(nowMs).toISOString().startsWith(day) ? '' : `${day} `}${time.slice(0, 8)}`
 }
 
-/** One decimal place below ten, none above. */
+/** Formats a number with one decimal place below ten, and none above. */
 function short(value: number): string {
   return value < 10 ? String(Math.round(value * 10) / 10) : count(value)
 }
