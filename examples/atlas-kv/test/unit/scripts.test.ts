@@ -54,8 +54,8 @@ const SHAPES = [
   "local s, t = string.rep('x', 1e5), {} return {pcall(function() while true do t[#t + 1] = s .. #t end end), #t}",
 ]
 
-describe('the interpreter', () => {
-  it('gives a script the same result and the same number of steps, whatever others left in its memory', () => {
+describe('the Lua interpreter', () => {
+  it("a script's result and step count do not depend on what earlier scripts left in memory", () => {
     const { machine, memory } = machineWithMemory()
     const expected = SHAPES.map((shape) => outcome(machine, shape))
     // Lengths, addresses of tables, and nonsense, everywhere but in the part that is always put back whole.
@@ -68,7 +68,7 @@ describe('the interpreter', () => {
   })
 
   // Nodes of two releases apply the same log. Changing one of these needs a new state machine version: see lua-module.ts.
-  it('is the one that all nodes of version 3 run', () => {
+  it("the Lua interpreter's code and step counts are unchanged for state version 3", () => {
     const path = createRequire(import.meta.resolve('../../package.json')).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
     const hash = (data: string | Uint8Array): string => createHash('sha256').update(data).digest('hex').slice(0, 16)
     const code = [metered(readFileSync(path), 512), PRELUDE, ...librariesOf(bytes('cjson cmsgpack struct'), 1)].map(
@@ -93,7 +93,7 @@ describe('the interpreter', () => {
     ])
   })
 
-  it('is the one that all nodes of version 4 run', () => {
+  it('the Lua libraries and script outcomes are unchanged for state version 4', () => {
     const machine = new LuaMachine()
     const more = [
       "return {string.format('%d %#x %s', 2^40, -1, 'a'), tonumber('fffffffff', 16), ('abc'):sub(2, 2^40), ('abc'):find('b')}",
@@ -104,13 +104,13 @@ describe('the interpreter', () => {
     expect(createHash('sha256').update(all).digest('hex').slice(0, 16)).toBe('d376e55e58bceff2')
   })
 
-  it('has the commands that all nodes of this version know', () => {
+  it('the set of commands that scripts can call is unchanged for this state version', () => {
     expect([...DATA_COMMANDS.keys()].sort().join(' ')).toBe(
       'append copy dbsize decr decrby del exists expire expireat expiretime flushall flushdb get getdel getex getset incr incrby incrbyfloat keys mget mset msetnx persist pexpire pexpireat pexpiretime psetex pttl rename renamenx scan set setex setnx strlen touch ttl type unlink',
     )
   })
 
-  it('ends deep recursion in C code itself, before the process runs out of stack', () => {
+  it("deep recursion in Lua's C code is stopped before the process overflows its stack", () => {
     const machine = new LuaMachine()
     for (const item of ['a?', 'a*', 'a-']) {
       const { answer, isStopped } = outcome(
@@ -126,7 +126,7 @@ describe('the interpreter', () => {
   })
 })
 
-describe('a script that does too much', () => {
+describe('script limits', () => {
   const run = (machine: KvStateMachine, text: string, index: number) =>
     machine.apply({ ...script(text), maxValueBytes: 1_000_000 }, { index, term: 1, timestamp: 5_000, version: 4 })
 
@@ -153,7 +153,7 @@ describe('a script that does too much', () => {
       "local s = string.rep('x', 1e6) s = s .. s return s .. s .. s .. s",
       /answer is larger than 7340032 bytes/,
     ],
-  ])('%s: nothing of it stays', async (_what, text, error) => {
+  ])('a script that exceeds the limit on %s is rolled back completely', async (_what, text, error) => {
     const machine = new KvStateMachine()
     const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
     await machine.apply(set('kept', 'v', { expiry: { inMs: 100 } }), context)
@@ -169,7 +169,7 @@ describe('a script that does too much', () => {
     expect(await run(machine, 'return 1', 3)).toBe(1)
   })
 
-  it('ends soon, whatever its commands cost', async () => {
+  it('a script that loops over expensive commands reaches the step limit quickly', async () => {
     const machine = new KvStateMachine()
     const calls = {
       keys: "redis.call('keys', '*')",
@@ -186,7 +186,7 @@ describe('a script that does too much', () => {
       expect(await rounds[i], what).toEqual({ error: expect.stringMatching(/more than 5000000 steps/) })
   })
 
-  it('takes no time from the cluster by being sent many times in one transaction', async () => {
+  it('scripts in one transaction share a step budget, so repeating one cannot stall the cluster', async () => {
     const machine = new KvStateMachine()
     const commands = Array.from({ length: 20 }, () => script('while true do end'))
     const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
@@ -195,7 +195,7 @@ describe('a script that does too much', () => {
     expect(errors).toEqual([...Array(10).fill('ERR script s'), ...Array(10).fill('ERR not run:')])
   })
 
-  it('stops growing where the memory ends, whatever the scripts before it have written', async () => {
+  it('scripts cannot grow the data past the memory limit, including what earlier scripts wrote', async () => {
     const machine = new KvStateMachine()
     const text = "for i = 1, 100 do redis.call('set', ARGV[1] .. i, string.rep('x', 1000)) end"
     const errors: unknown[] = []
@@ -208,7 +208,7 @@ describe('a script that does too much', () => {
     expect(machine.state.bytes).toBeLessThan(202_000)
   })
 
-  it('can make no value that a client could not send', async () => {
+  it('a script cannot store a value larger than the limit for clients', async () => {
     const machine = new KvStateMachine()
     const text = "return redis.call('set', 'a', string.rep('x', 1001))"
     const context = { index: 1, term: 1, timestamp: 5_000, version: 4 }
@@ -218,7 +218,7 @@ describe('a script that does too much', () => {
     expect(machine.state.size).toBe(0)
   })
 
-  it('answers with an error where a library has no bytes to read', async () => {
+  it('an out-of-range read in struct or cmsgpack returns an error', async () => {
     const machine = new KvStateMachine()
     const wrong = [
       "struct.unpack('d', '12345678', 0)",
@@ -229,7 +229,7 @@ describe('a script that does too much', () => {
       expect(await run(machine, `return ${call}`, i + 1), call).toEqual({ error: expect.any(String) })
   })
 
-  it('keeps what was written before an ordinary error, as Redis does', async () => {
+  it('writes made before an ordinary script error are kept, as in Redis', async () => {
     const machine = new KvStateMachine()
     expect(await run(machine, "redis.call('set', 'tries', 1) error('denied')", 1)).toEqual({
       error: expect.stringContaining('denied'),
@@ -239,7 +239,7 @@ describe('a script that does too much', () => {
 })
 
 describe('EVAL and SCRIPT', () => {
-  it('carry only what the client may do, and what there is memory for', () => {
+  it("a script is limited by its client's permissions and by the memory limit", () => {
     const runner = new CommandRunner()
     const command = { ...script("return redis.call('flushall')"), mayFlush: false }
     const context = { index: 1, term: 1, timestamp: 1, version: 4 }
@@ -251,7 +251,7 @@ describe('EVAL and SCRIPT', () => {
     expect(runner.send('EVAL', "return redis.call('del', 'a')", '0')).toBe(':0\r\n')
   })
 
-  it('ask the data beside the log when they only read', () => {
+  it('EVAL_RO reads the state without going through the log, and rejects writes', () => {
     const runner = new CommandRunner()
     runner.send('SELECT', '3')
     runner.send('SET', 'a', 'v')
@@ -265,7 +265,7 @@ describe('EVAL and SCRIPT', () => {
     expect(runner.send('EXEC')).toMatch(/^-EXECABORT/)
   })
 
-  it('are refused while a member runs an older release, with the transaction that they are in', () => {
+  it('while a member runs an older release, EVAL and SCRIPT LOAD are rejected and abort their transaction', () => {
     const runner = new CommandRunner()
     runner.dataVersion.inForce = 2
     expect(runner.send('EVAL', 'return 1', '0')).toMatch(/^-ERR not run: a member of the cluster runs an older release/)
@@ -277,7 +277,7 @@ describe('EVAL and SCRIPT', () => {
     expect(runner.send('GET', 'paid')).toBe('$-1\r\n')
   })
 
-  it('find a script by its hash once any node has run it, and otherwise say so, in a transaction too', async () => {
+  it('EVALSHA finds a script that any node has run, and otherwise returns NOSCRIPT, also in a transaction', async () => {
     const node = new SingleNode()
     node.version = 3
     const server = respServerOf(node, { report: (error) => expect(error).toBeNull(), riseMs: 0 })

@@ -22,7 +22,7 @@ function rowOf(setting: Setting): string {
   return `| ${cells.map((cell) => cell.replaceAll('|', '\\|').replaceAll('<', '&lt;')).join(' | ')} |\n`
 }
 
-it('has a row for each setting, as the source has it: UPDATE_SETTINGS=1 writes them', () => {
+it('the settings page has an up-to-date row for each setting (UPDATE_SETTINGS=1 regenerates them)', () => {
   const page = readFileSync(PAGE, 'utf8')
   const table = HEAD + SETTINGS.map(rowOf).join('')
   const next = page.replace(/\| flag \|[^]*?\n\n/, () => `${table}\n`)

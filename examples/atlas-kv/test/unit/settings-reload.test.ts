@@ -31,7 +31,7 @@ function reloader(first: string) {
 }
 
 describe('SettingsReload', () => {
-  it('puts new values into force, and names those that need a restart each time', async () => {
+  it('a reload applies live settings, and warns every time about changes that need a restart', async () => {
     const { run, applied } = reloader('atlas: {data_dir: a, log_level: info}')
     const next = 'atlas: {data_dir: b, log_level: debug, raft: {election_timeout: 2s}}'
     const stays =
@@ -50,7 +50,7 @@ describe('SettingsReload', () => {
     ])
   })
 
-  it('changes nothing by settings that are wrong, and says each problem', async () => {
+  it('a reload with invalid settings changes nothing and logs each problem', async () => {
     const { run, applied } = reloader('atlas: {data_dir: a}')
     expect(await run('atlas: {listen: 1, http: 2}')).toEqual([
       expect.stringMatching(/^\[ERROR\] raft: The settings stay as they were: atlas\.listen \(f\.yaml:1:17\) is "1"/),
@@ -64,7 +64,7 @@ describe('SettingsReload', () => {
     )
   })
 
-  it('shows no secret that has changed', async () => {
+  it('a reload does not log the value of a changed secret', async () => {
     const { run } = reloader('security: {requirepass: geheim}')
     const lines = await run('security: {requirepass: anders}')
     expect(lines[0]).toMatch(/security\.requirepass \(f\.yaml:1:25\) has changed, but needs a restart/)

@@ -16,13 +16,13 @@ function callsOf(call: (requests: readonly number[]) => Promise<readonly number[
 }
 
 describe('SharedCalls', () => {
-  it('asks at once for a single client, and together for those that come meanwhile', async () => {
+  it('SharedCalls runs a lone request immediately, and batches those that arrive in the meantime', async () => {
     const { shared, made } = callsOf(async (requests) => requests.map((request) => 10 * request))
     expect(await Promise.all([1, 2, 3].map((request) => shared.ask(request)))).toEqual([10, 20, 30])
     expect(made).toEqual([[1], [2, 3]])
   })
 
-  it('fails all requests of a call, and goes on with the next', async () => {
+  it('a failed call rejects all of its requests, and the next call proceeds', async () => {
     const reason = new Error('no quorum')
     const { shared, made } = callsOf(async (requests) => {
       if (requests.includes(2)) throw reason

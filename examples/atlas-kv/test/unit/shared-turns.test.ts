@@ -41,8 +41,8 @@ async function withCompany(): Promise<void> {
   answers = []
 }
 
-describe('calls', () => {
-  it('of one client begin at once', async () => {
+describe('SharedTurns', () => {
+  it('calls from a single client start immediately', async () => {
     await turn('a')
     ends.get('a')?.()
     expect(await answers[0]).toBe('a')
@@ -50,7 +50,7 @@ describe('calls', () => {
     expect(begun).toEqual(['a', 'b'])
   })
 
-  it('of several clients wait for each other as long as each turn brings more', async () => {
+  it('calls from several clients are held back as long as each turn brings more', async () => {
     await withCompany()
     await turn('a')
     await turn('b', 'c')
@@ -59,7 +59,7 @@ describe('calls', () => {
     expect(begun).toEqual(['', '', 'abc'])
   })
 
-  it('wait no longer than GATHER_MS', async () => {
+  it('calls are held back no longer than GATHER_MS', async () => {
     await withCompany()
     await turn('a')
     now += GATHER_MS
@@ -67,7 +67,7 @@ describe('calls', () => {
     expect(begun).toEqual(['', 'ab'])
   })
 
-  it('end each as its own does', async () => {
+  it('calls that start together settle independently', async () => {
     await withCompany()
     await turn('a', 'b')
     await turn()

@@ -27,8 +27,8 @@ async function printed(line: string, answer: string): Promise<string> {
   return (await runOperatorCommand(command)).text
 }
 
-describe('text of others', () => {
-  it('forges no line and no field in RAFT NODES, RAFT STATUS and INFO', async () => {
+describe('untrusted text', () => {
+  it("a member's address cannot inject lines or fields into RAFT NODES, RAFT STATUS or INFO", async () => {
     const runner = new CommandRunner({ ...STATUS, configuration, leader: member, explanation: FORGED })
     const nodes = await runner.ask('RAFT', 'NODES')
     expect(nodes.split('\n').filter((line) => line.startsWith('id='))).toHaveLength(1)
@@ -39,11 +39,11 @@ describe('text of others', () => {
     }
   })
 
-  it('is shown in errors of RESP, and not echoed', () => {
+  it('control characters from a client are escaped in RESP errors', () => {
     expect(new CommandRunner().send('nonsense', '\u001b[2J\u009b')).toContain('\\u001b[2J\\u009b')
   })
 
-  it('takes one line in the tables of atlasctl', async () => {
+  it("untrusted text stays on one line in atlasctl's tables", async () => {
     const row = { ...member, change: null, isLeader: true, http: null, resp: FORGED, replication: null, lag: 0 }
     const answer = { leader: FORGED, term: 1, commitIndex: 1, seenBy: 'node-1', isJoint: false }
     const text = JSON.stringify({ ...answer, nodes: [{ ...row, lastContactMs: 0 }] })
@@ -55,7 +55,7 @@ describe('text of others', () => {
     }
   })
 
-  it('takes one line in a dump of the log', () => {
+  it('untrusted text stays on one line in a log dump', () => {
     const entry = { index: 1, term: 1, type: 'configuration' as const, timestamp: 1e300 }
     const line = entryLine({ ...entry, data: encodeConfiguration(configuration) }, false)
     expect(line).toContain('1 1 configuration 1e+300 ms ')
@@ -63,9 +63,9 @@ describe('text of others', () => {
   })
 })
 
-describe('atlasctl and a server that is no node', () => {
+describe('atlasctl against a server that is not a node', () => {
   it.each(['members list', 'members add n2 h:2', 'members remove n2', 'transfer-leader', 'snapshot', 'status'])(
-    'that answers %s with another text says so',
+    'atlasctl %s reports that a server with an unexpected response is not an Atlas KV node',
     async (line) => {
       await expect(printed(line, '{"hello":"world"}')).rejects.toThrow(/is not an Atlas KV node: its answer lacks "/)
     },

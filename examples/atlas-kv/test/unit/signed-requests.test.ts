@@ -61,7 +61,7 @@ const joinerOf = (own: Access) => ({
 })
 
 describe('a signed request', () => {
-  it('has the rights of its user, and a signed answer', async () => {
+  it("a signed request has its user's rights, and gets a signed response", async () => {
     const port = await httpNode()
     expect(await clientOf(access).ask(at(port), SNAPSHOT)).toEqual({ status: 200, text: '{"index":7,"term":3}' })
     const add = { ...SNAPSHOT, path: '/admin/nodes', body: { id: 'node-4', address: 'h:4' } }
@@ -69,7 +69,7 @@ describe('a signed request', () => {
     expect(node.wishes.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
   })
 
-  it('is refused by a node with another password, and by one for which it is not', async () => {
+  it('a signed request is rejected by a node with another password, and by a node it is not addressed to', async () => {
     const port = await httpNode()
     const other = await accessOf({ password: 'another password' })
     const wrong = await clientOf(other).ask(at(port), SNAPSHOT)
@@ -79,7 +79,7 @@ describe('a signed request', () => {
     expect(node.wishes).toEqual([])
   })
 
-  it('does what it says, and that once', async () => {
+  it('a signed request cannot be altered or replayed', async () => {
     const origin = `http://127.0.0.1:${await httpNode()}`
     const key = await access.ownKey()
     const challenge = (await fetch(`${origin}/version`)).headers.get('Atlas-Challenge')
@@ -98,7 +98,7 @@ describe('a signed request', () => {
     expect(node.wishes).toEqual([['transfer', 'node-2']])
   })
 
-  it('shows no password, and its answer is believed from those only who know it', async () => {
+  it('a signed request does not reveal the password, and an unsigned response is rejected', async () => {
     const seen: string[] = []
     const port = await mock((request, response) => {
       seen.push(JSON.stringify([request.url, request.rawHeaders]))
@@ -110,7 +110,7 @@ describe('a signed request', () => {
     expect(seen.join()).not.toContain(Buffer.from(PASSWORD).toString('base64'))
   })
 
-  it('goes unsigned to a node without passwords, as one of an older version is', async () => {
+  it('a request to a node without passwords, such as an older one, is sent unsigned', async () => {
     const seen: (string | undefined)[] = []
     const port = await mock((request, response) => {
       seen.push(request.headers.authorization)
@@ -122,24 +122,27 @@ describe('a signed request', () => {
 })
 
 describe('joining a cluster with a password', () => {
-  it.each(['http', 'resp'])('works over %s, and says what is wrong without it', async (protocol) => {
-    const resp = new RespServer({ ...shared(), followerWrites: 'forward', logTime: () => 0, now: () => 0 })
-    await resp.listen({ host: '127.0.0.1', port: 0 })
-    resp.serve()
-    ends.push(() => resp.close())
-    const member = { host: '127.0.0.1', port: protocol === 'resp' ? resp.port : await httpNode() }
-    const { signal } = SNAPSHOT
-    expect(await requestJoin(member, joinerOf(access), signal)).toBe(protocol === 'resp' ? 'member' : 'added')
-    expect(node.wishes).toEqual([['add', expect.objectContaining({ id: 'node-4', address: 'h:4' })]])
-    const wrong = requestJoin(member, joinerOf(await accessOf({ password: 'another password' })), signal)
-    await expect(wrong).rejects.toThrow(/the password is wrong/)
-    await expect(requestJoin(member, joinerOf(await accessOf({})), signal)).rejects.toThrow(/--requirepass-file FILE/)
-  })
+  it.each(['http', 'resp'])(
+    'joining over %s works with the password, and explains a wrong or missing one',
+    async (protocol) => {
+      const resp = new RespServer({ ...shared(), followerWrites: 'forward', logTime: () => 0, now: () => 0 })
+      await resp.listen({ host: '127.0.0.1', port: 0 })
+      resp.serve()
+      ends.push(() => resp.close())
+      const member = { host: '127.0.0.1', port: protocol === 'resp' ? resp.port : await httpNode() }
+      const { signal } = SNAPSHOT
+      expect(await requestJoin(member, joinerOf(access), signal)).toBe(protocol === 'resp' ? 'member' : 'added')
+      expect(node.wishes).toEqual([['add', expect.objectContaining({ id: 'node-4', address: 'h:4' })]])
+      const wrong = requestJoin(member, joinerOf(await accessOf({ password: 'another password' })), signal)
+      await expect(wrong).rejects.toThrow(/the password is wrong/)
+      await expect(requestJoin(member, joinerOf(await accessOf({})), signal)).rejects.toThrow(/--requirepass-file FILE/)
+    },
+  )
 
   it.each([
     ['http', 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nthis port takes TLS only: use https://\n'],
     ['resp', '-ERR this port takes TLS only: redis-cli --tls --cacert FILE\r\n'],
-  ])('says over %s that the port has TLS and this node none', async (_protocol, refusal) => {
+  ])('joining over %s reports that the port requires TLS and this node has none', async (_protocol, refusal) => {
     const door = createServer((socket) => {
       socket.on('error', () => {})
       socket.once('data', () => socket.end(refusal))
@@ -150,7 +153,7 @@ describe('joining a cluster with a password', () => {
     }
   })
 
-  it('asks an older member over RESP without a signature', async () => {
+  it('a join request to an older member over RESP is sent unsigned', async () => {
     const seen: string[] = []
     const older = createServer((socket) => {
       socket.on('error', () => {})
@@ -171,7 +174,7 @@ describe('joining a cluster with a password', () => {
 })
 
 describe('Challenges', () => {
-  it('are good for a minute, once, and in the process that made them', () => {
+  it('a challenge is valid for one minute, for one use, and only in the process that issued it', () => {
     let now = 1_000
     const challenges = new Challenges(() => now)
     const [first, second] = [challenges.issue(), challenges.issue()]
@@ -185,7 +188,7 @@ describe('Challenges', () => {
     expect(challenges.isGood(second)).toBe(false)
   })
 
-  it('remember a bounded number of those that were used, until these are too old anyway', () => {
+  it('Challenges tracks a bounded number of used challenges, until they expire', () => {
     let now = 0
     const challenges = new Challenges(() => now)
     let taken = 0

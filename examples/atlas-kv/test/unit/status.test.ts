@@ -38,13 +38,13 @@ const status = async (...more: string[]): Promise<string> => {
   return (await runOperatorCommand(command)).text
 }
 
-it('looks again when an index is on its way', async () => {
+it("atlasctl status polls again when a member's commit index lags", async () => {
   commits = [9, 10]
   expect(await status()).toContain(CONSISTENT)
   expect(looks).toBe(2)
 })
 
-it('does not say that indexes match where they never do', async () => {
+it('atlasctl status does not report matching commit indexes if they never converge', async () => {
   commits = [9]
   const text = await status()
   expect(text).toContain('healthy: all 1 members answer')
@@ -58,7 +58,7 @@ it.each([
   [-1, undefined, -1],
   [undefined, undefined, null],
   ['many', undefined, null],
-])('tells how many voters may fail when the leader says %s', async (said, line, inJson) => {
+])('atlasctl status shows the fault tolerance when the leader reports %s', async (said, line, inJson) => {
   commits = [10]
   lossesBorne = said
   expect(/^.*may fail$/m.exec(await status())?.[0]).toBe(line)

@@ -12,13 +12,13 @@ function lines(level: LogLevel, log: (logger: ReturnType<typeof textLogger>) => 
 }
 
 describe('textLogger', () => {
-  it('writes time, level, source, message and fields', () => {
+  it('textLogger writes the time, level, source, message and fields', () => {
     expect(
       lines('info', (logger) => logger.info({ peer: 'node-2', matchIndex: 7, none: undefined }, 'Peer recovered')),
     ).toEqual(['2026/01/15 10:00:00 [INFO] raft: Peer recovered peer=node-2 matchIndex=7\n'])
   })
 
-  it('leaves out what is below its level', () => {
+  it('textLogger drops messages below its level', () => {
     const written = lines('warn', (logger) => {
       logger.debug({}, 'a')
       logger.info({}, 'b')
@@ -28,7 +28,7 @@ describe('textLogger', () => {
     expect(written.map((line) => line.slice(20))).toEqual(['[WARN] raft: c\n', '[ERROR] raft: d\n'])
   })
 
-  it('takes up another level while it is in use', () => {
+  it('textLogger picks up a level change at runtime', () => {
     let level: LogLevel = 'info'
     const written: string[] = []
     const logger = textLogger({ level: () => level, write: (line) => written.push(line) })
@@ -38,7 +38,7 @@ describe('textLogger', () => {
     expect(written).toEqual([expect.stringMatching(/\[DEBUG\] raft: b\n$/)])
   })
 
-  it('keeps forged lines and terminal escapes out', () => {
+  it('textLogger escapes line breaks and terminal control sequences', () => {
     const [line] = lines('info', (logger) =>
       logger.info({ a: 'x\n2026/01/15 [INFO] forged', b: '\u001b[31m', c: 'say "hi"', d: '' }, 'two\r\nlines'),
     )
@@ -47,7 +47,7 @@ describe('textLogger', () => {
     )
   })
 
-  it('never throws, whatever it is given', () => {
+  it('textLogger does not throw on circular objects or errors', () => {
     const cycle: Record<string, unknown> = { n: 1n }
     cycle['self'] = cycle
     const [line] = lines('info', (logger) => logger.info({ cycle, error: new Error('no\nluck') }, 'm'))
@@ -71,10 +71,10 @@ function readLogfmt(line: string): Record<string, string> {
   return Object.fromEntries(pairs.map(([, key, value]) => [key, value!.startsWith('"') ? JSON.parse(value!) : value]))
 }
 
-describe('the forms for programs', () => {
+describe('machine-readable log formats', () => {
   const fields = { votes: 2, peer: 'node 2', none: undefined, to: [1, 2], error: new Error('no luck') }
 
-  it('have fractions of a second, the time zone, and values of their types where JSON has them', () => {
+  it('json and logfmt lines have milliseconds and a time zone, and json keeps value types', () => {
     const time = expect.stringMatching(/^2026-01-15T10:00:00\.007[+-]\d\d:\d\d$/)
     const head = { time, level: 'info', source: 'raft', msg: 'Won election' }
     const json = JSON.parse(lineOf('json', 'Won election', fields))
@@ -87,7 +87,7 @@ describe('the forms for programs', () => {
     expect(readLogfmt(logfmt)).toMatchObject({ ...head, votes: '2' })
   })
 
-  it('write what JSON has no form for as text, and never let a field pass for the time or the level', () => {
+  it('the json format stringifies unserializable values, and a field cannot override the level', () => {
     const cycle: Record<string, unknown> = {}
     cycle['self'] = cycle
     const strange = { level: 'error', cycle, big: 1n, endless: Number.POSITIVE_INFINITY }
@@ -97,7 +97,7 @@ describe('the forms for programs', () => {
     })
   })
 
-  it('give back any text as it was, in one line that no terminal obeys', () => {
+  it('any text round-trips through json and logfmt, on one line without control characters', () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary' }),
       fc.string({ unit: fc.constantFrom('\\', '"', ' ', '=', '\n', '\u001b', '\u009b', 'n') }),
@@ -114,7 +114,7 @@ describe('the forms for programs', () => {
     )
   })
 
-  it('no value ends its own quotes', () => {
+  it('a value cannot break out of its quotes in the text format', () => {
     expect(lineOf('text', 'm', { a: 'x\\" b=1', c: 'end \\' }).slice(20)).toBe(
       '[INFO] raft: m a="x\\\\\\" b=1" c="end \\\\"\n',
     )

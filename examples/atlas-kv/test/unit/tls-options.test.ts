@@ -10,8 +10,8 @@ function optionsOf(args: readonly string[], environment: Record<string, string> 
   return options
 }
 
-describe('the flags of TLS', () => {
-  it('protect every port, or those that are named; from the environment too', () => {
+describe('TLS flags', () => {
+  it('TLS applies to all ports or to those in --tls-ports, and can be set from the environment', () => {
     expect(optionsOf([]).tls).toBeNull()
     expect(optionsOf([...pair, '--tls-ca=ca.crt']).tls).toEqual({
       files: { cert: 'a.crt', key: 'a.key', ca: 'ca.crt' },
@@ -24,7 +24,7 @@ describe('the flags of TLS', () => {
     })
   })
 
-  it('are told from each other in the warning about open addresses', () => {
+  it('the warning about an exposed address distinguishes ports with and without TLS', () => {
     const open = ['--listen=0.0.0.0:6379', '--http=0.0.0.0:8080', ...pair, '--tls-ports=resp']
     expect(optionsOf(open).warnings).toEqual([
       '--listen 0.0.0.0:6379 is open to all interfaces without a password',
@@ -32,7 +32,7 @@ describe('the flags of TLS', () => {
     ])
   })
 
-  it('open the port between the nodes to the network, as a secret does', () => {
+  it('the Raft port may be exposed to the network with either TLS or a secret', () => {
     const listen = '--raft-addr=10.0.0.1:7000'
     expect(() => optionsOf([listen, ...pair, '--tls-ports=http'])).toThrow(/--tls-cert, --raft-secret-file/)
     expect(optionsOf([listen, ...pair, '--tls-ca=ca.crt']).warnings).toEqual([])
@@ -53,7 +53,7 @@ describe('the flags of TLS', () => {
     [['--tls-cert=a.crt'], /add --tls-key FILE/],
     [pair, /add --tls-ca FILE, or --tls-ports resp,http/],
     [[...pair, '--tls-ports=redis'], /--tls-ports holds "redis", but it must be some of raft, resp, http/],
-  ])('refuse %j', (args, message) => {
+  ])('the inconsistent flags %j are rejected', (args, message) => {
     expect(() => optionsOf(args)).toThrow(message)
   })
 })

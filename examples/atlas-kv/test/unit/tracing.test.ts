@@ -14,7 +14,7 @@ test.each([
   [{ OTEL_TRACES_EXPORTER: 'otlp', OTEL_SERVICE_NAME: 'atlas' }],
   [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_SDK_DISABLED: 'true' }],
   [{ OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_TRACES_EXPORTER: 'none' }],
-])('nobody is sent traces for %j', async (environment) => {
+])('tracing is disabled for the environment %j', async (environment) => {
   expect(await open(environment)).toBeNull()
 })
 
@@ -25,7 +25,7 @@ test.each([
     { OTEL_EXPORTER_OTLP_ENDPOINT: 'http://127.0.0.1:1', OTEL_EXPORTER_OTLP_PROTOCOL: 'grpc' },
     /^OTEL_EXPORTER_OTLP_PROTOCOL asks for a protocol that this server doesn't have: use http\/protobuf/,
   ],
-])('%j is refused, and the value is not shown', async (environment, message) => {
+])('the environment %j is rejected without showing the value', async (environment, message) => {
   const error = await open(environment as never).catch((thrown: Error) => thrown)
   expect(error).toBeInstanceOf(UsageError)
   expect(error).toMatchObject({ message: expect.stringMatching(message) })

@@ -26,7 +26,7 @@ describe('MULTI over a socket', () => {
     await server.close()
   })
 
-  it('changes nothing when it is refused, because a member knows only version 1', async () => {
+  it('a transaction rejected because a member supports only state version 1 changes nothing', async () => {
     node.version = 1
     await client.set('other', '1')
     for (let i = 0; i < 3; i++) {
@@ -40,7 +40,7 @@ describe('MULTI over a socket', () => {
     await expect(client.get('paid')).resolves.toBe('3')
   })
 
-  it('blames no member while this node can not know which version is in force', async () => {
+  it('MULTI returns CLUSTERDOWN or LOADING, not a version error, while the state version is unknown', async () => {
     node.version = 1
     await client.set('other', '1')
     node.changes = { leader: null }
@@ -50,7 +50,7 @@ describe('MULTI over a socket', () => {
     await expect(client.call('MULTI')).rejects.toThrow('LOADING')
   })
 
-  it('is one entry of the log, and answers with all results', async () => {
+  it('a transaction is a single log entry and returns all its results', async () => {
     await client.set('a', '1')
     node.calls.length = 0
     const replies = await client.multi().incr('a').get('a').set('b', 'x', 'EX', 100).mget('a', 'b').ping().exec()
@@ -64,7 +64,7 @@ describe('MULTI over a socket', () => {
     expect(node.calls).toEqual([['transaction']])
   })
 
-  it('sees with WATCH in a pipeline what was written in front of it', async () => {
+  it('a pipelined WATCH sees the writes that precede it', async () => {
     const replies = await client
       .pipeline([['set', 'k', '1'], ['watch', 'k'], ['multi'], ['incr', 'k'], ['exec']])
       .exec()
@@ -75,7 +75,7 @@ describe('MULTI over a socket', () => {
     await expect(client.get('k')).resolves.toBe('5')
   })
 
-  it('changes nothing when the version of a watched key could not be read', async () => {
+  it("a transaction is aborted if WATCH could not read the key's version", async () => {
     await client.set('k', '1')
     node.error = new RaftError('RAFT_NO_LEADER', 'x')
     await expect(client.watch('k')).rejects.toThrow('CLUSTERDOWN')
@@ -83,7 +83,7 @@ describe('MULTI over a socket', () => {
     await expect(client.multi().incr('k').exec()).resolves.toBeNull()
   })
 
-  it('takes the database of SELECT for what follows EXEC only if it has run', async () => {
+  it('a SELECT inside MULTI affects later commands only if the transaction ran', async () => {
     await client.set('k', 'zero')
     await client.watch('k')
     await client.set('k', 'changed')
@@ -97,8 +97,8 @@ describe('MULTI over a socket', () => {
   })
 })
 
-describe('a cluster at version 1', () => {
-  it('runs no command for a database that it refused to select', () => {
+describe('a cluster at state version 1', () => {
+  it('after a rejected SELECT, data commands fail until a supported database is selected', () => {
     const runner = new CommandRunner()
     runner.dataVersion.inForce = 1
     runner.send('SET', 'k', 'v')
@@ -109,7 +109,7 @@ describe('a cluster at version 1', () => {
     expect(runner.send('GET', 'k')).toBe('$1\r\nv\r\n')
   })
 
-  it('refuses what an older release can not read, and nothing else', () => {
+  it('at state version 1, only commands that an older release cannot decode are rejected', () => {
     const runner = new CommandRunner()
     runner.dataVersion.inForce = 1
     expect(runner.send('GETSET', 'k', 'v')).toBe('$-1\r\n')
@@ -127,7 +127,7 @@ describe('a cluster at version 1', () => {
 })
 
 describe('MULTI', () => {
-  it('refuses more commands than an entry holds, and runs none', () => {
+  it('a transaction too large for one log entry is aborted, and none of its commands run', () => {
     const runner = new CommandRunner()
     runner.send('MULTI')
     const value = 'x'.repeat(300 * 1024)
@@ -141,7 +141,7 @@ describe('MULTI', () => {
     expect(runner.send('DBSIZE')).toBe(':0\r\n')
   })
 
-  it('answers EXEC with errors in their places, and null in RESP3 for a changed key', () => {
+  it('EXEC returns errors in place of failed commands, and a RESP3 null if a watched key changed', () => {
     const runner = new CommandRunner()
     runner.send('SET', 'text', 'x')
     runner.send('MULTI')

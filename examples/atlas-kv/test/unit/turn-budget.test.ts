@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { TurnBudget } from '../../src/node/turn-budget.js'
 
 describe('TurnBudget', () => {
-  it('lets everybody go in the order in which they came, however much one of them has to do', async () => {
+  it('TurnBudget serves clients round-robin, however much work one of them has', async () => {
     let clock = 0
     const turns = new TurnBudget({ now: () => clock })
     const order: string[] = []

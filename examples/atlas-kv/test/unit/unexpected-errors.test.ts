@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest'
 import { unexpectedErrors } from '../../src/log/unexpected-errors.js'
 
-it('writes ten lines in ten seconds, and says later how many were left out', () => {
+it('unexpectedErrors logs at most ten lines per ten seconds, and later reports how many it dropped', () => {
   const lines: object[] = []
   let clock = 0
   const report = unexpectedErrors({ error: (fields) => void lines.push(fields) }, () => clock)

@@ -14,7 +14,7 @@ function observed(followerWrites: 'forward' | 'moved') {
   return { lines, see: (...members: readonly Member[]) => observe({ members, votersOutgoing: [] }) }
 }
 
-it('a node without a password beside others that have one', () => {
+it('a member without a password among members that have one causes one warning', () => {
   const { lines, see } = observed('forward')
   const [a, b, old] = [member('a', { login: 'password' }), member('b', { login: 'none' }), member('c', {})]
   see(a, old)
@@ -25,7 +25,7 @@ it('a node without a password beside others that have one', () => {
   expect(lines).toEqual([expect.stringMatching(/^Clients need no password at b, and one at a: .* --requirepass-file$/)])
 })
 
-it('nodes that send clients to the leader at the address of all of them', () => {
+it('members that announce the same client address cause a warning only with --follower-writes=moved', () => {
   const all = ['a', 'b'].map((id) => member(id, { resp: 'proxy:6379' }))
   const forwarding = observed('forward')
   forwarding.see(...all)

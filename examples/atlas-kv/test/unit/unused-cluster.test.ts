@@ -75,24 +75,27 @@ const set: KvCommand = {
   returnPrevious: false,
 }
 
-describe('a cluster of one that is to join another', () => {
-  it.each(['wal', 'level'] as const)('moves its unused log aside, in the store %s, and begins anew', async (store) => {
-    await runAlone((node) => node.propose({ type: 'tick' }), store)
-    await leave()
-    expect(left()).toEqual([false, 1, undefined])
-    expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
-    // Once is enough.
-    await leave()
-    expect(left()).toEqual([false, 1, undefined])
-  })
+describe('leaveUnusedCluster', () => {
+  it.each(['wal', 'level'] as const)(
+    'with --raft-join, an unused standalone log in the %s store is moved aside',
+    async (store) => {
+      await runAlone((node) => node.propose({ type: 'tick' }), store)
+      await leave()
+      expect(left()).toEqual([false, 1, undefined])
+      expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
+      // Once is enough.
+      await leave()
+      expect(left()).toEqual([false, 1, undefined])
+    },
+  )
 
-  it('does the same for peers, also beyond loopback: its operator has named them', async () => {
+  it('with --raft-peers, an unused standalone log is moved aside even for non-loopback addresses', async () => {
     await runAlone()
     await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('is no founder that was stopped before its peers had an entry', async () => {
+  it('the log of an initial member that stopped before its peers stored any entry is kept', async () => {
     const bootstrap = [self, { id: 'node-2', address: 'node-2' }]
     const network = new MemoryNetwork()
     const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), 'wal', '--data-dir')
@@ -140,14 +143,14 @@ describe('a cluster of one that is to join another', () => {
         await adding.catch(() => {})
       },
     ],
-  ])('stays what it is when it holds %s', async (_what, use) => {
+  ])('a standalone log is kept if it has %s', async (_what, use) => {
     await runAlone(use)
     await leave()
     await leave('--raft-peers=node-2:127.0.0.1:7001')
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('stays what it is while it runs, and where nobody asks, or could prove who he is', async () => {
+  it('a standalone log is kept while in use, without a join flag, or for an unauthenticated join over the network', async () => {
     await runAlone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
@@ -157,7 +160,7 @@ describe('a cluster of one that is to join another', () => {
     expect(left()).toEqual([true, 0, [self]])
   })
 
-  it('belongs to those whom it was founded with, or has joined', async () => {
+  it('the log is kept if the node bootstrapped with peers or joined a cluster', async () => {
     await runAlone()
     for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeFounding(directory, founders)
@@ -166,7 +169,7 @@ describe('a cluster of one that is to join another', () => {
     }
   })
 
-  it('takes its record along where that lies beside the log', async () => {
+  it('a bootstrap record inside the log directory is moved aside with the log', async () => {
     await runAlone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
@@ -175,7 +178,7 @@ describe('a cluster of one that is to join another', () => {
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it('stays where certificates or other files would go with the log', async () => {
+  it('an unused log is kept if its directory also holds certificates or other files', async () => {
     await runAlone()
     writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
     await leave()
@@ -183,22 +186,25 @@ describe('a cluster of one that is to join another', () => {
     expect(lines).toEqual([expect.stringContaining('there are other files in --raft-data-dir')])
   })
 
-  it('leaves a directory whose name ends with a slash', async () => {
+  it('an unused log is moved aside even if --raft-data-dir ends with a slash', async () => {
     await runAlone()
     await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
     expect(left()).toEqual([false, 1, undefined])
   })
 
-  it.each(['', sep])('stays where "raft%s" is a link, because the new log would be on another disk', async (end) => {
-    await runAlone()
-    renameSync(join(directory, 'raft'), join(directory, 'disk'))
-    symlinkSync(join(directory, 'disk'), join(directory, 'raft'), 'junction')
-    await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${end}`)
-    expect(left()).toEqual([true, 0, [self]])
-    expect(lines).toEqual([expect.stringContaining('--raft-data-dir is a link')])
-  })
+  it.each(['', sep])(
+    'an unused log is kept if "raft%s" is a symlink, because the new log would be on another disk',
+    async (end) => {
+      await runAlone()
+      renameSync(join(directory, 'raft'), join(directory, 'disk'))
+      symlinkSync(join(directory, 'disk'), join(directory, 'raft'), 'junction')
+      await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${end}`)
+      expect(left()).toEqual([true, 0, [self]])
+      expect(lines).toEqual([expect.stringContaining('--raft-data-dir is a link')])
+    },
+  )
 
-  it('goes on where a crash has left it between the two steps', async () => {
+  it('leaveUnusedCluster completes a move that a crash interrupted between its two steps', async () => {
     await runAlone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()

@@ -21,13 +21,13 @@ describe('WAIT', () => {
     answer(3)
   })
 
-  it('asks for the last write of the connection, and counts the others', async () => {
+  it("WAIT waits for the connection's last write, and counts the other voters that have it", async () => {
     runner.session.lastWriteIndex = 41
     expect(await runner.ask('WAIT', '2', '500')).toBe(':2\r\n')
     expect(asked).toEqual([[41, 3, { timeoutMs: 500, signal: runner.client.closed }]])
   })
 
-  it('counts as a blocked client in INFO while it waits, however it ends', async () => {
+  it('a waiting WAIT counts as a blocked client in INFO until it ends, even with an error', async () => {
     answer(new RaftError('RAFT_STOPPED', 'stopped'))
     const blocked = () => /blocked_clients:(\d+)/.exec(runner.send('INFO', 'clients'))?.[1]
     const waiting = runner.ask('WAIT', '2', '0')
@@ -36,7 +36,7 @@ describe('WAIT', () => {
     expect(blocked()).toBe('0')
   })
 
-  it('says how many there are when the time is up', async () => {
+  it('WAIT returns the current count on timeout', async () => {
     answer(2)
     expect(await runner.ask('WAIT', '9', '500')).toBe(':1\r\n')
     // This node's own disk may be the late one, so the number may be too low, but never too high.
@@ -44,18 +44,18 @@ describe('WAIT', () => {
     expect(await runner.ask('WAIT', '9', '500')).toBe(':0\r\n')
   })
 
-  it('leaves nobody out where this node has no vote', async () => {
+  it('WAIT on a learner does not subtract the node itself from the count', async () => {
     answer(3, { ...STATUS, suffrage: 'learner' })
     expect(await runner.ask('WAIT', '3', '500')).toBe(':3\r\n')
     expect(asked[0]?.[1]).toBe(3)
   })
 
-  it('tells before the first write who is there', async () => {
+  it('WAIT before the first write counts the voters that have the first log entry', async () => {
     expect(await runner.ask('WAIT', '0', '500')).toBe(':2\r\n')
     expect(asked[0]?.slice(0, 2)).toEqual([1, 1])
   })
 
-  it('waits for ever with 0, until the client ends; but never for nobody', async () => {
+  it('a WAIT timeout of 0 waits until the client disconnects, unless no replica is requested', async () => {
     await runner.ask('WAIT', '1', '0')
     expect(asked[0]?.[2]).toEqual({ timeoutMs: Number.POSITIVE_INFINITY, signal: runner.client.ended })
     await runner.ask('WAIT', '0', '0')
@@ -65,7 +65,7 @@ describe('WAIT', () => {
     )
   })
 
-  it('takes the largest numbers that Redis takes', async () => {
+  it('WAIT accepts the same maximum values as Redis', async () => {
     expect(await runner.ask('WAIT', '9223372036854775807', '9223372036854775807')).toBe(':2\r\n')
     expect(asked[0]?.slice(0, 2)).toEqual([1, 1_000_001])
     expect(asked[0]?.[2]).toMatchObject({ timeoutMs: 2 ** 31 - 1 })
@@ -79,7 +79,7 @@ describe('WAIT', () => {
     [['0', 'a'], 'ERR timeout is not an integer or out of range'],
     [['0', '99999999999999999999'], 'ERR timeout is not an integer or out of range'],
     [['0', '-1'], 'ERR timeout is negative'],
-  ])('refuses %j as Redis does', async (args, line) => {
+  ])('WAIT rejects the arguments %j as Redis does', async (args, line) => {
     expect(await runner.ask('WAIT', ...args)).toBe(`-${line}\r\n`)
     expect(asked).toEqual([])
   })
@@ -89,7 +89,7 @@ describe('WAIT', () => {
     [new RaftError('RAFT_OVERLOADED', 'x'), 'BUSY too many clients wait for replicas'],
     [new RaftError('RAFT_STOPPED', 'x'), 'CLUSTERDOWN this node is shutting down'],
     [new Error('secret'), 'ERR internal error; see the log of this node'],
-  ])('tells of %s', async (error, line) => {
+  ])('WAIT maps %s to a RESP error', async (error, line) => {
     answer(error)
     expect(await runner.ask('WAIT', '1', '10')).toBe(`-${line}\r\n`)
   })

@@ -58,7 +58,7 @@ const set = (key: string, value = '1', inMs = 0): KvCommand => ({
 const put = (key: string, value: string, index: number) => ({ type: 'put', key, value, index, expiresAt: null })
 
 describe('GET /watch', () => {
-  it('tells of writes, deletes, expiries and FLUSHALL, an event for each entry that changed something', async () => {
+  it('GET /watch sends one event per log entry that wrote, deleted, expired or flushed keys', async () => {
     const events = await watch()
     await node.propose(set('a'))
     await node.propose({ type: 'delete', keys: ['a', 'none'] })
@@ -91,7 +91,7 @@ describe('GET /watch', () => {
     ])
   })
 
-  it('begins with what comes after the request, at an index, or behind the last id', async () => {
+  it('GET /watch starts at the time of the request, at ?from=, or after Last-Event-ID', async () => {
     for (const key of ['a', 'b', 'c']) await node.propose(set(key))
     const now = await watch()
     await node.propose(set('d'))
@@ -100,7 +100,7 @@ describe('GET /watch', () => {
     expect((await (await watch('/watch?from=1', { 'Last-Event-ID': '2' })).next())?.id).toBe('3')
   })
 
-  it('tells of keys with the prefix only, and moves the last id on where nothing is told', async () => {
+  it('GET /watch?prefix= sends only matching keys, and still advances the event id past other changes', async () => {
     const events = await watch('/watch?prefix=user%3A')
     await node.propose(set('other'))
     await node.propose(set('user:1'))
@@ -113,7 +113,7 @@ describe('GET /watch', () => {
     expect((await next)?.id).toBe('4')
   })
 
-  it('sends an entry with very many keys whole', async () => {
+  it('GET /watch sends an entry with thousands of keys as one complete event', async () => {
     const keys = Array.from({ length: 5_000 }, (_, i) => `key:${i}`)
     const events = await watch('/watch?prefix=key:')
     await node.propose({ type: 'setMany', pairs: [...keys, 'other'].map((key) => [key, Buffer.from('1')] as const) })
@@ -121,7 +121,7 @@ describe('GET /watch', () => {
     expect(changes.map(({ key }: { key: string }) => key)).toEqual(keys)
   })
 
-  it('says 410 for an index from before a snapshot, and for one that the cluster has not come to', async () => {
+  it("GET /watch returns 410 for an index before a restored snapshot or beyond the cluster's log", async () => {
     for (const key of ['a', 'b']) await node.propose(set(key))
     const events = await watch()
     const configuration = { members: [], votersOutgoing: [] }
@@ -140,17 +140,17 @@ describe('GET /watch', () => {
     expect((await (await watch('/watch?from=3')).next())?.id).toBe('3')
   })
 
-  it.each(['from=x', 'from=-1', 'since=1', 'from='])('refuses ?%s', async (query) => {
+  it.each(['from=x', 'from=-1', 'since=1', 'from='])('GET /watch?%s returns 400', async (query) => {
     expect((await ask(`/watch?${query}`)).status).toBe(400)
   })
 
-  it('ends when the server closes, so that the client goes on elsewhere', async () => {
+  it('a watch stream ends when the server closes, so that the client can resume elsewhere', async () => {
     const events = await watch()
     closing.abort()
     expect(await events.next()).toBe(null)
   })
 
-  it('needs the right to read, and ends with the password that it came by', async () => {
+  it('GET /watch requires the read right, and ends when its password is revoked', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'atlas-watch-'))
     const usersFile = join(directory, 'users')
     writeFileSync(usersFile, 'root admin of root\nann read of ann\n', { mode: 0o600 })
@@ -181,7 +181,7 @@ describe('GET /watch', () => {
   })
 })
 
-describe('the events of a log', () => {
+describe('watch events', () => {
   type Item = { readonly type: string; readonly key: string; readonly keyEncoding?: string }
 
   /** One log after the other, because each is short. */
@@ -221,7 +221,7 @@ describe('the events of a log', () => {
     )
   }
 
-  it('make up its data, whole or behind a snapshot, on every node', async () => {
+  it('replaying the watch events reproduces the data, from the start or after a snapshot', async () => {
     await fc.assert(
       fc.asyncProperty(arbLongLog, fc.nat(), async (log, place) => {
         const cut = place % (log.length + 1)
@@ -246,7 +246,7 @@ describe('the events of a log', () => {
 })
 
 describe('ChangeHistory', () => {
-  it('knows nothing of what a script has written that was stopped', () => {
+  it('ChangeHistory omits the writes of a script that was rolled back', () => {
     const [state, history] = [new KvState(), new ChangeHistory()]
     state.follow(history)
     const write = (key: string, isKept: boolean): void =>
@@ -268,12 +268,12 @@ describe('ChangeHistory', () => {
 
   const change = { type: 'delete', key: 'x'.repeat(800) } as const
 
-  it('leaves a small heap to the data', () => {
+  it('the size of ChangeHistory shrinks with the heap, to leave space for the data', () => {
     const MIB = 1024 * 1024
     expect([historyBytes(4096 * MIB), historyBytes(128 * MIB)]).toEqual([64 * MIB, 8 * MIB])
   })
 
-  it('keeps as much as it may, and nothing of an entry that is larger than that', () => {
+  it('ChangeHistory evicts old entries at its size limit, and drops an entry that exceeds the limit alone', () => {
     const history = new ChangeHistory(10_000)
     for (let index = 1; index <= 20_000; index++) {
       history.changed(change)

@@ -78,14 +78,14 @@ describe('Writer', () => {
     writer = new Writer({ node: node as never, now: () => time })
   })
 
-  it('proposes as it is where this node leads, and opens no session', async () => {
+  it('on the leader, Writer proposes directly and opens no session', async () => {
     node.isLeader = true
     await writer.write([INCR, GETSET, GETSET])
     expect(node.log).toEqual(['increment set set'])
     expect(writer.endsAppend(GETSET)).toBe(false)
   })
 
-  it('proposes what several clients write each by itself, so that none is in doubt because of another', async () => {
+  it("on the leader, each client's write is proposed separately, so one unknown outcome does not affect the others", async () => {
     node.isLeader = true
     const error = unknown('RAFT_TIMEOUT')
     node.proposeErrors.push(null, error)
@@ -98,13 +98,13 @@ describe('Writer', () => {
     expect(node.log).toEqual(['increment', 'increment', 'increment increment'])
   })
 
-  it('goes through one session elsewhere, a pipeline as one call, again and again', async () => {
+  it('on a follower, Writer reuses one session and sends a pipeline as one call', async () => {
     expect(await writer.write([INCR, INCR])).toHaveLength(2)
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: increment increment', '1: increment'])
   })
 
-  it('passes on what the leader refused because it leads no more, within the same deadline', async () => {
+  it('a write rejected because leadership was lost is forwarded within the original deadline', async () => {
     node.isLeader = true
     node.proposeErrors.push(new RaftError('RAFT_LEADERSHIP_LOST', 'x'))
     node.onProposed = () => {
@@ -118,14 +118,14 @@ describe('Writer', () => {
   it.each([
     ['unknown', new RaftError('RAFT_LEADERSHIP_LOST', 'x', { outcome: 'unknown' })],
     ['final', new RaftError('RAFT_TOO_LARGE', 'x')],
-  ])('does not repeat what a leader answered as %s', async (_, error) => {
+  ])('Writer does not retry a write whose failure on the leader is %s', async (_, error) => {
     node.isLeader = true
     node.proposeErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
     expect(node.log).toEqual(['increment'])
   })
 
-  it('brings what clients write in the same turn into one session, each by itself, so that none is in doubt because of another', async () => {
+  it('writes from the same turn share a session as separate calls, so one unknown outcome does not affect the others', async () => {
     await writer.write([INCR])
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(null, null, error)
@@ -145,12 +145,12 @@ describe('Writer', () => {
   it.each([
     ['commands', Array.from({ length: TURN_COMMANDS }, () => INCR)],
     ['bytes', [set('k', 'v'.repeat(TURN_BYTES))]],
-  ])('takes another session in the same turn when one has enough %s for a proposal', async (_, commands) => {
+  ])('Writer switches to another session within a turn once one has enough %s for a proposal', async (_, commands) => {
     await Promise.all([[INCR], [INCR], commands, [INCR]].map((each) => writer.write(each)))
     expect(node.calls.map((line) => line.split(':')[0])).toEqual(['1', '1', '2', '3'])
   })
 
-  it('gives each write that answers with a value a session of its own up to the bound, then shares', async () => {
+  it('each write that returns a value gets its own session, up to MAX_FORWARD_SESSIONS, and then they share', async () => {
     let open = (): void => {}
     node.gate = new Promise((resolve) => (open = resolve))
     const writes = Array.from({ length: MAX_FORWARD_SESSIONS + 1 }, () => writer.write([GETSET]))
@@ -161,7 +161,7 @@ describe('Writer', () => {
     expect(node.log.filter((line) => line === `${MAX_FORWARD_SESSIONS}: set`)).toHaveLength(1)
   })
 
-  it('tells the client of a write in doubt, and goes on in the session, which forgets that write', async () => {
+  it('a write with an unknown outcome fails, and its session is reused with forgetAbandonedCalls', async () => {
     const error = unknown('RAFT_TIMEOUT')
     node.sessionErrors.push(error)
     await expect(writer.write([INCR])).rejects.toBe(error)
@@ -170,21 +170,21 @@ describe('Writer', () => {
     expect(node.forgetsAbandonedCalls).toBe(true)
   })
 
-  it('closes a session that may keep a value as the answer to a write in doubt', async () => {
+  it('a session is closed if it may retain a value as the result of a write with an unknown outcome', async () => {
     node.sessionErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'unknown' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: set', 'close 1', 'open 2', '2: increment'])
   })
 
-  it('keeps a session in which nothing is in doubt', async () => {
+  it('a session is kept after a write that was definitely rejected', async () => {
     node.sessionErrors.push(new RaftError('RAFT_TIMEOUT', 'x'))
     await expect(writer.write([GETSET])).rejects.toMatchObject({ outcome: 'rejected' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', '1: set', '1: increment'])
   })
 
-  it('opens another session where one was forgotten and nothing ran, and drops the unused ones, as old as that', async () => {
+  it('a write rejected by an expired session is retried in a new one, and equally old idle sessions are dropped', async () => {
     // The first one begins at once, the others in the same turn.
     await Promise.all([INCR, GETSET, GETSET].map((command) => writer.write([command])))
     node.log.splice(0)
@@ -193,20 +193,20 @@ describe('Writer', () => {
     expect(node.log).toEqual(['1: increment', 'close 1', 'open 3', '3: increment'])
   })
 
-  it('does not repeat what a forgotten session leaves in doubt', async () => {
+  it('a write with an unknown outcome in an expired session is not retried', async () => {
     node.sessionErrors.push(unknown('RAFT_SESSION_EXPIRED'))
     await expect(writer.write([INCR])).rejects.toMatchObject({ outcome: 'unknown' })
     expect(node.log).toEqual(['open 1', '1: increment', 'close 1'])
   })
 
-  it('says that nothing was written when the opening of a session is in doubt, and opens another one next time', async () => {
+  it('if opening a session has an unknown outcome, the write is rejected and the next write opens a new session', async () => {
     node.openErrors.push(unknown('RAFT_TIMEOUT'))
     await expect(writer.write([INCR])).rejects.toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'rejected' })
     await writer.write([INCR])
     expect(node.log).toEqual(['open 1', 'open 2', '2: increment'])
   })
 
-  it('goes without a session when all of them have no room', async () => {
+  it('Writer proposes without a session when the session table is full', async () => {
     node.openErrors.push(new RaftError('RAFT_OVERLOADED', 'x'))
     await writer.write([INCR])
     node.sessionErrors.push(new RaftError('RAFT_OVERLOADED', 'x'))
@@ -217,14 +217,14 @@ describe('Writer', () => {
   it.each([
     [0, false],
     [1, true],
-  ])('closes a session that would keep values of %i bytes beyond the bound: %s', async (beyond, isClosed) => {
+  ])('a session that would retain %i bytes more than MAX_KEPT_BYTES is closed: %s', async (beyond, isClosed) => {
     node.result = new Uint8Array(MAX_KEPT_BYTES + beyond)
     await writer.write([GETSET])
     await Promise.resolve()
     expect(node.log.includes('close 1')).toBe(isClosed)
   })
 
-  it('ends an append with a write that answers with a value, and keeps two of them out of a session', async () => {
+  it('a write that returns a value ends its batch, and a batch with one before its end bypasses sessions', async () => {
     expect(writer.endsAppend(GETSET)).toBe(true)
     expect(writer.endsAppend(set('k', 'v'))).toBe(false)
     await writer.write([INCR, GETSET])

@@ -33,21 +33,21 @@ function look(): unknown {
   return JSON.parse(String(stdout))
 }
 
-describe('the programs of Atlas KV on a clone', () => {
-  it('are the joined ones when these were made last', () => {
+describe('bundled Atlas KV programs in a clone', () => {
+  it('the bundles are used when they are newer than every build and install', () => {
     for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
     plant(MARK, 1_001)
     expect(look()).toEqual({ areJoined: true, canBeJoined: false })
   })
 
-  it.each([...BUILDS, INSTALL])('are joined again after %s', (changed) => {
+  it.each([...BUILDS, INSTALL])('the bundles must be rebuilt after %s changes', (changed) => {
     for (const file of [...BUILDS, INSTALL]) plant(file, 1_000)
     plant(MARK, 1_001)
     plant(changed, 1_002)
     expect(look()).toEqual({ areJoined: false, canBeJoined: true })
   })
 
-  it.each(BUILDS)('are neither joined nor to be joined without %s', (missing) => {
+  it.each(BUILDS)('the bundles are neither used nor rebuilt when %s is missing', (missing) => {
     for (const file of BUILDS) if (file !== missing) plant(file, 1_000)
     plant(MARK, 1_001)
     expect(look()).toEqual({ areJoined: false, canBeJoined: false })

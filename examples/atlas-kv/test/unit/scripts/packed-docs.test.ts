@@ -9,7 +9,7 @@ import { expect, it } from 'vitest'
 const root = fileURLToPath(new URL('../../../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 
-it('brings the pages that its README links to, and those that they link to', () => {
+it('packDocs includes every page reachable from the README, with no broken links', () => {
   const stage = mkdtempSync(join(tmpdir(), 'packed-docs-'))
   try {
     for (const name of ['README.md', 'deploy', 'configs'])
