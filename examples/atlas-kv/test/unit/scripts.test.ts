@@ -1,4 +1,4 @@
-// What nodes must agree on when they run scripts, and what scripts may not do to a node.
+// Scripts must run deterministically on all nodes, and must not be able to harm a node.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -26,7 +26,7 @@ function outcome(machine: LuaMachine, text: string, edition: Edition = 2): Scrip
   return machine.run(program, { ...calls, keys: [], values: [], maxAnswerBytes: 2 ** 20 })
 }
 
-/** With the memory of WebAssembly that it runs in. */
+/** Returns a Lua machine together with its WebAssembly memory. */
 function machineWithMemory(): { readonly machine: LuaMachine; readonly memory: { readonly buffer: ArrayBuffer } } {
   const found: { readonly buffer: ArrayBuffer }[] = []
   const { Instance } = webAssembly
@@ -41,7 +41,7 @@ function machineWithMemory(): { readonly machine: LuaMachine; readonly memory: {
   return { machine, memory: found[0] }
 }
 
-/** Each leaves memory, the collector of garbage, or the stack in another shape. */
+/** Scripts that each leave the memory, the garbage collector or the stack in a different state. */
 const SHAPES = [
   "local t = {} for i = 1, 2000 do t[i] = {i, tostring(i)} end return tostring(t) .. collectgarbage('count')",
   "local s = '' for i = 1, 200 do s = s .. i end return {#s, tostring({}), tostring(print)}",
@@ -58,7 +58,7 @@ describe('the Lua interpreter', () => {
   it("a script's result and step count do not depend on what earlier scripts left in memory", () => {
     const { machine, memory } = machineWithMemory()
     const expected = SHAPES.map((shape) => outcome(machine, shape))
-    // Lengths, addresses of tables, and nonsense, everywhere but in the part that is always put back whole.
+    // Fill with lengths, table addresses and garbage, except for the region that is always fully restored.
     for (const garbage of [0x0041_0000, 0x0000_0010, 0xffff_ffff]) {
       for (const [i, shape] of SHAPES.entries()) {
         new Uint32Array(memory.buffer, 64 * 1024).fill(garbage)

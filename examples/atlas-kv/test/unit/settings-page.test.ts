@@ -11,7 +11,8 @@ const HEAD = '| flag | key in a file | default | what it is | SIGHUP |\n|---|---
 function rowOf(setting: Setting): string {
   const { name, placeholder, help, default: usual, defaultNote = usual, otherVariable, isLive } = setting
   const [key = '', ...others] = keysOf(setting)
-  // Those below `atlas` that stand without it too, or are the flag's own name, are told above the table.
+  // Keys under `atlas` that also work without that prefix, or that equal the flag's name, are explained above the
+  // table.
   const other = others.filter(
     (one) => one !== `atlas.${name.replaceAll('-', '_')}` && !key.endsWith(one) && !one.startsWith('atlas.raft.'),
   )

@@ -1,4 +1,4 @@
-// SIGHUP: what can change does, what can't is named, and nothing ends.
+// Reloading on SIGHUP: live settings are applied, those that need a restart are reported, and the server never exits.
 import { describe, expect, it } from 'vitest'
 import { parseConfigFile } from '../../src/config/config-file.js'
 import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'

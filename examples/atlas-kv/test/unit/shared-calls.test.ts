@@ -1,4 +1,4 @@
-// One call for the requests of many clients: each gets its own answer, and all fail together.
+// Batches the requests of many clients into one call: each gets its own result, and they fail together.
 import { describe, expect, it } from 'vitest'
 import { SharedCalls } from '../../src/node/shared-calls.js'
 import { SharedTurns } from '../../src/node/shared-turns.js'

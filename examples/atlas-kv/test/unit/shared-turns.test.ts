@@ -1,15 +1,14 @@
-// Which calls of clients begin in the same turn: those of clients that ask one after the other. A single client never
-// waits.
+// Calls from clients that arrive in quick succession start in the same event loop turn. A single client never waits.
 import { beforeEach, describe, expect, it } from 'vitest'
 import { GATHER_MS, SharedTurns } from '../../src/node/shared-turns.js'
 
 let now: number
 let looks: (() => void)[]
-/** Names of the calls that began, with one item for each turn. */
+/** Names of the calls that started, with one item per turn. */
 let begun: string[]
-/** End the calls that are under way. */
+/** Functions that complete the in-flight calls. */
 let ends: Map<string, (error?: Error) => void>
-/** Of all calls, in order. */
+/** The results of all calls, in order. */
 let answers: Promise<string>[]
 let turns: SharedTurns
 
@@ -18,7 +17,7 @@ beforeEach(() => {
   turns = new SharedTurns({ now: () => now, nextTurn: (look) => looks.push(look) })
 })
 
-/** One turn of the event loop, in which these clients ask. */
+/** Runs one event loop turn in which these clients make a call. */
 async function turn(...clients: string[]): Promise<void> {
   begun.push('')
   for (const name of clients) {
@@ -33,7 +32,7 @@ async function turn(...clients: string[]): Promise<void> {
   await Promise.resolve()
 }
 
-/** Two clients that ask at the same time. */
+/** Makes two concurrent calls, so that later calls are batched. */
 async function withCompany(): Promise<void> {
   await turn('x', 'y')
   await turn()

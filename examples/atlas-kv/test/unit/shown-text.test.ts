@@ -1,4 +1,5 @@
-// Text of members, clients and other servers where people read it: one line stays one line, and a terminal is never commanded.
+// Untrusted text from members, clients and other servers is escaped for display: it can't add lines or send terminal
+// control sequences.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { encodeConfiguration } from 'helios-raft/core'
@@ -17,7 +18,7 @@ const configuration = { members: [member], votersOutgoing: [] }
 let close = async (): Promise<void> => {}
 afterEach(() => close())
 
-/** What atlasctl prints when the server answers so. */
+/** Returns what atlasctl prints for the given server response. */
 async function printed(line: string, answer: string): Promise<string> {
   const server = createServer((_request, response) => void response.setHeader('Connection', 'close').end(answer))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))

@@ -1,5 +1,5 @@
-// Requests between nodes in a cluster with passwords: signed, good for once, for one node, as they were sent; and never a
-// password to the server that answers.
+// Requests between nodes in a cluster with passwords are signed, single-use, bound to one node and tamper-proof. The
+// password is never sent to the server.
 import { createServer as createHttpServer, type RequestListener, type Server as PlainServer } from 'node:http'
 import { type AddressInfo, createServer, type Server } from 'node:net'
 import { Registry } from 'prom-client'

@@ -1,4 +1,4 @@
-// What atlasctl status says of a cluster in which somebody has just written: followers learn with the next heartbeat what is committed.
+// What atlasctl status reports just after a write, when followers learn the commit index only with the next heartbeat.
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, beforeEach, expect, it } from 'vitest'
@@ -8,7 +8,7 @@ import { runOperatorCommand } from '../../src/tools/operator.js'
 
 const CONSISTENT = 'All commit indices match'
 let server: Server
-/** What the member says at each look; the last of them from then on. */
+/** The commit index that the member reports at each poll; the last one repeats. */
 let commits: readonly number[]
 let looks: number
 let lossesBorne: unknown

@@ -55,7 +55,7 @@ describe('textLogger', () => {
   })
 })
 
-/** One line of each form, about the same event. */
+/** Returns the line that the given format produces for an event. */
 function lineOf(format: LogFormat, message: string, fields: object): string {
   const lines: string[] = []
   const now = (): Date => new Date(2026, 0, 15, 10, 0, 0, 7)
@@ -64,7 +64,7 @@ function lineOf(format: LogFormat, message: string, fields: object): string {
   return lines[0]!
 }
 
-/** As programs read it. */
+/** Parses a logfmt line strictly, as a log collector would. */
 function readLogfmt(line: string): Record<string, string> {
   const pairs = [...line.matchAll(/([^\s"=]+)=("(?:[^"\\]|\\.)*"|[^\s"]*)(?: |\n$)/gy)]
   expect(pairs.map(([all]) => all).join('')).toBe(line)

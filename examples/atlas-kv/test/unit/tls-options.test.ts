@@ -1,4 +1,4 @@
-// The flags of TLS, checked against each other.
+// The TLS flags, and how they are validated against each other.
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 

@@ -1,4 +1,4 @@
-// When a server is traced, and when it never loads what that needs.
+// When tracing is enabled, and when the server never loads its tracing dependencies.
 import { expect, test } from 'vitest'
 import { UsageError } from '../../src/config/usage-error.js'
 import { openTracing } from '../../src/tracing/tracing.js'

@@ -1,4 +1,4 @@
-// The clients of a node share the time of the event loop that is theirs.
+// A node's clients share a time budget in each event loop turn.
 import { describe, expect, it } from 'vitest'
 import { TurnBudget } from '../../src/node/turn-budget.js'
 
@@ -11,7 +11,7 @@ describe('TurnBudget', () => {
       for (let i = 0; i < count; i++) {
         if (turns.isSpent) await turns.next()
         order.push(name)
-        // A piece that takes all the time of a turn.
+        // Each step uses up a whole turn's budget.
         clock += 10
       }
     }

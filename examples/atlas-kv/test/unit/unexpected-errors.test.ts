@@ -1,4 +1,4 @@
-// Errors that come again and again must not fill the log.
+// Repeated errors must not flood the log.
 import { expect, it } from 'vitest'
 import { unexpectedErrors } from '../../src/log/unexpected-errors.js'
 

@@ -1,4 +1,4 @@
-// Nodes whose settings contradict each other are told so, once.
+// Members with conflicting settings get one warning.
 import type { Member } from 'helios-raft'
 import { expect, it } from 'vitest'
 import { unlikeMembers } from '../../src/server/unlike-members.js'

@@ -1,4 +1,5 @@
-// A node that ran alone gives up its log for another cluster only if nobody ever wrote to it, and loses nothing by it.
+// A node that ran standalone gives up its log to join another cluster only if it was never written to, so nothing is
+// lost.
 import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join, sep } from 'node:path'
@@ -25,7 +26,7 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
-/** Runs the node alone on its directory, as a server without peers does. */
+/** Runs the node standalone on its directory, like a server without peers. */
 async function runAlone(use: (node: Node) => Promise<unknown> = async () => {}, store: 'wal' | 'level' = 'wal') {
   const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), store, '--data-dir')
   const node: Node = new RaftNode<KvCommand, KvResult>({
@@ -60,7 +61,7 @@ const leave = (flags = '--raft-join=127.0.0.1:8080') =>
     ) as never,
     logger,
   )
-/** What is left: the log, logs that were moved aside, and how the node came into its cluster. */
+/** Returns whether the log exists, how many logs were moved aside, and the bootstrap record. */
 const left = () => [
   existsSync(join(directory, 'raft')),
   readdirSync(directory).filter((name) => name.startsWith('raft.unused-')).length,
@@ -83,7 +84,7 @@ describe('leaveUnusedCluster', () => {
       await leave()
       expect(left()).toEqual([false, 1, undefined])
       expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
-      // Once is enough.
+      // A second call is a no-op.
       await leave()
       expect(left()).toEqual([false, 1, undefined])
     },
@@ -107,7 +108,7 @@ describe('leaveUnusedCluster', () => {
       logStore,
       snapshotStore,
     })
-    // The peer's disk takes no entry, so the founder never gets beyond itself.
+    // The peer's disk rejects every entry, so the bootstrapping node never replicates anything.
     const stalled = memoryStorage()
     const other = new RaftNode({ ...shared, id: 'node-2', transport: network.transport('node-2'), ...stalled })
     await other.start()

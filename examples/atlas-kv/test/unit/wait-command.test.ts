@@ -1,4 +1,4 @@
-// WAIT: it counts the voters of Raft as Redis counts replicas, and has errors of its own.
+// WAIT counts Raft voters where Redis counts replicas, and has some errors of its own.
 import { RaftError } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { CommandRunner, STATUS } from './resp-commands.js'
@@ -39,7 +39,7 @@ describe('WAIT', () => {
   it('WAIT returns the current count on timeout', async () => {
     answer(2)
     expect(await runner.ask('WAIT', '9', '500')).toBe(':1\r\n')
-    // This node's own disk may be the late one, so the number may be too low, but never too high.
+    // This node's own disk may be the slow one, so the count may be too low, but never too high.
     answer(0)
     expect(await runner.ask('WAIT', '9', '500')).toBe(':0\r\n')
   })

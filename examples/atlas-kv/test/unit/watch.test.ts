@@ -1,4 +1,5 @@
-// GET /watch: each change once, in the order of the log, from where the client left off; and 410 where that is gone.
+// GET /watch delivers each change once, in log order, from where the client left off, and returns 410 if that history
+// is gone.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -184,7 +185,7 @@ describe('GET /watch', () => {
 describe('watch events', () => {
   type Item = { readonly type: string; readonly key: string; readonly keyEncoding?: string }
 
-  /** One log after the other, because each is short. */
+  /** Concatenates several generated logs, because each one is short. */
   const arbLongLog = fc.array(arbLog, { minLength: 5, maxLength: 10 }).map((logs) => {
     let now = 0
     return logs.flatMap((log) => {
@@ -194,7 +195,7 @@ describe('watch events', () => {
     })
   })
 
-  /** What a client knows that has taken them all. */
+  /** Applies all events after `from` to `known`, as a client would. */
   function follow(history: ChangeHistory, from: number, known: Map<string, unknown>): void {
     for (let place = from; ; ) {
       const entry = history.behind(place)

@@ -1,4 +1,5 @@
-// How a write gets into the log: as it is on a leader, else in one of a few sessions that all connections share.
+// How a write reaches the log: proposed directly on a leader, otherwise through a small pool of sessions shared by all
+// connections.
 import { RaftError, type SessionOptions } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { MAX_FORWARD_SESSIONS, MAX_KEPT_BYTES, TURN_BYTES, TURN_COMMANDS } from '../../src/node/forward-sessions.js'
@@ -10,17 +11,17 @@ const INCR: KvCommand = { type: 'increment', key: 'n', by: 1n }
 const GETSET: KvCommand = { ...set('k', 'v'), returnPrevious: true }
 const unknown = (code: 'RAFT_TIMEOUT' | 'RAFT_SESSION_EXPIRED') => new RaftError(code, 'x', { outcome: 'unknown' })
 
-/** A node and its sessions. Each call gives the answer that it is told to give, and is recorded. */
+/** A fake node and its sessions. Each call is recorded and returns the configured result. */
 class FakeNode {
   isLeader = false
   /** `open 1`, `1: increment`, `close 1`; `increment` for a command that was proposed without a session. */
   readonly log: string[] = []
   readonly timeouts: (number | undefined)[] = []
-  /** Thrown by the next calls of that kind, one after the other. */
+  /** Errors thrown by the next calls of each kind, in order. */
   readonly openErrors: unknown[] = []
   readonly sessionErrors: unknown[] = []
   readonly proposeErrors: unknown[] = []
-  /** As the last session was opened. */
+  /** The option that the most recent session was opened with. */
   forgetsAbandonedCalls: boolean | undefined
   result: KvResult = 1
   onProposed = (): void => {}
@@ -185,7 +186,7 @@ describe('Writer', () => {
   })
 
   it('a write rejected by an expired session is retried in a new one, and equally old idle sessions are dropped', async () => {
-    // The first one begins at once, the others in the same turn.
+    // The first write starts immediately, and the others together in one turn.
     await Promise.all([INCR, GETSET, GETSET].map((command) => writer.write([command])))
     node.log.splice(0)
     node.sessionErrors.push(new RaftError('RAFT_SESSION_EXPIRED', 'x'))

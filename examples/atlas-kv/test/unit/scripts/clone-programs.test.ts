@@ -1,4 +1,4 @@
-// Which programs of Atlas KV a clone starts: the joined ones, unless something was compiled or installed since.
+// Which Atlas KV programs a clone runs: the bundled ones, unless something was compiled or installed after bundling.
 import { spawnSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

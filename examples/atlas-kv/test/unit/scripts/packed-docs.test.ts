@@ -1,4 +1,4 @@
-// The packed Atlas KV has its manual, and no link of it leads nowhere.
+// The packed Atlas KV includes its documentation, with no broken links.
 import { spawnSync } from 'node:child_process'
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
