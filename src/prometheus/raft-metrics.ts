@@ -1,5 +1,5 @@
-// The metrics of all nodes that share a registry. Gauges are read when somebody collects them; a node that has stopped
-// has no samples, and neither has a peer that is no longer a member.
+// The metrics of all nodes that share a registry. Gauges are read at scrape time. A stopped node has no samples, and
+// neither does a peer that is no longer a member.
 import { Counter, Gauge } from 'prom-client'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import type { RaftStatus } from '../node/driver/status.js'

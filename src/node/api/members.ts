@@ -46,7 +46,7 @@ export interface Members {
   promote(id: NodeId, options?: CallOptions): Promise<Configuration>
 
   /**
-   * Removes a member's vote: it becomes a learner, which still receives the log and serves reads. A demoted leader then hands over leadership.
+   * Removes a member's vote: it becomes a learner, which still receives the log and serves reads. A demoted leader then transfers leadership.
    * @throws RaftError as `addMember`
    * @example
    * const { members } = await node.demote('c')
@@ -56,7 +56,7 @@ export interface Members {
 
   /**
    * Removes a member. Stop its node afterwards: it refuses everything but local reads with RAFT_NOT_MEMBER. You can remove the leader, too:
-   * it leads until the change is committed, then hands over.
+   * it leads until the change is committed, then transfers leadership.
    * @throws RaftError as `addMember`
    * @example
    * const { members } = await node.removeMember('c')
@@ -92,7 +92,7 @@ export interface Members {
   rejoin(): void
 
   /**
-   * Hands leadership over to another voter, and resolves when that voter has become the leader. Call it on the leader. First the other node
+   * Transfers leadership to another voter, and resolves when that voter has become the leader. Call it on the leader. First the other node
    * is brought up to date; meanwhile proposals wait, each subject to its own deadline. If this takes longer than an election timeout, the
    * leader gives up and remains the leader.
    * @param to - id of the voter; if omitted, the node with the longest log among those heard from recently takes over

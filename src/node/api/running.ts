@@ -42,7 +42,7 @@ export interface Running {
   start(): Promise<void>
 
   /**
-   * Stops the node permanently. First it finishes its pending calls and, if it is the leader, hands over leadership. This takes at most
+   * Stops the node permanently. First it finishes its pending calls and, if it is the leader, transfers leadership. This takes at most
    * `transferMs`. Any calls still pending after that reject with RAFT_STOPPED. Finally it closes the transport and the stores. You may call
    * it at any time, and more than once: only the first call's options apply.
    *
