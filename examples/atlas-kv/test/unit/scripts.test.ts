@@ -149,7 +149,7 @@ describe('script limits', () => {
       /writes more than 16777216 bytes/,
     ],
     [
-      'answers',
+      'reply size',
       "local s = string.rep('x', 1e6) s = s .. s return s .. s .. s .. s",
       /answer is larger than 7340032 bytes/,
     ],

@@ -129,7 +129,7 @@ describe('leaveUnusedCluster', () => {
   it.each<[string, (node: Node) => Promise<unknown>]>([
     ['a value', (node) => node.propose(set)],
     [
-      'nothing any more, but had a value',
+      'a value that was later flushed',
       async (node) => {
         await node.propose(set)
         await node.propose({ type: 'flush' })
@@ -138,7 +138,7 @@ describe('leaveUnusedCluster', () => {
     ['a snapshot', (node) => node.takeSnapshot()],
     ['a session', (node) => node.openSession()],
     [
-      'another member, even one that has never answered',
+      'another member, even one that never responded',
       async (node) => {
         const adding = node.addMember({ id: 'node-2', address: 'node-2', suffrage: 'learner' }, { timeoutMs: 50 })
         await adding.catch(() => {})
