@@ -1,6 +1,6 @@
-// One RaftCore with the world that a driver would give it, under the hand of a test: a log with payloads, writes that
-// complete when the test says so and are lost in a crash, its own clock, an apply that follows at once. Every step is
-// checked by checkState and checkStep. It never waits and never draws a random number of its own.
+// One RaftCore with a test-controlled stand-in for the driver: a log with payloads, writes that complete on demand and
+// are lost in a crash, its own clock, and immediate apply. `checkState` and `checkStep` verify every step. It is
+// synchronous and has no randomness of its own.
 import { restoredFrom } from './restored.js'
 import {
   type AppendEntries,
@@ -49,23 +49,26 @@ export interface NodeOptions {
   readonly rules: Rules
 }
 
-/** What survives a crash. `baseIndex` and `baseTerm`: the position before the first entry; a snapshot may reach further. */
+/**
+ * State that survives a crash. `baseIndex` and `baseTerm` are the position before the first log entry; a snapshot may
+ * cover later entries.
+ */
 export interface Durable {
   readonly hardState: HardState
   readonly baseIndex: number
   readonly baseTerm: Term
   readonly log: readonly LogEntry[]
-  /** Of the snapshot; absent for one that ends at the base, or none. */
+  /** Last index covered by the snapshot. Absent if there is no snapshot or it ends at `baseIndex`. */
   readonly lastIncludedIndex?: number
-  /** What the snapshot says of itself, where one was taken or installed. */
+  /** Metadata of the snapshot, if one was taken or installed. */
   readonly snapshot?: SnapshotMeta
-  /** Longest lease that was promised; absent for none. */
+  /** Longest lease duration that the node has promised, if any. */
   readonly leasePromiseMs?: number
 }
 
 export const EMPTY_DISK: Durable = { hardState: { currentTerm: 0, votedFor: null }, baseIndex: 0, baseTerm: 0, log: [] }
 
-/** A write that was handed out and is not durable yet, with the messages that wait for it. */
+/** A write that the core requested and that is not durable yet, with the messages waiting on it. */
 interface PendingWrite {
   readonly hardState: HardState | null
   readonly entries: readonly LogEntry[]
@@ -88,14 +91,14 @@ export class SimulatedNode {
   clock = 0
   boot = 0
   wallTime = 1_000
-  /** Bytes of entries or commands that this node takes in with one message. */
+  /** Maximum bytes of entries or commands that this node accepts from one message. */
   budgetBytes = Number.MAX_SAFE_INTEGER
   persistence: 'now' | 'later' = 'now'
   applies: 'now' | 'later' = 'now'
-  /** When a snapshot that was decided for takes the place of log and state. */
+  /** Whether an accepted snapshot is installed immediately or waits for `completeInstall`. */
   installs: 'now' | 'later' = 'now'
   core: RaftCore | null = null
-  /** The log as the core believes it to be; the entry at `baseIndex + 1` first. */
+  /** The core's view of the log, including unpersisted entries. Starts at index `baseIndex + 1`. */
   log: LogEntry[] = []
   durable: Durable
   writes: PendingWrite[] = []
@@ -116,7 +119,10 @@ export class SimulatedNode {
     this.#hooks = hooks
   }
 
-  /** Boots from what is durable. A process begins with a clock of its own, a founder with whom it has still to bring in. */
+  /**
+   * Boots from durable state, with the given clock value. `founding` lists the initial members that the bootstrapping
+   * node still has to add.
+   */
   start(clock = 0, founding?: readonly Member[]): void {
     const { options, durable } = this
     this.boot += 1
@@ -143,7 +149,7 @@ export class SimulatedNode {
   }
   #deadline = 0
 
-  /** Everything that was not durable is gone, and so are the messages that waited for it. */
+  /** Discards all non-durable state, including the messages waiting on pending writes. */
   crash(): void {
     this.core = null
     this.writes = []
@@ -165,7 +171,7 @@ export class SimulatedNode {
     return this.step({ type: 'receive', now, wallTime, from, message, budgetBytes })
   }
 
-  /** Lets time pass, in turns that are never longer than the core asked for, and ticks. */
+  /** Advances the clock by `ms`, ticking at each deadline that the core requests and once at the end. */
   tick(ms = 0): void {
     const until = this.clock + ms
     while (this.#deadline < until) {
@@ -177,12 +183,12 @@ export class SimulatedNode {
     this.step({ type: 'tick', now: this.clock })
   }
 
-  /** The id that the next `propose` or `read` takes. */
+  /** The id that the next `propose` or `read` will use. */
   get nextId(): number {
     return this.#ids + 1
   }
 
-  /** Returns the id that comes back in `results`. */
+  /** Proposes commands. Returns the id under which the outcome appears in `results`. */
   propose(...commands: readonly string[]): number {
     const id = ++this.#ids
     const { clock: now, wallTime } = this
@@ -190,14 +196,14 @@ export class SimulatedNode {
     return id
   }
 
-  /** Returns the id that comes back in `reads`. */
+  /** Requests a read. Returns the id under which the outcome appears in `reads`. */
   read(byLease = false): number {
     const id = ++this.#ids
     this.step({ type: 'read', now: this.clock, wallTime: this.wallTime, id, byLease })
     return id
   }
 
-  /** A snapshot of what is applied becomes durable. */
+  /** Persists a snapshot at `lastApplied` and notifies the core. */
   takeSnapshot(trailingEntries = 0): void {
     const lastIncludedIndex = this.state.lastApplied
     const compactableIndex = Math.max(0, lastIncludedIndex - trailingEntries)
@@ -205,7 +211,9 @@ export class SimulatedNode {
     this.step({ type: 'snapshotTaken', now: this.clock, lastIncludedIndex, compactableIndex })
   }
 
-  /** Store, log and state machine take the snapshot over that the core decided to install, behind the writes under way. */
+  /**
+   * Completes the pending writes, then replaces the log and state with the snapshot that the core decided to install.
+   */
   completeInstall(): void {
     const { installing } = this.state
     if (installing === null) throw new Error(`${this.id} installs no snapshot`)
@@ -219,19 +227,22 @@ export class SimulatedNode {
     this.step({ type: 'snapshotInstalled', now: this.clock, outcome: 'installed' })
   }
 
-  /** The content could not be used. */
+  /** Reports to the core that the snapshot could not be installed. */
   failInstall(): void {
     this.step({ type: 'snapshotInstalled', now: this.clock, outcome: 'failed' })
   }
 
-  /** Returns the id that comes back in `transfers`. */
+  /** Requests a leadership transfer. Returns the id under which the outcome appears in `transfers`. */
   transfer(to: NodeId | null = null): number {
     const id = ++this.#ids
     this.step({ type: 'transfer', now: this.clock, id, to })
     return id
   }
 
-  /** Returns the id that comes back in `changes`. `members`: ids, a learner's with a `?` behind it. */
+  /**
+   * Requests a membership change. `members` are node ids, with a `?` suffix for learners. Returns the id under which
+   * the outcome appears in `changes`.
+   */
   change(type: MembershipChange['type'], members: readonly NodeId[], force = false): number {
     const id = ++this.#ids
     const change = { type, members: members.map(memberNamed) }
@@ -244,7 +255,7 @@ export class SimulatedNode {
     this.step({ type: 'cancelChange', now: this.clock, id })
   }
 
-  /** Voters of the configuration in force; outgoing ones behind a slash. */
+  /** Voters of the current configuration, formatted as `incoming/outgoing`. */
   get voters(): string {
     const { incoming, outgoing } = this.state.quorum
     return [incoming, outgoing].map((half) => half.join('')).join('/')
@@ -254,13 +265,13 @@ export class SimulatedNode {
     this.step({ type: 'peerStatus', now: this.clock, peer, status, storeId })
   }
 
-  /** Its store and those of all others are empty. */
+  /** Bootstraps a cluster of `members`, assuming that every member's store is empty. */
   found(members: readonly Member[]): Output {
     const { clock: now, wallTime } = this
     return this.step({ type: 'found', now, wallTime, members })
   }
 
-  /** Completes the oldest writes; returns how many there were. */
+  /** Completes up to `count` of the oldest pending writes and returns how many completed. */
   persist(count = Number.POSITIVE_INFINITY): number {
     let done = 0
     while (done < count && this.writes.length > 0) {
@@ -270,7 +281,7 @@ export class SimulatedNode {
     return done
   }
 
-  /** Tells the core that all which is committed and durable was applied. */
+  /** Reports to the core that all committed, durable entries have been applied. */
   apply(): void {
     const { state } = this
     const index = Math.min(this.committed, state.persistedIndex)
@@ -281,7 +292,7 @@ export class SimulatedNode {
     return this.log[index - this.durable.baseIndex - 1]
   }
 
-  /** Fills a range from the log, as a driver fills it from its cache. */
+  /** Builds an AppendEntries for the range from the log, as the driver does from its cache. */
   fill(range: AppendRange): AppendEntries {
     const { first, last, prevLogIndex, prevLogTerm, term, addedAt, leaderCommit } = range
     const base = this.durable.baseIndex
@@ -311,14 +322,14 @@ export class SimulatedNode {
     const write: PendingWrite = { hardState: hardState ?? null, entries, epoch, leasePromiseMs, after }
     if (!isEmpty(write)) this.writes.push(write)
     if (this.persistence === 'now') this.persist()
-    // What only waits for earlier writes leaves with the last of them.
+    // Messages that only wait on earlier writes are sent as soon as the last of those completes.
     while (this.writes[0] !== undefined && !isWrite(this.writes[0])) this.persist(1)
     if (this.applies === 'now' && this.isUp) this.apply()
     for (const received of output.chunks) this.#receiveSnapshot(received)
     if (output.snapshotDecision === 'install' && this.installs === 'now') this.completeInstall()
   }
 
-  /** All of it in one message: how it is cut is the driver's. */
+  /** Sends the whole snapshot in one message, since chunking is the driver's job. */
   #sendSnapshot({ to, term, addedAt, transfer }: SendSnapshot): void {
     const meta = this.durable.snapshot
     if (meta === undefined) return
@@ -326,7 +337,7 @@ export class SimulatedNode {
   }
 
   #receiveSnapshot({ from, message: { term, addedAt, transfer, meta } }: ReceivedChunk): void {
-    // A driver asks about one at a time.
+    // The driver offers the core one snapshot at a time.
     if (this.core?.state.installing !== null) return
     this.step({ type: 'snapshotReceived', now: this.clock, source: { from, term, addedAt, transfer }, meta })
   }
@@ -368,7 +379,7 @@ export class SimulatedNode {
   }
 }
 
-/** A snapshot without content, which one message brings. */
+/** Builds a single-message InstallSnapshot with empty content. */
 export function installSnapshot(
   fields: Pick<InstallSnapshot, 'term' | 'transfer' | 'meta'> & Partial<InstallSnapshot>,
 ): InstallSnapshot {

@@ -1,4 +1,4 @@
-// The smallest state machine whose snapshot matters: a sum.
+// A minimal state machine with state to snapshot: a running total.
 export class Counter {
   total = 0
   apply = (by: number): number => (this.total += by)

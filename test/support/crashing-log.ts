@@ -1,5 +1,5 @@
-// A script of calls on a WalLogStore in a simulated directory, and the directory as it would be had the machine stopped at
-// each change that the script makes, in each way that it could have.
+// Crash-test harness for WalLogStore. Runs a sequence of calls against a simulated directory and, at each file change,
+// produces the directory states that a crash at that point could leave.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogEntry } from '../../src/core/types.js'
 import type { LogWrite, RestoredLog } from '../../src/interfaces/log-store.js'
@@ -15,29 +15,29 @@ import {
 
 export type Call = { readonly write: LogWrite } | { readonly compact: number } | 'reopen'
 
-/** What a store must hold. */
+/** Expected contents of a store. */
 export interface Held {
   readonly restored: RestoredLog
   readonly entries: readonly LogEntry[]
 }
 
-/** A directory after a crash. */
+/** State of the directory after a crash. */
 export interface Wreck {
   readonly files: VirtualFiles
-  /** How it came to be. */
+  /** Description of the crash point and crash mode. */
   readonly name: string
-  /** What was acknowledged; behind it what would be, had the call under way ended. */
+  /** Valid recovery results: the acknowledged contents, then the contents had the in-flight call completed. */
   readonly allowed: readonly Held[]
 }
 
 export const SEGMENT_BYTES = 4096
-/** Of one write; a shorter one is cut at each byte. */
+/** Maximum number of truncation points per write. A shorter write is truncated at every byte. */
 const MAX_CUTS = 250
 
-/** What is held before any call on a new log. */
+/** Contents of a new, empty log. */
 export const NOTHING: Held = { restored: new LogModel().restored(), entries: [] }
 
-/** What must be held after each of the calls. */
+/** Returns the expected contents after each call. */
 export function heldAfter({ restored, entries }: Held, calls: readonly Call[]): readonly Held[] {
   const { hardState, identity, firstIndex, previousTerm } = restored
   const base = { baseIndex: firstIndex - 1, baseTerm: previousTerm }
@@ -58,7 +58,7 @@ export function openStore(files: VirtualFiles, access: FileAccess = promptAccess
   })
 }
 
-/** Everything happens at once. */
+/** Returns a `FileAccess` that completes every operation immediately. */
 export function promptAccess(files: VirtualFiles): FileAccess {
   return {
     look: async (answer) => answer(),
@@ -67,21 +67,21 @@ export function promptAccess(files: VirtualFiles): FileAccess {
 }
 
 export interface Play {
-  /** What the directory may hold at first. */
+  /** Valid initial contents of the store. */
   readonly allowed: readonly Held[]
-  /** By what it holds. */
+  /** Returns the calls to run, given the store's actual initial contents. */
   readonly calls: (held: Held) => readonly Call[]
-  /** Whether a new segment takes longer than many writes. */
+  /** Whether preparing a new segment takes longer than many writes. */
   readonly isSlowToPrepare?: boolean
-  /** Hears of each way in which the directory could be left. */
+  /** Called with each directory state that a crash could leave. */
   readonly onWreck?: (wreck: Wreck) => void
-  /** Each subset of a write's sectors and each cut of its bytes, not a few. */
+  /** Whether to try every sector subset and truncation point of a write, instead of a few. */
   readonly isThorough?: boolean
-  /** Whether the log notes how far it has come only when it is opened and closed. */
+  /** Whether the log persists its high-water mark only on open and close. */
   readonly isQuiet?: boolean
 }
 
-/** Opens what lies there, which must be one of the things allowed, plays the calls on it and closes it. */
+/** Opens the store, checks that its contents match one of `allowed`, runs the calls and closes it. */
 export async function play(files: VirtualFiles, options: Play): Promise<void> {
   const { isSlowToPrepare = false, isThorough = false, isQuiet = false, onWreck } = options
   const pending = new Set<FileChange>()
@@ -94,7 +94,7 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
       if (others.length === 0) continue
       const both = new VirtualFiles(wreck)
       for (const other of others) {
-        // A new name that was lost can't be renamed any more.
+        // A file whose directory entry was lost can't be renamed.
         if (other.kind !== 'rename' || both.names.includes(other.from)) both.commit(other)
       }
       onWreck?.({ name: `${at}, ${way}, and what else was under way`, files: both, allowed })
@@ -110,7 +110,7 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
       pending.delete(change)
       files.commit(change)
     },
-    // While the next call is under way.
+    // Run deferred work while the next call is in flight.
     inAWhile: isQuiet ? undefined : (work) => void Promise.resolve().then(work),
   }
   let store = openStore(files, access)
@@ -136,14 +136,14 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
   if (files.openCount !== 0) throw new Error(`${files.openCount} files were left open`)
 }
 
-/** Opens the store; returns which of the things allowed it holds. */
+/** Opens the store and returns the element of `allowed` that matches its contents. Throws if none does. */
 export async function expectHeld(store: WalLogStore, allowed: readonly Held[]): Promise<Held> {
   const restored = await store.open()
   const held = allowed.find((each) => isDeepStrictEqual(each.restored, restored))
   if (held === undefined) throw new Error(`restored ${JSON.stringify(restored)}`)
   const { firstIndex, lastIndex } = restored
   const entries = await store.read(firstIndex, lastIndex, Number.MAX_SAFE_INTEGER)
-  // Two things allowed may differ in the bytes of an entry alone.
+  // Two allowed states may differ only in the bytes of an entry.
   const same = allowed.find(
     (each) => isDeepStrictEqual(each.restored, restored) && isDeepStrictEqual(each.entries, entries),
   )
@@ -210,7 +210,7 @@ function* wrecks(
     const isNew = (position: number): boolean => ((subset >> (Math.floor(position / SECTOR_BYTES) - first)) & 1) === 1
     yield [`${text} with the sectors ${subset.toString(2)}`, torn(isNew)]
   }
-  // The header of a segment lies in one sector, which is written whole.
+  // A segment header fits in one sector, which is written atomically.
   if (change.position === 0) return
   const sizeBytes = change.bytes.byteLength
   const step = isThorough ? Math.ceil(sizeBytes / MAX_CUTS) : sizeBytes >> 1

@@ -1,4 +1,5 @@
-// The wire for tests of one part of a node: there are no other rooms, and what the part tells them is written down.
+// A fake node runtime for testing one component in isolation. It records the component's calls instead of passing them
+// to other components.
 import { currentConfiguration } from '../../src/core/core.js'
 import { initialState } from '../../src/core/initial-state.js'
 import type { Envelope, OutboundMessage } from '../../src/core/messages.js'
@@ -26,13 +27,16 @@ type Given = Partial<NodeOptions<unknown, unknown, never>>
 
 const nothing = (): undefined => undefined
 
-/** A logger that says nothing. */
+/** A no-op logger. */
 export const SILENT = { debug: nothing, info: nothing, warn: nothing, error: nothing }
 
-/** A transport that reaches nobody. */
+/** A transport that drops every message. */
 export const NO_TRANSPORT = { maxMessageBytes: 8 << 20, start: async () => {}, stop: async () => {}, send: nothing }
 
-/** Of node 'a', with empty stores. A test sets the fields that its part reads, and replaces the methods that it wants to watch. */
+/**
+ * Runtime of node 'a' with empty stores. A test sets the fields that its component reads and overrides the methods it
+ * wants to observe.
+ */
 export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, SnapshotsRuntime {
   options: RunningOptions
   readonly clock: Clock
@@ -44,7 +48,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   isClosed = false
   isFounding = false
   reads: LogRuntime['reads'] = { isDue: () => false, runDue: () => [] }
-  /** Says nothing, whatever it is told. */
+  /** A no-op `NodeLogger`. */
   nodeLogger = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as NodeLogger, {
     get: (own, name) => own[name as keyof NodeLogger] ?? nothing,
   })
@@ -52,7 +56,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   readonly sent: Envelope[] = []
   readonly failures: RaftError[] = []
 
-  /** @param given - as for `new RaftNode` */
+  /** @param given - options, as for `new RaftNode` */
   constructor(given: Given = {}) {
     const stateMachine = { apply: nothing, async *snapshot() {}, restore: async () => {} }
     const plugins = { stateMachine, transport: NO_TRANSPORT, clock: new ManualClock(), logger: SILENT }
@@ -68,7 +72,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
     return currentConfiguration(this.state)
   }
 
-  /** Makes it the only one in the log. */
+  /** Replaces all configurations in the log with this one. */
   set configuration(configuration: Configuration | null) {
     const configurations = configuration === null ? [] : [{ index: 1, configuration }]
     Object.assign(this.state.log, { configurations })

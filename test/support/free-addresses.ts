@@ -1,15 +1,15 @@
-// For tests whose members have to know each other's addresses before they listen.
+// Allocates ports for tests whose members must know each other's addresses before they listen.
 import { randomInt } from 'node:crypto'
 import { createServer } from 'node:net'
 
-// A port that the system picks for `listen(0)` can be picked again, for a server or a connection of any test, before its owner listens or
-// while it restarts. So these ports are below the system's range, and each worker of vitest walks through a block of its own.
+// The OS can reassign a `listen(0)` port to another test's server or connection before its owner listens, or while it
+// restarts. So these ports lie below the ephemeral range, and each vitest worker cycles through its own block.
 const [FIRST_PORT, BLOCK_COUNT, BLOCK_SIZE] = [16_384, 16, 1_024]
 const block = FIRST_PORT + (Number(process.env['VITEST_POOL_ID'] ?? 0) % BLOCK_COUNT) * BLOCK_SIZE
-// Another run on the same machine has the same blocks.
+// Start at a random offset, because concurrent test runs on the same machine share the blocks.
 let next = randomInt(BLOCK_SIZE)
 
-/** Ports of loopback at which nobody listens. */
+/** Returns `count` unused loopback ports. */
 export async function freePorts(count: number): Promise<number[]> {
   const ports: number[] = []
   for (let tried = 0; ports.length < count; tried++) {

@@ -1,4 +1,4 @@
-// Processes that hold replicated maps in common: whole nodes over the memory network.
+// Test cluster of processes that share replicated maps: full nodes on the in-memory network.
 import { onTestFinished } from 'vitest'
 import { Engine } from '../../src/cluster/engine/engine.js'
 import { ClusterMaps } from '../../src/cluster/maps/map.js'
@@ -22,7 +22,7 @@ export class MapProcesses {
   readonly #storages = new Map<string, RaftStorage>()
   readonly #running = new Set<MapProcess>()
 
-  /** @param whenDone - calls back when the test is over */
+  /** @param whenDone - registers the cleanup to run when the test ends */
   constructor(ids: readonly string[], whenDone: (stop: () => Promise<void>) => void = onTestFinished) {
     this.#ids = ids
     whenDone(() => this.stop(...this.#running))
@@ -56,14 +56,14 @@ export class MapProcesses {
     return process
   }
 
-  /** Closes all before the first is stopped: a quorum hears it. */
+  /** Closes every engine before stopping any node, so that a quorum is still up to commit the closes. */
   async stop(...processes: readonly MapProcess[]): Promise<void> {
     await Promise.all(processes.map(({ engine }) => engine.close()))
     await Promise.all(processes.map(({ node }) => node.stop({ transferMs: 0 })))
     for (const process of processes) this.#running.delete(process)
   }
 
-  /** All of them, when they are ready. */
+  /** Starts all processes and resolves with them once they are ready. */
   async startAll(options: object = {}): Promise<MapProcess[]> {
     const all = await Promise.all(this.#ids.map((id) => this.start(id, options)))
     await Promise.all(all.map(({ node }) => node.ready({ timeoutMs: 60_000 })))

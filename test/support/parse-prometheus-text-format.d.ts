@@ -1,4 +1,4 @@
-// The part that the tests use of a parser that comes without types.
+// Type declarations for the parts of this untyped parser that the tests use.
 declare module 'parse-prometheus-text-format' {
   export interface ParsedMetric {
     readonly name: string

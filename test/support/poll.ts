@@ -1,6 +1,6 @@
-// For tests with processes, which tell nobody when they are ready.
+// Polling helper for tests of child processes, which don't signal when they are ready.
 
-/** Asks again until it holds; the test's own deadline ends it. A refused connection is a no. */
+/** Polls until `holds` returns true or the test times out. An error, such as a refused connection, counts as false. */
 export async function poll(holds: () => Promise<boolean>): Promise<void> {
   for (;;) {
     try {

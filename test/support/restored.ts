@@ -1,4 +1,4 @@
-// What a core begins with after a crash, from what was durable.
+// Builds the state that a core restarts with from a simulated node's durable state.
 import { type RestoredState, termRunsOf } from 'helios-raft/core'
 import type { Durable, NodeOptions } from './core-node.js'
 

@@ -1,7 +1,7 @@
-// What a page in Prometheus's text format says, by a parser that is not of prom-client.
+// Parses the Prometheus text format with a parser that is independent of prom-client.
 import parse from 'parse-prometheus-text-format'
 
-/** Each sample by its name and labels, as in `raft_state{node="a"}`. */
+/** Returns the sample values keyed by name and labels, e.g. `raft_state{node="a"}`. */
 export function samplesIn(text: string): Map<string, number> {
   const samples = new Map<string, number>()
   for (const { name, metrics } of parse(text)) {

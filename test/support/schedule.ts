@@ -1,5 +1,6 @@
-// A random life of a cluster as plain data, so that fast-check prints, shrinks and replays it: what is delivered, lost,
-// doubled, overtaken, persisted, crashed and cut, and when. Numbers choose among what is possible at that moment.
+// A random cluster schedule as plain data, so that fast-check can print, shrink and replay it. It orders deliveries,
+// drops, duplicates, reorderings, writes, crashes and link cuts. The numbers in a step select among the choices
+// available at that point.
 import fc from 'fast-check'
 import type { NodeId } from 'helios-raft/core'
 import type { CoreCluster } from './core-cluster.js'
@@ -46,7 +47,7 @@ export function arbSchedule(maxLength: number): fc.Arbitrary<ScheduleStep[]> {
   return fc.array(step, { maxLength, size: 'max' })
 }
 
-/** Carries out one step; a step that is not possible now does nothing. */
+/** Executes one step. A step that is not currently possible is a no-op. */
 export function play(cluster: CoreCluster, { kind, pick, other }: ScheduleStep): void {
   const node = choose(cluster.up, pick)
   const packet = choose(cluster.network, other)
@@ -136,7 +137,7 @@ function choose<T>(from: readonly T[], number: number): T | undefined {
   return from[number % Math.max(1, from.length)]
 }
 
-/** Everybody is up, every link and every disk works. */
+/** Restarts all crashed nodes, heals all links and completes all pending writes. */
 export function repairAll(cluster: CoreCluster): void {
   cluster.heal()
   for (const node of cluster.nodes.values()) {
@@ -146,7 +147,7 @@ export function repairAll(cluster: CoreCluster): void {
   }
 }
 
-/** Everything works again, for long enough: whatever happened before, the cluster must make progress. */
+/** Repairs all faults and runs long enough that the cluster must make progress, whatever happened before. */
 export function healAll(cluster: CoreCluster): void {
   repairAll(cluster)
   cluster.run(10 * 100)

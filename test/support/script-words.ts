@@ -1,10 +1,10 @@
-// The words of golden scripts: how a message, an Output and a node are told in one line each. Only what a reader of the
-// paper asks for; times and clocks are left out, so that scripts don't change with them.
+// Formats messages, Outputs and node state as one-line text for golden scripts. Prints only what matters to a reader of
+// the paper; times and clocks are omitted so that scripts don't depend on them.
 import type { Message, Output } from 'helios-raft/core'
 import type { Packet } from './core-cluster.js'
 import { type SimulatedNode, text } from './core-node.js'
 
-/** `name=value` words as a record. */
+/** Parses `name=value` arguments into a record. */
 export function options(words: readonly string[]): Readonly<Record<string, string>> {
   const pairs = words.filter((word) => word.includes('=')).map((word) => word.split('=') as [string, string])
   return Object.fromEntries(pairs)
@@ -82,7 +82,7 @@ function describeMessage(message: Message): string {
   }
 }
 
-/** What a node does, below the message or command that made it do so. */
+/** Returns the lines that describe a node's Output, printed below the message or command that caused it. */
 export function describeOutput(node: SimulatedNode, output: Output): string[] {
   const lines = output.roles.map(({ role, term, reason }) => `becomes ${role} in term ${term}: ${reason}`)
   if (output.leader !== undefined) lines.push(`leader of term ${output.leader.term}: ${output.leader.id ?? 'none'}`)

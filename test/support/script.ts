@@ -1,13 +1,13 @@
-// Golden scripts: prose, commands and what they did, to be read as a story. A line that begins with `> ` is a command;
-// the indented lines below it are its output; everything else is prose and passes through. Nodes step only by command:
-// nothing is delivered, no time passes and no disk writes unless the script says so.
+// Runs golden scripts, which mix prose, commands and their output. A line that starts with `> ` is a command, the
+// indented lines below it are its output, and everything else is prose that is copied unchanged. Messages, time and
+// disk writes advance only when a command says so.
 import type { Message, NodeId } from 'helios-raft/core'
 import { both, between, CoreCluster, diskOf, type Match, ofType } from './core-cluster.js'
 import type { SimulatedNode } from './core-node.js'
 import { stallStorage } from './stall-storage.js'
 import { describeOutput, describePacket, describeState, options } from './script-words.js'
 
-/** Runs a script and returns it with the output of each command as it is now. */
+/** Runs a script and returns it with each command's output regenerated. */
 export function runScript(script: string): string {
   const stage = new Stage()
   const lines: string[] = []
@@ -47,7 +47,7 @@ class Stage {
   }
 
   readonly #commands: Readonly<Record<string, (words: readonly string[]) => void>> = {
-    /** `disk a term=3 vote=b 1 1 2`: what a node finds when it starts; entries by their terms. */
+    /** `disk a term=3 vote=b 1 1 2`: sets a node's initial disk contents. Entries are given by their terms. */
     disk: ([id = '', ...words]) => {
       const { term, vote } = options(words)
       const terms = words.filter((word) => /^\d+$/.test(word)).map(Number)
@@ -66,27 +66,27 @@ class Stage {
       }
     },
     campaign: ([id = '']) => void this.#nodes.campaign(id),
-    /** `tick a 30`: its clock alone; `tick all 100`. */
+    /** `tick a 30` advances one node's clock; `tick all 100` advances all clocks. */
     tick: ([id = '', ms = '0']) => {
       for (const node of this.#chosen(id)) node.tick(Number(ms))
     },
-    /** Time that nobody notices: no tick, no deadline. */
+    /** Advances clocks without ticking, so no deadline fires. */
     pass: ([id = '', ms = '0']) => {
       for (const node of this.#chosen(id)) node.clock += Number(ms)
     },
     propose: ([id = '', ...commands]) => void this.#nodes.node(id).propose(...commands),
     read: ([id = '']) => this.#nodes.read(id),
-    /** `deliver`, `deliver a->b`, `deliver appendEntries a->b`: what is on its way now. */
+    /** `deliver`, `deliver a->b`, `deliver appendEntries a->b`: delivers the matching messages currently in flight. */
     deliver: (words) => void this.#nodes.deliver(this.#match(words)),
-    /** The same, until nothing of it is left. */
+    /** Like `deliver`, but repeats until no matching message remains. */
     settle: (words) => void this.#nodes.settle(this.#match(words)),
-    /** The same without telling it. */
+    /** Runs another command and suppresses its output. */
     quietly: ([command = '', ...words]) => {
       const kept = this.#said.slice()
       this.#commands[command]?.(words)
       this.#said = kept
     },
-    /** The newest that matches, before all others. */
+    /** Delivers the newest matching message ahead of all others. */
     overtake: (words) => {
       const packet = this.#nodes.network.filter(this.#match(words)).at(-1)
       if (packet === undefined) throw new Error('nothing matches')
@@ -113,22 +113,25 @@ class Stage {
     heal: () => this.#nodes.heal(),
     crash: ([id = '']) => this.#nodes.crash(id),
     restart: ([id = '']) => void this.#nodes.restart(id),
-    /** `disks a slow`: writes wait for `persist`; `disks a fast`. */
+    /** `disks a slow` makes writes wait for `persist`; `disks a fast` completes them immediately. */
     disks: ([id = '', speed = '']) => {
       for (const node of this.#chosen(id)) node.persistence = speed === 'slow' ? 'later' : 'now'
     },
-    /** `snapshot a`, `snapshot all trailing=2`: of what is applied; what of the log lies before those entries goes. */
+    /**
+     * `snapshot a`, `snapshot all trailing=2`: snapshots the applied state and compacts the log, except for the
+     * trailing entries.
+     */
     snapshot: ([id = '', ...words]) => {
       for (const node of this.#chosen(id)) node.takeSnapshot(Number(options(words)['trailing'] ?? 0))
     },
-    /** `installs c slow`: a snapshot that is decided for waits for `install c`. */
+    /** `installs c slow`: an accepted snapshot is not installed until `install c`. */
     installs: ([id = '', speed = '']) => {
       for (const node of this.#chosen(id)) node.installs = speed === 'slow' ? 'later' : 'now'
     },
     install: ([id = '']) => this.#nodes.node(id).completeInstall(),
-    /** `persist a 1`: the oldest writes complete. */
+    /** `persist a 1`: completes the given number of pending writes, oldest first. */
     persist: ([id = '', count = '1000']) => void this.#nodes.node(id).persist(Number(count)),
-    /** `stall a 200`: the oldest write takes that long by now, ms, which is too long. */
+    /** `stall a 200`: reports that the oldest pending write has stalled for 200 ms. */
     stall: ([id = '', ms = '']) => stallStorage(this.#nodes.node(id), Number(ms)),
     peer: ([id = '', peer = '', status = '']) => {
       this.#nodes.node(id).peerStatus(peer, status as 'up' | 'closed' | 'reset')

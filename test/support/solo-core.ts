@@ -1,5 +1,5 @@
-// One core alone, whose peers are the test: what it sends is collected, and the messages that it gets are written by
-// hand, field by field as the paper has them, with harmless defaults for the rest.
+// A single core, with the test playing its peers. Outgoing messages are collected. Incoming messages are built
+// explicitly from the paper's fields, with harmless defaults for the rest.
 import type {
   AppendEntries,
   AppendEntriesResponse,
@@ -32,7 +32,7 @@ interface Sent<M extends Message = Message> {
 }
 
 export class SoloCore extends SimulatedNode {
-  /** Everything that left, oldest first. */
+  /** All messages sent, oldest first. */
   sent: Sent[]
 
   constructor(options: SoloOptions = {}) {
@@ -49,21 +49,21 @@ export class SoloCore extends SimulatedNode {
     this.start()
   }
 
-  /** What left of one type, and forgets everything that left. */
+  /** Returns the sent messages of one type, and clears `sent` entirely. */
   take<T extends Message['type']>(type: T): Sent<Extract<Message, { type: T }>>[] {
     const taken = this.sent.filter((sent): sent is Sent<Extract<Message, { type: T }>> => sent.message.type === type)
     this.sent = []
     return taken
   }
 
-  /** The last answer of one type. */
+  /** Returns the last sent message of one type, and clears `sent`. */
   last<T extends Message['type']>(type: T): Extract<Message, { type: T }> {
     const found = this.take(type).at(-1)
     if (found === undefined) throw new Error(`no ${type} left`)
     return found.message
   }
 
-  /** Lets its election timeout pass, and nothing more. */
+  /** Advances the clock just until the election timeout fires. */
   timeOut(): void {
     const round = this.state.preVoteRound
     while (this.state.preVoteRound === round) this.tick(Math.max(0, this.deadline - this.clock))
@@ -79,7 +79,7 @@ export class SoloCore extends SimulatedNode {
     }
   }
 
-  /** Becomes leader with the votes of `supporters`; what it sent meanwhile stays in `sent`. */
+  /** Becomes leader with the votes of `supporters`. Messages sent along the way stay in `sent`. */
   becomeLeader(supporters: readonly NodeId[] = ['b', 'c']): void {
     this.becomeCandidate(supporters)
     for (const from of supporters) {
@@ -89,7 +89,7 @@ export class SoloCore extends SimulatedNode {
     if (this.state.role !== 'leader') throw new Error(`it is ${this.state.role}`)
   }
 
-  /** A follower's acknowledgement of everything up to `index`. */
+  /** Delivers a follower's acknowledgement of all entries up to `index`. */
   acknowledge(from: NodeId, index: number, extra: Partial<AppendEntriesResponse> = {}): void {
     this.receive(from, { ...appendResponse({ term: this.state.currentTerm, index }), ...extra })
   }

@@ -1,4 +1,4 @@
-// An instrument that keeps every span, and shows them as a tree with virtual times.
+// Test instrumentation that records every span and prints the spans as a tree with virtual timestamps.
 import { type Instrumentation, isRaftError } from 'helios-raft'
 
 interface KeptSpan {
@@ -13,7 +13,7 @@ interface KeptSpan {
 
 export class SpanTree {
   readonly spans: KeptSpan[] = []
-  /** The names of spans are filled up to that. */
+  /** Length that each span's `carrier` is padded to. */
   carrierLength = 0
   readonly #now: () => number
 
@@ -48,7 +48,10 @@ export class SpanTree {
     }
   }
 
-  /** Lines `name node from..to`, each below its parent; times count from the first span that is shown. */
+  /**
+   * Returns one `name node from..to` line per span, indented under its parent. Times are relative to the first span
+   * shown.
+   */
   text(isRoot: (span: KeptSpan) => boolean = ({ parent }) => parent === undefined): string[] {
     const roots = this.spans.filter(isRoot)
     const from = roots[0]?.beganAt ?? 0

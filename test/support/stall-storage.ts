@@ -1,7 +1,7 @@
-// A disk that takes too long over the write under way, as a driver tells its core.
+// Reports a stalled disk write to a core, as the driver would.
 import type { SimulatedNode } from './core-node.js'
 
-/** The oldest write has taken that long, where there is one; what the node does about it is the core's. */
+/** Notifies the core that its oldest pending write has taken `tookMs`. Does nothing if no write is pending. */
 export function stallStorage(node: SimulatedNode, tookMs: number, limitMs = tookMs): void {
   if (node.writes.length > 0) node.step({ type: 'storageStalled', now: node.clock, tookMs, limitMs })
 }

@@ -1,5 +1,5 @@
-// A few nodes on a clock that stands still until a test moves it, a network that a test can look into, and stores whose
-// writes a test can hold, let go or fail. Nothing here waits for real time.
+// A small test cluster with a manually advanced clock, an inspectable network, and stores whose writes a test can
+// block, release or fail. Nothing here waits on real time.
 import { founded } from './founded.js'
 import { type CoreOptions, type RestoredState, termRunsOf } from 'helios-raft/core'
 import {
@@ -23,7 +23,7 @@ import {
   type TransportLocal,
 } from 'helios-raft'
 
-/** Lets every promise that can settle do so. */
+/** Yields to the event loop so that pending promise callbacks run. */
 export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
@@ -56,12 +56,12 @@ export class ManualClock implements Clock {
     return { cancel: () => void (this.#timers = this.#timers.filter((held) => held !== timer)) }
   }
 
-  /** Jumps without firing anything: the process stood still. */
+  /** Advances the clock without firing timers, simulating a process pause. */
   jump(ms: number): void {
     this.#now += ms
   }
 
-  /** Lets `ms` pass; what is due fires in order, and promises settle in between. */
+  /** Advances the clock by `ms`, firing due timers in order and letting promises settle between them. */
   async run(ms = 0): Promise<void> {
     const until = this.#now + ms
     for (;;) {
@@ -78,7 +78,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** A log in memory. Writes wait while `isHeld`; `failure` makes the next one fail, once. */
+/** An in-memory log store. Writes block while `isHeld` is set; setting `failure` fails the next write only. */
 export class TestLogStore implements LogStore {
   entries: LogEntry[] = []
   hardState: HardState = { currentTerm: 0, votedFor: null }
@@ -118,7 +118,7 @@ export class TestLogStore implements LogStore {
     this.identity = batch.identity ?? this.identity
   }
 
-  /** Lets the held write go. */
+  /** Releases the oldest blocked write. */
   release(): void {
     this.#held.shift()?.()
   }
@@ -151,7 +151,7 @@ export interface Sent {
   readonly message: Message
 }
 
-/** Delivers by the clock, one ms later, by value; `isLost` decides what never arrives. */
+/** A network that delivers a copy of each message after `latencyMs` on the test clock, unless `isLost` drops it. */
 export class TestNetwork {
   readonly sent: Sent[] = []
   isLost: (sent: Sent) => boolean = () => false
@@ -181,7 +181,7 @@ export class TestNetwork {
     }
   }
 
-  /** Says something to a node as if `from` had sent it. */
+  /** Delivers a message to a node as if `from` had sent it. */
   inject(from: string, to: string, message: Message): void {
     this.#locals.get(to)?.receive(from, message)
   }
@@ -190,7 +190,7 @@ export class TestNetwork {
     return this.#locals.get(id)!
   }
 
-  /** Nothing reaches `id` or leaves it. */
+  /** Drops all messages to and from the given nodes. */
   isolate(...ids: string[]): void {
     this.isLost = ({ from, to }) => ids.includes(from) || ids.includes(to)
   }
@@ -209,7 +209,7 @@ export class TestNetwork {
   }
 }
 
-/** Adds up what it is told, and remembers each call. */
+/** A state machine that sums its commands and records each `apply` call. */
 export class Adder implements StateMachine<Uint8Array, number> {
   total = 0
   readonly calls: { index: number; term: number; timestamp: number; value: number }[] = []
@@ -239,11 +239,14 @@ export interface TestClusterOptions {
   readonly ids?: readonly string[]
   readonly options?: Partial<RaftNodeOptions<Uint8Array, number>>
   readonly perNode?: Readonly<Record<string, Partial<RaftNodeOptions<Uint8Array, number>>>>
-  /** What the transports can do besides carrying messages. */
+  /** Optional methods to add to each node's transport. */
   readonly transport?: Pick<Transport, 'answersAt' | 'addressProblem'>
 }
 
-/** What the nodes of test clusters have in common: commands of raw bytes, short timings, a cluster that counts as founded. */
+/**
+ * Returns the options shared by test cluster nodes: raw byte commands, short timeouts and an already bootstrapped
+ * cluster.
+ */
 export function memberOptions(id: string, ids: readonly string[], clock: Clock) {
   return {
     id,
@@ -275,7 +278,7 @@ export class TestCluster {
     }
   }
 
-  /** A new incarnation of a node over the store that the last one left. */
+  /** Creates a new incarnation of a node on its existing log store. */
   make(id: string, options: Partial<RaftNodeOptions<Uint8Array, number>> = {}): TestNode {
     const machine = new Adder()
     const node = new RaftNode<Uint8Array, number>({
@@ -305,7 +308,7 @@ export class TestCluster {
     return this.machines.get(id)!
   }
 
-  /** Starts all and runs until every node is ready. */
+  /** Starts all nodes and advances the clock until every node is ready. */
   async start(): Promise<this> {
     for (const node of this.nodes.values()) await node.start()
     await this.runUntil(() => [...this.nodes.values()].every((node) => node.status().ready))
@@ -328,7 +331,7 @@ export class TestCluster {
     }
   }
 
-  /** Runs time until the promise settles, and gives its value or throws its error. */
+  /** Advances the clock until the promise settles, then returns its value or throws its error. */
   async settled<T>(promise: Promise<T>, withinMs = 10_000): Promise<T> {
     let isSettled = false
     promise.then(
@@ -348,7 +351,7 @@ export class TestCluster {
   }
 }
 
-/** What a promise rejected with. */
+/** Returns the promise's rejection reason. Throws if the promise resolves. */
 export async function errorOf(promise: Promise<unknown>): Promise<Error & Record<string, unknown>> {
   try {
     await promise
@@ -358,7 +361,7 @@ export async function errorOf(promise: Promise<unknown>): Promise<Error & Record
   throw new Error('it resolved')
 }
 
-/** Options of a core that a test only looks at: it never steps it. */
+/** Options for a core that tests only inspect and never step. */
 export const CORE_OPTIONS: CoreOptions = {
   id: 'a',
   electionTimeoutMs: 1,
@@ -370,7 +373,7 @@ export const CORE_OPTIONS: CoreOptions = {
   inflightMessages: 1,
 }
 
-/** What the stores of a new node hold. */
+/** Restored state of a new node with empty stores. */
 export const EMPTY_STORES: RestoredState = {
   hardState: { currentTerm: 0, votedFor: null },
   firstIndex: 1,

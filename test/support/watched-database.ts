@@ -1,5 +1,5 @@
-// A memory-level database behind the interface of LevelLogStore, which tells what was asked of it and fails on demand.
-// Shared by the tests of the level store; raw() is its content as hexadecimal, for damage and golden files.
+// A memory-level database for the LevelLogStore tests that records calls and fails on demand. `raw()` returns its
+// contents in hex, for corruption tests and golden files.
 import { MemoryLevel } from 'memory-level'
 import {
   BYTES,
@@ -13,15 +13,15 @@ export class WatchedDatabase implements LevelDatabase {
   readonly location: string = '/somewhere/node-1'
   readonly supports = { implicitSnapshots: true }
   readonly inner = new MemoryLevel<string, string>()
-  /** The options of each write. */
+  /** Options passed to each write. */
   readonly writes: unknown[] = []
-  /** A batch is there before its write resolves, which waits for this. */
+  /** Each write awaits this promise after applying its batch, so the data is visible before the write resolves. */
   synced: Promise<void> = Promise.resolve()
-  /** An iterator stands at its moment before it answers, which waits for this. */
+  /** Iterators await this promise before returning a page; their snapshot is already taken by then. */
   paged: Promise<void> = Promise.resolve()
   openIterators = 0
   recordsRead = 0
-  /** What the next call of that kind rejects with. */
+  /** Error that the next call to the named method rejects with. */
   failure: { readonly call: 'open' | 'get' | 'write' | 'clear' | 'nextv' | 'close'; readonly error: Error } | null =
     null
 
@@ -79,7 +79,7 @@ export class WatchedDatabase implements LevelDatabase {
     await this.inner.clear<Uint8Array>(range)
   }
 
-  /** Every record, by key, both in hexadecimal. */
+  /** Returns all records as a map of hex keys to hex values. */
   async raw(): Promise<Map<string, string>> {
     await this.inner.open()
     return new Map(await this.inner.iterator<string, string>({ keyEncoding: 'hex', valueEncoding: 'hex' }).all())
@@ -103,7 +103,7 @@ export class WatchedDatabase implements LevelDatabase {
   }
 }
 
-/** The same bytes with one bit turned. */
+/** Returns the hex string with one bit flipped. */
 export function flipBit(hex: string, bit: number): string {
   const bytes = Buffer.from(hex, 'hex')
   const at = Math.floor(bit / 8)

@@ -1,16 +1,16 @@
-// The command line of `npm run linearizability:bench`.
+// Parses the command line of `npm run linearizability:bench`.
 import { parseCount, parseOptions, parseSeed } from '../base/command-line.js'
 
 interface BenchArguments {
-  /** Number of operations in the big history. */
+  /** Number of operations in the large history. */
   readonly operationCount: number
   readonly seed: bigint
-  /** Whether a slow machine is a failure. */
+  /** Whether to fail if throughput is below the target. */
   readonly isStrict: boolean
   readonly wantsHelp: boolean
 }
 
-/** Smallest meaningful number, because the claim is about a warmed-up program. */
+/** Smallest useful history size, since the throughput target assumes a warmed-up JIT. */
 const MIN_OPERATIONS = 10_000
 const MAX_OPERATIONS = 10_000_000
 
@@ -19,7 +19,7 @@ export const BENCH_USAGE: string = `usage: npm run linearizability:bench -- [--o
   --seed S         decides the histories, 0 to 2^64-1 (default 1)
   --strict         end with 1 if it checks fewer than 300000 operations a second`
 
-/** @throws UsageError that names the argument and the value */
+/** @throws UsageError naming the invalid argument and its value */
 export function parseBenchArguments(argv: readonly string[]): BenchArguments {
   const { operations = '1000000', seed = '1', strict: isStrict = false, help: wantsHelp = false } = parse(argv)
   const operationCount = parseCount('--operations', operations, { least: MIN_OPERATIONS, most: MAX_OPERATIONS })

@@ -1,6 +1,6 @@
-// Histories of a key-value store with a known verdict, for the benchmark and the tests. Each operation takes effect at one moment
-// between its invocation and its return, so the history is linearizable. With a planted stale read it provably isn't. Everything
-// comes from one stream of random numbers.
+// Generates key-value histories with a known verdict, for the benchmark and the tests. Each operation takes effect at a
+// single point between its invocation and its return, so the history is linearizable; planting a stale read makes it
+// provably not. All randomness comes from one stream.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Operation } from '../../../../dist/testing/linearizability/operation.js'
 import type { KvInput, KvOutput } from '../../../../dist/testing/linearizability/models/kv.js'
@@ -9,29 +9,32 @@ export interface HistoryShape {
   readonly operationCount: number
   readonly keyCount: number
   readonly clientCount: number
-  /** How many operations have an unknown outcome; half of these took effect. */
+  /** Fraction of operations with an unknown outcome. Half of these take effect. */
   readonly unknownRatio: number
 }
 
 export type KvOperation = Operation<KvInput, KvOutput>
 
-/** One key in ten is a counter: half reads, half `add`. The others: reads 1/2, set, cas and del of unique values. */
+/**
+ * One key in ten is a counter, with half reads and half `add`. Other keys get half reads, and otherwise `set` and `cas`
+ * with unique values, and `del`.
+ */
 const KEYS_PER_COUNTER = 10
 const MAX_GAP_MS = 3
 const MAX_HALF_MS = 10
-/** How much later an unknown operation may take effect than an answered one. */
+/** Maximum extra delay before an operation with an unknown outcome takes effect. */
 const MAX_LATE_MS = 500
 
 interface Call {
   readonly client: number
   readonly input: KvInput
   readonly invokedMs: number
-  /** When it takes effect. */
+  /** Time at which the operation takes effect. */
   readonly atMs: number
   readonly returnedMs: number
 }
 
-/** A linearizable history, in the order in which the operations took effect. */
+/** Returns a linearizable history, ordered by when the operations took effect. */
 export function correctHistory(random: SimulationRandom, shape: HistoryShape): KvOperation[] {
   const store = new CorrectStore(random, shape)
   const history: KvOperation[] = []
@@ -45,9 +48,9 @@ export function correctHistory(random: SimulationRandom, shape: HistoryShape): K
 }
 
 /**
- * Replaces the answer of one read by a value that was certainly overwritten before the read began. All values are
- * unique, so no client wrote it again. Searches from the middle of the history onwards.
- * @returns that read
+ * Changes one read to return a value that was definitely overwritten before the read began. Values are unique, so no
+ * client can have written it again. Searches from the middle of the history onwards.
+ * @returns the modified read
  */
 export function plantStaleRead(history: KvOperation[]): KvOperation {
   for (let at = history.length >> 1; at < history.length; at++) {
@@ -75,10 +78,10 @@ class CorrectStore {
   readonly #random: SimulationRandom
   readonly #shape: HistoryShape
   readonly #values = new Map<string, string>()
-  /** Reads and deletions by key, made once. */
+  /** Preallocated `get` and `del` inputs, one per key. */
   readonly #gets: readonly KvInput[]
   readonly #dels: readonly KvInput[]
-  /** Unknown operations that take effect later; a few at a time. */
+  /** Operations with an unknown outcome that have yet to take effect. Holds only a few at a time. */
   readonly #late: { input: KvInput; atMs: number }[] = []
   #valueCount = 0
 
@@ -90,14 +93,14 @@ class CorrectStore {
     this.#dels = keys.map((key) => ({ op: 'del', key }))
   }
 
-  /** The next call of a client that is free from `freeMs` on. */
+  /** Generates the next call for a client that is idle from `freeMs`. */
   call(client: number, freeMs: number): Call {
     const invokedMs = freeMs + this.#random.integer(0, MAX_GAP_MS)
     const atMs = invokedMs + this.#random.integer(0, MAX_HALF_MS)
     return { client, input: this.#input(), invokedMs, atMs, returnedMs: atMs + this.#random.integer(1, MAX_HALF_MS) }
   }
 
-  /** Calls must come in the order of `atMs`. */
+  /** Executes a call and returns the resulting operation. Calls must be passed in `atMs` order. */
   answer({ client, input, invokedMs, atMs, returnedMs }: Call): KvOperation {
     this.#applyLate(atMs)
     if (!this.#random.chance(this.#shape.unknownRatio)) {

@@ -1,8 +1,8 @@
-// `npm run linearizability:bench`: how fast the checker is, and that it is right, on histories with known verdicts: a big
-// linearizable one and smaller ones with one stale read each, all of 100 keys, 16 clients and 1 % unknown outcomes.
-// Operations per second count only the time inside `checkLinearizability`, including the search for the smallest windows. The peak
-// is the resident set of the whole process, including the histories. Ends with one line of key=value on stdout. Exit code 1 after a
-// wrong verdict or with too much memory, and with --strict on a machine that is too slow for the claim; 2 on a wrong command line.
+// `npm run linearizability:bench`: measures the checker's speed and verifies its verdicts on one large linearizable
+// history and several smaller ones with one stale read each. All use 100 keys, 16 clients and 1 % unknown outcomes.
+// Throughput counts only time inside `checkLinearizability`, including the search for minimal windows. Peak memory is
+// the RSS of the whole process, including the histories. Ends with one key=value line on stdout. Exits with 1 on a
+// wrong verdict, excessive memory or (with --strict) throughput below the target, and with 2 on a usage error.
 import { textOf } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { UsageError } from '../base/command-line.js'
@@ -11,12 +11,12 @@ import { correctHistory, type HistoryShape, type KvOperation, plantStaleRead } f
 import { checkLinearizability } from '../../../../dist/testing/linearizability/check.js'
 import { models } from '../../../../dist/testing/linearizability/models.js'
 
-/** The claim. */
+/** Performance targets that the benchmark checks. */
 const MIN_OPERATIONS_PER_SECOND = 300_000
 const MAX_PEAK_BYTES = 300_000_000
 
 const ILLEGAL_HISTORIES = 10
-/** Operations of each of those, as a fraction of the big one. */
+/** Size of each non-linearizable history, as a fraction of the large one. */
 const ILLEGAL_PART = 1 / 20
 const MIX = { keyCount: 100, clientCount: 16, unknownRatio: 0.01 }
 
@@ -26,7 +26,7 @@ class Totals {
   seconds = 0
   wrong = 0
 
-  /** @param culprit - the planted read; null: the history is linearizable */
+  /** @param culprit - the planted stale read, or null if the history is linearizable */
   check(history: readonly KvOperation[], culprit: KvOperation | null): void {
     const startedMs = performance.now()
     const { verdict, failure } = checkLinearizability(models.kv(), history)

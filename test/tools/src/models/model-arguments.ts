@@ -1,4 +1,4 @@
-// The command line of `npm run modelcheck`: its options, and one clear line for any mistake.
+// Parses the command line of `npm run modelcheck`, with a one-line error for invalid input.
 import { oneOf } from '../../../../dist/option-checks.js'
 import { parseOptions, UsageError } from '../base/command-line.js'
 import { guardNamed, removedGuardNames } from '../../../../dist/testing/model-checker/removed-guards.js'
@@ -7,7 +7,7 @@ import { DEEP_MODELS, findModel, MODELS } from './models.js'
 
 interface ModelArguments {
   readonly models: readonly Model[]
-  /** Name of the guard that is removed. */
+  /** Name of the safety guard to disable. */
   readonly bug: string | undefined
   readonly wantsHelp: boolean
 }
@@ -20,7 +20,7 @@ export const MODEL_USAGE: string = `usage: npm run modelcheck -- [--deep] [--mod
   --bug NAME     with this guard removed, in the model that finds it unless --model is given:
                  ${removedGuardNames().join(', ')}`
 
-/** @throws UsageError that names the argument and the value */
+/** @throws UsageError naming the invalid argument and its value */
 export function parseModelArguments(argv: readonly string[]): ModelArguments {
   const { deep = false, model: names = [], bug, help: wantsHelp = false } = parse(argv)
   const guard = bug === undefined ? null : guardNamed(bug)

@@ -1,12 +1,13 @@
-// `npm run modelcheck`: searches models, prints a line for each and progress on stderr, and ends with one line of
-// key=value on stdout. Exit code 0 if all were exhausted without a violation, 1 otherwise, 2 on a wrong command line.
+// `npm run modelcheck`: explores each model, prints one result line per model and progress on stderr, and ends with one
+// key=value line on stdout. Exits with 0 if every model was fully explored without a violation, 1 otherwise, and 2 on a
+// usage error.
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
 import { MODEL_USAGE, parseModelArguments } from './model-arguments.js'
 import { runModels } from './model-runner.js'
 import type { ModelWorkerMessage } from './model-worker.js'
 
-/** Number of new states between two lines of progress. */
+/** Number of new states between progress lines. */
 const PROGRESS_STATES = 250_000
 
 class Summary {

@@ -1,10 +1,10 @@
-// Spreads models over threads, the largest first. What is found depends on the model alone, not on the threads.
+// Distributes models across worker threads, largest first. Results depend only on the model, not on thread scheduling.
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import type { Model } from '../../../../dist/testing/model-checker/model.js'
 import type { ModelWorkerMessage, ModelWorkerSettings } from './model-worker.js'
 
-/** Maximum number of threads, whatever the machine has: each holds a model in memory. */
+/** Maximum number of threads regardless of core count, because each holds a model's states in memory. */
 const MAX_THREADS = 4
 
 interface RunnerOptions {
@@ -12,7 +12,7 @@ interface RunnerOptions {
   readonly onMessage: (message: ModelWorkerMessage) => void
 }
 
-/** Searches all models; results come as they are ready. */
+/** Explores all models and reports each result as soon as it is ready. */
 export async function runModels(models: readonly Model[], options: RunnerOptions): Promise<void> {
   const waiting = [...models]
   const threads = Math.min(MAX_THREADS, availableParallelism(), models.length)

@@ -1,15 +1,15 @@
-// A thread of `npm run modelcheck`: searches one model after the other and answers each with its result.
+// Worker thread for `npm run modelcheck`: explores models one at a time and posts each result.
 import { parentPort, workerData } from 'node:worker_threads'
 import { guardNamed } from '../../../../dist/testing/model-checker/removed-guards.js'
 import { findModel } from './models.js'
 import { Search, type SearchResult } from '../../../../dist/testing/model-checker/search.js'
 
-/** What the thread is started with. */
+/** The `workerData` passed to the thread. */
 export interface ModelWorkerSettings {
   readonly bug: string | undefined
 }
 
-/** What the thread says. */
+/** A message from the worker to the main thread. */
 export type ModelWorkerMessage =
   | { readonly type: 'progress'; readonly model: string; readonly depth: number; readonly states: number }
   | { readonly type: 'result'; readonly model: string; readonly result: SearchResult; readonly seconds: number }

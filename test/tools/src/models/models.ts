@@ -1,7 +1,7 @@
-// The models of `npm run modelcheck`. Each is searched completely. Those of the deep tier take too long for every push.
+// The models for `npm run modelcheck`, each explored exhaustively. The deep tier is too slow to run on every push.
 import type { Model, Start, StartDisk } from '../../../../dist/testing/model-checker/model.js'
 
-/** Defaults of the models. */
+/** Default settings for all models. */
 export const COMMON: Omit<Model, 'name' | 'description'> = {
   voters: 3,
   learners: 0,
@@ -30,10 +30,13 @@ export const COMMON: Omit<Model, 'name' | 'description'> = {
   maxStates: 30_000_000,
 }
 
-/** A leader asks for promises until it is replaced. No node replaces its successor. */
+/**
+ * Base for the lease models: the leader requests lease promises until it is replaced, and its successor is never
+ * replaced.
+ */
 const LEASED = { ...COMMON, start: { type: 'led' }, heartbeats: 'beforeLastTerm', leases: 2, resends: false } as const
 
-/** The first node leads, and asks for versions of the state machine with its heartbeats. */
+/** Base for the version models: the first node leads and requests state machine versions along with its heartbeats. */
 const VERSIONED = {
   ...COMMON,
   start: { type: 'elected', disks: [], leader: 0, voters: [0, 1] },
@@ -43,7 +46,7 @@ const VERSIONED = {
   resends: false,
 } as const
 
-/** Figure 8 (c): a led term 1, c led term 2, and neither reached anybody with its entry. */
+/** Figure 8 (c): node a led term 1 and node c led term 2, and neither replicated its entry. */
 const FIGURE_8: readonly StartDisk[] = [
   { hardState: { currentTerm: 1, votedFor: 'a' }, terms: [1] },
   { hardState: { currentTerm: 2, votedFor: 'c' }, terms: [] },
@@ -57,7 +60,7 @@ const FIGURE_7: readonly StartDisk[] = [
   { hardState: { currentTerm: 2, votedFor: 'b' }, terms: [1] },
 ]
 
-/** a accepted a command that no other node got. */
+/** Node a accepted a command that it did not replicate. */
 const LEFT_BEHIND: readonly StartDisk[] = [
   { hardState: { currentTerm: 1, votedFor: 'a' }, terms: [1, 1] },
   { hardState: { currentTerm: 1, votedFor: 'a' }, terms: [1] },
@@ -68,7 +71,7 @@ const LED: Start = { type: 'led' }
 
 const LED_BY_A: StartDisk = { hardState: { currentTerm: 1, votedFor: 'a' }, terms: [1] }
 
-/** a removed d, no other node got that entry, and a has tried to be elected since. */
+/** Node a appended the removal of d without replicating it, and has since started an election. */
 const HALF_REMOVED: readonly StartDisk[] = [
   { hardState: { currentTerm: 2, votedFor: 'a' }, terms: [1, 1], configurations: [{ index: 2, voters: [0, 1, 2] }] },
   LED_BY_A,
@@ -76,21 +79,21 @@ const HALF_REMOVED: readonly StartDisk[] = [
   LED_BY_A,
 ]
 
-/** c led term 2, and neither it nor a reached anybody with its entries. */
+/** Node c led term 2, and neither c nor a replicated its entries. */
 const DIVERGED: readonly StartDisk[] = [
   { hardState: { currentTerm: 2, votedFor: 'a' }, terms: [1] },
   { hardState: { currentTerm: 2, votedFor: 'c' }, terms: [] },
   { hardState: { currentTerm: 2, votedFor: 'c' }, terms: [2, 2] },
 ]
 
-/** c led term 1, and reached nobody with its entry. */
+/** Node c led term 1 and did not replicate its entry. */
 const DEPOSED: readonly StartDisk[] = [
   { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [] },
   { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [] },
   { hardState: { currentTerm: 1, votedFor: 'c' }, terms: [1] },
 ]
 
-/** No node replaces the leader of the last term, so only its election is looked at. */
+/** Base for the disk rollback models. The last term's leader is never replaced, so only its election is explored. */
 const PUT_BACK = {
   ...COMMON,
   heartbeats: 'beforeLastTerm',
@@ -99,7 +102,7 @@ const PUT_BACK = {
   sendsEagerly: true,
 } as const
 
-/** Searched on each push. The slowest come first. */
+/** Models explored on every push, slowest first. */
 export const MODELS: readonly Model[] = [
   {
     ...COMMON,
@@ -361,7 +364,7 @@ export const MODELS: readonly Model[] = [
   },
 ]
 
-/** With `--deep`, after the others. */
+/** Additional models explored with `--deep`, after the others. */
 export const DEEP_MODELS: readonly Model[] = [
   {
     ...COMMON,
@@ -381,7 +384,7 @@ export const DEEP_MODELS: readonly Model[] = [
   },
 ]
 
-/** The model of that name, of either tier. */
+/** Looks up a model by name in both tiers. */
 export function findModel(name: string): Model | undefined {
   return [...MODELS, ...DEEP_MODELS].find((model) => model.name === name)
 }

@@ -1,4 +1,4 @@
-// Records a random run as a plan: every fault and every call of a client, with its time.
+// Records a random run as a plan: every fault and every client call, with its time.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { MadeCall } from '../../../../dist/testing/cluster/caller.js'
 import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
@@ -17,7 +17,7 @@ export class PlanRecorder {
   #begun: { readonly seed: bigint; readonly settings: SwarmSettings; readonly cluster: ChainCluster } | null = null
   #endMs: number | null = null
 
-  /** Records from now on. */
+  /** Starts recording. */
   begin(run: { readonly seed: bigint; readonly settings: SwarmSettings; readonly cluster: ChainCluster }): void {
     this.#begun = run
     const { cluster } = run
@@ -26,18 +26,18 @@ export class PlanRecorder {
     }
   }
 
-  /** A call of the workload is made. */
+  /** Records a call made by the workload. */
   call(on: NodeId, { client, action, timeoutMs }: MadeCall<Uint8Array>): void {
     if (this.#begun === null || this.#endMs !== null) return
     this.#calls.push({ atMs: this.#begun.cluster.nowMs, client, on, timeoutMs, action: planned(action) })
   }
 
-  /** The part with faults is over. */
+  /** Marks the end of the fault injection phase. */
   end(): void {
     this.#endMs = this.#begun?.cluster.nowMs ?? null
   }
 
-  /** The plan so far; null if the run never began. */
+  /** The plan recorded so far, or null if the run never started. */
   get plan(): SimulationPlan | null {
     if (this.#begun === null) return null
     const { seed, cluster, settings } = this.#begun

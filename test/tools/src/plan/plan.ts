@@ -1,5 +1,5 @@
-// A run of the simulator as data: what nemesis and workload did, and when. It can be kept, made smaller and run again. Network,
-// disks and clocks still draw from the seed, each from its own stream.
+// A simulator run as data: the timed actions of the nemesis and the workload. A plan can be saved, shrunk and replayed.
+// The network, disks and clocks still draw from the seed, each from its own stream.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { ReadConsistency } from '../../../../dist/node/options/call-options.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
@@ -9,7 +9,7 @@ import type { SwarmSettings } from '../swarm/swarm-settings.js'
 import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
 
-/** A command of the simulator's own workload: its number, in four bytes, and its length. */
+/** A command of the built-in workload, described by its four-byte number and its size. */
 export interface PlannedCommand {
   readonly number: number
   readonly sizeBytes: number
@@ -27,29 +27,29 @@ export interface PlannedCall {
         readonly consistency: ReadConsistency
         readonly minIndex?: number | undefined
         readonly maxStalenessMs?: number | undefined
-        /** The query takes its time. */
+        /** Whether the query is slow to complete. */
         readonly isSlow: boolean
       }
 }
 
-/** The drawn settings without those of nemesis and workload. */
+/** The randomly drawn settings, excluding those for the nemesis and the workload. */
 export type PlanSettings = Omit<SwarmSettings, 'bias' | 'nemesis' | 'workload'>
 
 export interface SimulationPlan {
-  /** Decides everything that is not in the plan. */
+  /** Seed for everything that the plan doesn't specify. */
   readonly seed: bigint
   readonly settings: PlanSettings
-  /** Ordered by time, as are the calls. */
+  /** Faults in time order. `calls` is sorted the same way. */
   readonly faults: readonly Fault[]
   readonly calls: readonly PlannedCall[]
-  /** How the run failed when it was recorded. */
+  /** The check that failed when the run was recorded, and the seeded bug, if any. */
   readonly found?: { readonly bug: string | null; readonly check: Check } | undefined
 }
 
-/** More entries than a run has, so that no snapshot is taken and nothing is forgotten. */
+/** More entries than any run produces, which disables snapshots and log compaction. */
 const MAX_ENTRIES = 1_000_000_000
 
-/** Defaults of a plan. */
+/** Default settings for a plan. */
 export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
   shape: {
     voters: 3,
@@ -57,7 +57,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
     options: {
       electionTimeoutMs: 500,
       heartbeatIntervalMs: 100,
-      // The default of a node depends on its election timeout.
+      // 0 selects the node's default, which depends on its election timeout.
       storageStallMs: 0,
       limits: {
         appendEntries: 1024,
@@ -82,7 +82,7 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
   maxEvents: 100_000,
 })
 
-/** The settings of a run that carries the plan out, and draws no faults and calls. */
+/** Returns the settings for a run that executes the plan and generates no random faults or calls. */
 export function swarmSettingsOf({ settings, calls }: SimulationPlan): SwarmSettings {
   const longestMs = Math.max(1, ...calls.map(({ timeoutMs }) => timeoutMs))
   const workload = {

@@ -1,4 +1,5 @@
-// Carries a plan out in place of nemesis and workload: each fault and each call at its time, whatever happened to the others.
+// Executes a plan in place of the nemesis and the workload. Each fault and call fires at its scheduled time, regardless
+// of the others' outcomes.
 import type { Caller, CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -7,7 +8,7 @@ import type { PlannedCall, PlannedCommand, SimulationPlan } from './plan.js'
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
-/** The faults of a plan. */
+/** Injects a plan's faults. */
 export class PlannedFaults {
   readonly #cluster: ChainCluster
   readonly #plan: SimulationPlan
@@ -29,7 +30,7 @@ export class PlannedFaults {
   }
 }
 
-/** The clients of a plan. */
+/** Issues a plan's client calls. */
 export class PlannedWorkload {
   readonly #cluster: ChainCluster
   readonly #caller: Caller<Uint8Array, ChainState, ChainMachine>
@@ -57,7 +58,7 @@ export class PlannedWorkload {
   }
 }
 
-/** Items of the same time are one event, as they were in the recorded run. */
+/** Schedules items with the same time as a single event, as in the recorded run. */
 function schedule<Item extends { readonly atMs: number }>(
   cluster: ChainCluster,
   items: readonly Item[],

@@ -1,9 +1,9 @@
-// The words of a simulation script. A line is one fault or one call, with its time and fields as `name=value`. Printing
-// and reading are kept together here, so that both use the same words.
+// Syntax of simulation script lines. Each line is one fault or call, with its time and `name=value` fields. The printer
+// and the parser share this file so that they stay in sync.
 import { type Fault, FAULT_TYPES, type FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { PlannedCall, PlannedCommand } from './plan.js'
 
-/** A part of a line that can't be understood. The message says what was expected. */
+/** A syntax error within a script line. The message states what was expected. */
 export class ScriptWordError extends Error {
   override readonly name = 'ScriptWordError'
 }
@@ -13,7 +13,7 @@ type FieldNames<Kind> = Kind extends unknown ? Exclude<keyof Kind, 'type'> : nev
 
 const ASKED = { via: ['node'], timeoutMs: ['number'] } as const
 
-/** Fields of each type of fault and their kinds. A kind in brackets is optional. */
+/** The fields of each fault type, with their value kinds. A kind in brackets marks an optional field. */
 const FAULT_FIELDS: {
   readonly [Type in FaultKind['type']]: Readonly<
     Record<FieldNames<Extract<FaultKind, { type: Type }>>, FieldKind | readonly [FieldKind]>
@@ -56,7 +56,7 @@ const FAULT_FIELDS: {
 
 const NODE = /^(n[1-7]|leader)$/
 
-/** How each kind of value is read, and the words for what was expected. */
+/** Parser for each value kind, and the description of the expected value for error messages. */
 const KINDS: Readonly<Record<FieldKind, { read: (text: string) => unknown; expected: string }>> = {
   node: { read: (text) => (NODE.test(text) ? text : undefined), expected: 'a node, as n1' },
   nodes: { read: (text) => pairOf(text.split(',')), expected: 'two nodes, as n1,n2' },
@@ -68,7 +68,7 @@ const KINDS: Readonly<Record<FieldKind, { read: (text: string) => unknown; expec
   range: { read: rangeOf, expected: 'two numbers, as 1..20' },
 }
 
-/** A fault as written after its time. */
+/** Formats a fault as the part of a script line that follows the time. */
 export function printFault({ atMs: _atMs, type, ...fields }: Fault): string {
   return [
     type,
@@ -97,7 +97,7 @@ export function parseFault(words: readonly string[], atMs: number): Fault {
   return fault as unknown as Fault
 }
 
-/** A call as written after its time. */
+/** Formats a call as the part of a script line that follows the time. */
 export function printCall({ on, client, timeoutMs, action }: PlannedCall): string {
   const common = `on=${on} client=${client} timeoutMs=${timeoutMs}`
   if (action.type === 'propose') {
@@ -166,7 +166,7 @@ function print(value: unknown): string {
 }
 
 function numberOf(text: string): number | undefined {
-  // Adding 0 turns -0 into 0, because the written text doesn't keep its sign.
+  // Adding 0 turns -0 into 0, because printing would lose the sign.
   const value = Number(text) + 0
   return text.trim() === '' || !Number.isFinite(value) ? undefined : value
 }

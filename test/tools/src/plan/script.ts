@@ -1,5 +1,5 @@
-// A plan as a text that can be read, kept as a regression test and run again: prose after `#`, the seed, the settings
-// that differ from the defaults, then faults and calls by time, one per line.
+// Text format for plans, which can be read, saved as a regression test and replayed. A script has `#` comments, the
+// seed, the non-default settings, and then one fault or call per line in time order.
 import { oneLine } from '../../../../dist/values.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
@@ -7,12 +7,12 @@ import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
 import { PLAN_DEFAULTS, type PlannedCall, type PlanSettings, type SimulationPlan } from './plan.js'
 import { parseCall, parseFault, parseTime, printCall, printFault, ScriptWordError } from './script-words.js'
 
-/** A script that can't be understood. The message names the line and what was expected. */
+/** A script that can't be parsed. The message gives the line number and what was expected. */
 export class ScriptError extends Error {
   override readonly name = 'ScriptError'
 }
 
-/** @param prose - lines of the header, without `#` */
+/** @param prose - header comment lines, without the `#` */
 export function printScript(plan: SimulationPlan, prose: readonly string[] = []): string {
   const { seed, found, settings, faults, calls } = plan
   const header = prose.map((line) => `# ${line}`.trimEnd())
@@ -26,7 +26,7 @@ export function printScript(plan: SimulationPlan, prose: readonly string[] = [])
     ...faults.map((fault) => ({ atMs: fault.atMs, text: printFault(fault) })),
     ...calls.map((call) => ({ atMs: call.atMs, text: printCall(call) })),
   ]
-  // The sort is stable, so faults keep their order, and so do calls. Nothing else matters.
+  // The sort is stable, so it preserves the order among faults and among calls. No other ordering matters.
   const steps = timed.sort((one, other) => one.atMs - other.atMs).map(({ atMs, text }) => `at ${atMs} ${text}`)
   const parts = [header, [`seed ${seed}`, ...origin], set, steps].filter((part) => part.length > 0)
   return `${parts.map((part) => part.join('\n')).join('\n\n')}\n`
@@ -95,7 +95,10 @@ class Script {
   }
 }
 
-/** Of the same kind, and lists item by item. JSON has texts for Infinity, but can't write it. */
+/**
+ * Returns whether `value` has the same type as `held`, comparing arrays element-wise. Rejects Infinity, which JSON can
+ * parse (1e999) but not write.
+ */
 function isLike(value: unknown, held: unknown): boolean {
   if (!Array.isArray(held) || !Array.isArray(value)) {
     return (
@@ -105,12 +108,12 @@ function isLike(value: unknown, held: unknown): boolean {
   return value.length === held.length && value.every((item, at) => isLike(item, held[at]))
 }
 
-/** People add lines where they please. */
+/** Sorts steps by time, since manually edited scripts may list them in any order. */
 function byTime<T extends { readonly atMs: number }>(steps: readonly T[]): readonly T[] {
   return steps.toSorted((one, other) => one.atMs - other.atMs)
 }
 
-/** Plain values by their path, as `shape.options.electionTimeoutMs`. */
+/** Flattens an object into its leaf values, keyed by dotted path, e.g. `shape.options.electionTimeoutMs`. */
 function flatten(value: object, path = '', into: Map<string, unknown> = new Map()): Map<string, unknown> {
   for (const [name, field] of Object.entries(value) as [string, unknown][]) {
     const isGroup = typeof field === 'object' && field !== null && !Array.isArray(field)
@@ -145,7 +148,7 @@ function parseFound([, check, word, bug]: readonly string[]): SimulationPlan['fo
 
 function jsonOf(text: string): unknown {
   try {
-    // -0 becomes 0, because the written text doesn't keep its sign.
+    // Turn -0 into 0, because printing would lose the sign.
     return JSON.parse(text, (_name, value: unknown) => (value === 0 ? 0 : value)) as unknown
   } catch {
     return undefined

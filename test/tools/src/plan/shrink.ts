@@ -1,16 +1,16 @@
-// Makes a failing plan smaller. It leaves out faults, calls, nodes and whole settings as long as the same check still
-// fails, in a limited number of runs. Leaving something out also changes what the network draws, so a step that loses
-// the failure is tried with a few other seeds too.
+// Shrinks a failing plan by removing faults, calls, nodes and settings while the same check still fails, within a
+// limited number of runs. A removal also changes the network's random draws, so a step that no longer fails is retried
+// with a few other seeds.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
 import { leaveOut } from '../../../../dist/testing/base/leave-out.js'
 import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from './plan.js'
 
-/** How one run of a plan ended. */
+/** Outcome of one run of a plan. */
 export interface PlanOutcome {
   readonly check: Check | null
-  /** When it ended, in simulated ms. */
+  /** Simulated time at which the run ended, in ms. */
   readonly simulatedMs: number
 }
 
@@ -29,10 +29,10 @@ interface Shrunk {
   readonly runs: number
 }
 
-/** Number of further seeds that a step is tried with. */
+/** Number of additional seeds to try for each shrink step. */
 const OTHER_SEEDS = 2
 
-/** Resolves with null if the plan itself doesn't fail the check. */
+/** Shrinks the plan. Resolves with null if the original plan doesn't fail the check. */
 export async function shrinkPlan(plan: SimulationPlan, options: ShrinkOptions): Promise<Shrunk | null> {
   const shrinker = new Shrinker(plan, options)
   if (!(await shrinker.fails(plan))) return null
@@ -50,12 +50,12 @@ class Shrinker {
     this.#options = options
   }
 
-  /** Takes coarse steps on everything first. They cost few runs and make all later runs shorter. */
+  /** Tries coarse removals first, because they need few runs and make all later runs shorter. */
   async shrink(): Promise<void> {
     for (let before = -1, divisor = 2; this.#hasRuns && sizeOf(this.plan) !== before; divisor *= 2) {
       const isFinest = divisor >= 2 * Math.max(this.plan.faults.length, this.plan.calls.length)
       if (isFinest) before = sizeOf(this.plan)
-      // If the failure comes earlier than before, the end of the plan can go too.
+      // If the failure now occurs earlier, the tail of the plan can be dropped too.
       const { faults, calls } = this.plan
       await leaveOut({ items: faults, divisor, failsWith: (kept) => this.#try({ ...this.plan, faults: kept }) })
       await leaveOut({ items: calls, divisor, failsWith: (kept) => this.#try({ ...this.plan, calls: kept }) })
@@ -64,7 +64,7 @@ class Shrinker {
     await this.#try(rounded(this.plan))
   }
 
-  /** Whether the plan fails with its seed. If so, it becomes the current plan. */
+  /** Returns whether the plan fails with its own seed. If so, it becomes the current plan. */
   async fails(plan: SimulationPlan): Promise<boolean> {
     if (!this.#hasRuns) return false
     this.runs += 1
@@ -100,12 +100,12 @@ class Shrinker {
   }
 }
 
-/** Number of faults and calls, which make up the length of a script. */
+/** Returns the number of faults and calls, which determines the script's length. */
 export function sizeOf({ faults, calls }: SimulationPlan): number {
   return faults.length + calls.length
 }
 
-/** Leaves out what comes after the failure, because it can't have caused it. */
+/** Drops the faults and calls after the failure, since they can't have caused it. */
 function endingAt(plan: SimulationPlan, endMs: number): SimulationPlan {
   const { settings, faults, calls } = plan
   if (endMs >= settings.durationMs) return plan
@@ -122,7 +122,7 @@ function nodeCount({ settings }: SimulationPlan): number {
   return settings.shape.voters + (settings.shape.learners ?? 0)
 }
 
-/** The ids of learners follow those of the voters. */
+/** Removes the node with the highest id. Learners are numbered after voters, so they are removed first. */
 function withoutLastNode(plan: SimulationPlan): SimulationPlan {
   const { shape } = plan.settings
   const { voters, learners = 0 } = shape

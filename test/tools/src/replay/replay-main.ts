@@ -1,6 +1,6 @@
-// `npm run replay -- FILE...`: replays a trace or a recording, says where it diverged, and ends with one line of
-// key=value on stdout. Exit code 0 if the cores reproduce every step, 1 if one differs, 2 for a file that can't be
-// replayed.
+// `npm run replay -- FILE...`: replays a trace or a flight recording, reports where it diverged, and ends with one
+// key=value line on stdout. Exits with 0 if the cores reproduce every step, 1 if a step differs, and 2 if the file
+// can't be replayed.
 import { createReadStream } from 'node:fs'
 import { parseArgs } from 'node:util'
 import type { CoreEvent } from '../../../../dist/core/index.js'
@@ -15,7 +15,7 @@ const USAGE = `usage: npm run replay -- FILE... [--quiet]
             one first: FILE.1 FILE
   --quiet   only the last line`
 
-/** Longest event that is printed in full. */
+/** Maximum length of a printed event. Longer ones are truncated. */
 const MAX_EVENT_TEXT = 160
 
 async function main(argv: readonly string[]): Promise<number> {

@@ -1,10 +1,13 @@
-// A connected peer is reachable. The leader dies, and from that moment on no dial succeeds or fails. Nodes that were connected before
-// must elect another leader and serve, whatever connections they have (H95).
+// Scenario: existing connections must be enough. The leader crashes and from then on every dial hangs. Nodes that were
+// already connected must elect a new leader and serve requests over whichever connections they have (H95).
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
-/** All faults must be healed first. Does nothing if the others aren't enough, or some of them aren't connected. */
+/**
+ * Runs the scenario. All faults must be healed first. Does nothing if the remaining nodes lack a quorum or aren't all
+ * connected.
+ */
 export async function expectServiceWithoutDials<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {

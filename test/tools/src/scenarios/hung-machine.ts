@@ -1,19 +1,22 @@
-// Only one state machine hangs, and nothing else is wrong. A leader in that state keeps sending heartbeats and
-// committing, and answers nobody: another node must lead soon (thesis §3.10). A snapshot that it never finishes must be
-// abandoned, or the log grows forever.
+// Scenario: one state machine hangs in an otherwise healthy cluster. An affected leader keeps sending heartbeats and
+// committing but never replies to clients, so another node must take over soon (thesis §3.10). A snapshot that never
+// finishes must be abandoned, or the log grows forever.
 import type { RaftError } from '../../../../dist/errors.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
 
-/** Election timeouts until another node leads: ten until the stall counts, one more, and time for failed hand-overs. */
+/**
+ * Deadline for a new leader, in election timeouts: ten to detect the stall, one more, and slack for failed leadership
+ * transfers.
+ */
 const HUNG_TIMEOUTS = 40
 
-/** How long a snapshot may hang, in ms: 20 s until it is given up, on a slow clock. */
+/** Deadline for abandoning a hung snapshot, in ms: the 20 s timeout plus slack for a slow clock. */
 const HUNG_SNAPSHOT_MS = 30_000
 
-/** Client number of the call. */
+/** Client id for this scenario's call. */
 const HUNG_CLIENT = -3
 
 interface HungMachineOptions<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -46,9 +49,7 @@ export async function expectLeaderThatApplies<Command, Result, SM extends StateM
   invariants.fail('liveness', `no liveness: ${leader.id} leads although its state machine has hung for ${boundMs} ms`)
 }
 
-/**
- * Fails the run if a node waits forever for a snapshot of a state machine that hangs. All faults must be healed first.
- */
+/** Fails the run if a node waits forever for a hung state machine's snapshot. All faults must be healed first. */
 export async function expectSnapshotGivenUp<Command, Result, SM extends StateMachine<Command, Result>>({
   cluster,
   electionTimeoutMs,

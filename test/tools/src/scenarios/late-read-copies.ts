@@ -1,7 +1,7 @@
-// The stale read that etcd had until 2026 (its issue 20418), step by step (H65). A follower's read is answered, and
-// copies of its request and of the heartbeat answers that confirmed it stay in the network. The leader stalls and is
-// replaced. It wakes, accepts a new read, and then the copies arrive. They must confirm nothing: chance alone hardly
-// ever lines all of that up.
+// Reproduces the stale read that etcd had until 2026 (etcd issue 20418) step by step (H65). A follower's read
+// completes, but duplicates of its request and of the heartbeat responses that confirmed it stay in the network. The
+// leader stalls and is replaced. It resumes and accepts a new read, and then the duplicates arrive. They must not
+// confirm that read. Random faults almost never produce this sequence.
 import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
@@ -11,20 +11,22 @@ import type { SimulatedProcess } from '../../../../dist/testing/cluster/simulate
 import { VirtualNetwork } from '../../../../dist/testing/world/virtual-network.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
-/** Election timeouts for which the leader stalls. The others elect another one and write meanwhile. */
+/**
+ * Length of the leader's stall, in election timeouts. Meanwhile the other nodes elect a new leader and commit a write.
+ */
 const PAUSE_TIMEOUTS = 12
 
-/** Longer than any message takes on a calm link, in ms. */
+/** Delay in ms that exceeds any message's latency on a fault-free link. */
 const AFTER_REQUEST_MS = 3
 
-/** Client number of these calls. */
+/** Client id for this scenario's calls. */
 const LATE_COPIES_CLIENT = -7
 
 type Copy = readonly [from: NodeId, message: Message]
 
 /**
- * The judge of all calls notices a stale read. All faults must be healed first. Does nothing if a majority needs the
- * leader.
+ * Runs the scenario; the call checker detects any stale read. All faults must be healed first. Does nothing if there is
+ * no quorum without the leader.
  */
 export async function expectNoReadByLateCopies<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,

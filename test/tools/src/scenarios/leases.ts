@@ -1,13 +1,16 @@
-// With nothing wrong any more, a leader whose clients read by lease must get one: every voter promises, even one that
-// has restarted.
+// Scenario: once all faults are healed, a leader that receives lease reads must acquire a lease. Every voter must grant
+// its promise, even after a restart.
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 
-/** Client number of the read. */
+/** Client id for this scenario's read. */
 const LEASE_CLIENT = -4
 
-/** Election timeouts within which it must have a lease. The first heartbeat after the read may only make voters store how long they promise. */
+/**
+ * Deadline for acquiring a lease, in election timeouts. The first heartbeat after the read may only cause voters to
+ * persist their promise duration.
+ */
 const LEASE_TIMEOUTS = 2
 
 interface LeaseOptions<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -26,7 +29,7 @@ export async function expectLease<Command, Result, SM extends StateMachine<Comma
 }: LeaseOptions<Command, Result, SM>): Promise<void> {
   const { invariants, leader } = cluster
   const current = leader?.current ?? null
-  // Without all disks there may be too few voters that answer in time.
+  // If a disk was lost, too few voters may respond in time.
   if (leader === null || current === null || cluster.soundIds.length < cluster.ids.length) return
   const timeoutMs = LEASE_TIMEOUTS * electionTimeoutMs
   caller.call({
@@ -38,7 +41,7 @@ export async function expectLease<Command, Result, SM extends StateMachine<Comma
   const changes = invariants.leaderChanges
   const hasLease = (): boolean => current.node.status().leaseRemainingMs > 0
   await cluster.run(cluster.nowMs + timeoutMs, hasLease)
-  // A leader that told another node to take over has no lease for the rest of its term.
+  // A leader that started a leadership transfer has no lease for the rest of its term.
   const mayHaveNone = current.witness.coreState?.hasEndedLease === true || invariants.leaderChanges !== changes
   if (!mayHaveNone && !hasLease())
     invariants.fail(

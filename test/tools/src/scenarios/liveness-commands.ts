@@ -1,14 +1,14 @@
-// The commands that test whether a cluster works again. They don't depend on the run before, so that a run and its plan write
-// the same, and they differ from all other commands of the run.
+// Generates the commands for liveness checks. They don't depend on the preceding run, so a run and its plan write the
+// same commands, and they differ from all workload commands.
 
-/** Above every number that the clients of a run reach. */
+/** Higher than any command number that the workload uses. */
 const FIRST_NUMBER = 2 ** 31
 
-/** The commands of one run. */
+/** Liveness command generator for one run. */
 export class LivenessCommands {
   #count = 0
 
-  /** A command that was never proposed before. */
+  /** Returns a command that has not been proposed before. */
   next(): Uint8Array {
     const command = new Uint8Array(4)
     new DataView(command.buffer).setUint32(0, FIRST_NUMBER + this.#count)

@@ -1,14 +1,14 @@
-// What an operator does about a member whose disk was wiped: removes it, and adds it again with its new store. Fails the run if
-// that doesn't work.
+// Scenario: an operator replaces a member whose disk was wiped, by removing it and adding it back with its new store.
+// Fails the run if the replacement doesn't complete.
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import { hasLostStore } from '../../../../dist/testing/cluster/wiped-disk.js'
 
-/** Election timeouts within which a member must be removed, and again within which it must be a member again. */
+/** Deadline for each of the two steps (remove, add back), in election timeouts. */
 const REPLACE_TIMEOUTS = 60
 
-/** Election timeouts until the operator tries again. */
+/** The operator's retry interval, in election timeouts. */
 const PATIENCE_TIMEOUTS = 3
 
 /** Replaces every member whose disk was wiped. Returns whether there was one. */

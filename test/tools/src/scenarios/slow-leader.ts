@@ -1,5 +1,5 @@
-// Only the leader's disk is slow, and nothing else is wrong. The others commit without it. A call must succeed or be
-// refused, and no result may get lost on its way to the follower that forwarded the call (H116).
+// Scenario: the leader's disk is slow in an otherwise healthy cluster, so the followers commit without it. Every call
+// must succeed or be rejected, and no result may be lost on its way to the follower that forwarded the call (H116).
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller, CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -7,10 +7,10 @@ import type { CallRecord } from '../../../../dist/testing/checkers/history.js'
 import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 
-/** Writes of each node, one after the other. */
+/** Number of sequential writes per node. */
 const WRITES_PER_NODE = 3
 
-/** Client number of these calls. */
+/** Client id for this scenario's calls. */
 const SLOW_LEADER_CLIENT = -2
 
 interface SlowLeaderOptions<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -20,14 +20,17 @@ interface SlowLeaderOptions<Command, Result, SM extends StateMachine<Command, Re
   readonly nextCommand: () => Command
 }
 
-/** Fails the run if a call has an unknown outcome although leadership did not move. All faults must be healed first. */
+/**
+ * Fails the run if a call has an unknown outcome even though the leader did not change. All faults must be healed
+ * first.
+ */
 export async function expectResultsOfSlowLeader<Command, Result, SM extends StateMachine<Command, Result>>(
   options: SlowLeaderOptions<Command, Result, SM>,
 ): Promise<void> {
   const { cluster, electionTimeoutMs } = options
   const { invariants, leader } = cluster
   if (invariants.violation !== null || leader === null) return
-  // If a disk was lost for good, every majority may need the leader's disk.
+  // If a disk was permanently lost, every quorum may depend on the leader's disk.
   const { soundIds, ids } = cluster
   const others = soundIds.filter((id) => id !== leader.id)
   if (soundIds.length < ids.length && !canGoOn(cluster, others)) return
@@ -52,9 +55,9 @@ export async function expectResultsOfSlowLeader<Command, Result, SM extends Stat
   }
   await cluster.run(cluster.nowMs + 4 * WRITES_PER_NODE * electionTimeoutMs, () => open === 0)
   leader.disk.speed = CALM_DISK
-  // Late messages may have moved the leadership. Then an outcome may be unknown.
+  // Delayed messages may have caused a leader change, in which case unknown outcomes are legitimate.
   if (invariants.leaderChanges !== changes || cluster.leader !== leader) return
-  // A node that finds its disk damaged stops. Another check decides whether it may.
+  // A node stops when it detects disk corruption. A separate check verifies that the stop was justified.
   const failed = records.find(({ outcome, errorCode }) => outcome === 'unknown' && errorCode !== 'RAFT_STOPPED')
   if (failed === undefined) return
   const { number, node, errorCode } = failed

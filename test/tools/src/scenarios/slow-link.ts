@@ -1,22 +1,22 @@
-// A follower comes back over a 1 Mbit/s line, and lacks an entry that takes longer to arrive than a connection may be
-// silent. It must have that entry, and a later one, in little more than the time that the line needs to carry them once
-// (H93, H95).
+// Scenario: a follower rejoins over a 1 Mbit/s link and is missing an entry that takes longer to transfer than the
+// connection's idle timeout. It must receive that entry and a later one in little more than the time needed to send
+// them once (H93, H95).
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
-/** Eight seconds on the line. */
+/** Takes eight seconds to send over the slow link. */
 export const LONG_COMMAND_BYTES: number = 1_000_000
 const KBIT_PER_SECOND = 1_000
 
-/** Election timeouts for the start of the follower and all round trips. Together with them the line can't carry the entry twice. */
+/** Slack for follower startup and all round trips, in election timeouts. Too short to allow sending the entry twice. */
 const SPARE_TIMEOUTS = 2
 
-/** Client number of these calls. */
+/** Client id for this scenario's calls. */
 const SLOW_LINE_CLIENT = -5
 
-/** All faults must be healed first. Does nothing if the others aren't enough without a follower. */
+/** Runs the scenario. All faults must be healed first. Does nothing if there is no quorum without the follower. */
 export async function expectCatchUpOverSlowLine<Result, SM extends StateMachine<Uint8Array, Result>>(
   options: LivenessOptions<Uint8Array, Result, SM>,
   nextCommand: () => Uint8Array,
@@ -40,7 +40,7 @@ export async function expectCatchUpOverSlowLine<Result, SM extends StateMachine<
   const { lastIndex } = invariants.committed
   const hasAll = (): boolean => far.disk.lastIndex >= lastIndex
   await cluster.run(dueAtMs, hasAll)
-  // Another leader would send it again.
+  // A new leader would resend the entry, so the deadline only applies if the leader didn't change.
   if (!hasAll() && invariants.leaderChanges === changes) {
     const problem = `${far.id} has ${far.disk.lastIndex} of ${lastIndex} entries, though its line could carry them in ${onLineMs} ms`
     invariants.fail('liveness', `no liveness: ${problem}`)

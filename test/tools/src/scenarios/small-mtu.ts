@@ -1,5 +1,6 @@
-// One machine loses large messages, and nothing else is wrong (H132). If it leads, heartbeats keep it in office, and yet a large command must
-// be committed soon, whether the leader got it or it was lost on its way there. If it follows, leadership must not move.
+// Scenario: one machine drops large messages in an otherwise healthy cluster (H132). If it is the leader, its
+// heartbeats still get through, but a large command must commit soon anyway, whether it reached the leader or was
+// dropped on the way. If it is a follower, the leader must not change.
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
@@ -7,20 +8,28 @@ import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.
 import type { SimulatedProcess } from '../../../../dist/testing/cluster/simulated-process.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
-/** The largest command of a run doesn't pass. Heartbeats, votes and a short entry do. */
+/** Sizes chosen so that the run's largest command is dropped, while heartbeats, votes and a short entry get through. */
 const COMMAND_BYTES = 256
 const PORT_BYTES = 250
 
-/** Two until a forward is given up, three until the loss counts, and an election, also with timings that differ between nodes. */
+/**
+ * Deadline in election timeouts: two for a forwarded call to time out, three to detect the loss, plus an election, with
+ * slack for nodes with different timings.
+ */
 const NARROW_TIMEOUTS = 20
 
-/** A leader that tested its links or handed over during the faults lets so much time pass before it does that again, ms. */
+/**
+ * Cooldown in ms before a leader that probed its links or transferred leadership during the fault phase does so again.
+ */
 const PATIENCE_MS = 60_000
 
-/** Client number of these calls. */
+/** Client id for this scenario's calls. */
 const NARROW_CLIENT = -6
 
-/** All faults must be healed before. Does nothing if a majority needs the machine that is drawn. */
+/**
+ * Runs the scenario. All faults must be healed first. Does nothing if there is no quorum without the randomly chosen
+ * machine.
+ */
 export async function expectWritesPastNarrowPort<Result, SM extends StateMachine<Uint8Array, Result>>(
   options: LivenessOptions<Uint8Array, Result, SM>,
   { nextCommand, random }: { readonly nextCommand: () => Uint8Array; readonly random: SimulationRandom },
@@ -41,7 +50,7 @@ export async function expectWritesPastNarrowPort<Result, SM extends StateMachine
   cluster.inject({ type: 'narrowPort', node: narrow.id, maxBytes: PORT_BYTES })
   let isWritten = false
   while (!isWritten && cluster.nowMs < untilMs && invariants.violation === null) {
-    // The clients of the machine itself have to turn to another one, once it doesn't lead any more.
+    // Once the affected machine is no longer the leader, its own clients must switch to another node.
     const through = writer === narrow ? (cluster.leader ?? writer) : writer
     isWritten = await writeLarge(options, through, nextCommand())
   }
@@ -55,7 +64,10 @@ export async function expectWritesPastNarrowPort<Result, SM extends StateMachine
   await expectLiveness(options)
 }
 
-/** Takes two election timeouts at most, and that long if it fails. */
+/**
+ * Proposes a large command and returns whether it succeeded. Waits up to two election timeouts, and the full time on
+ * failure.
+ */
 async function writeLarge<Result, SM extends StateMachine<Uint8Array, Result>>(
   { cluster, caller, electionTimeoutMs }: LivenessOptions<Uint8Array, Result, SM>,
   process: SimulatedProcess<Uint8Array, Result, SM>,

@@ -1,19 +1,25 @@
-// A node that hears its leader must not help to replace it (thesis §4.2.3, §9.6). One node stays half connected for
-// many election timeouts while everything else is healthy, and leadership must not move. Disruption needs that much
-// time to show (H9, H13, H14).
+// Scenario: a node that is in contact with its leader must not help replace it (thesis §4.2.3, §9.6). One node stays
+// partially connected in an otherwise healthy cluster, and the leader must not change. It runs for many election
+// timeouts, because disruption takes that long to appear (H9, H13, H14).
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
 
-/** Election timeouts for which one node stays half connected. */
+/** Duration of the partial partition, in election timeouts. */
 const STEADY_TIMEOUTS = 12
 
-/** A `deaf` node hears no other node. In the other cases only its link with the leader is cut, both ways or one way. */
+/**
+ * A `deaf` node receives no messages at all. In the other cases only its link to the leader is cut, in one or both
+ * directions.
+ */
 const PARTINGS = ['deaf', 'parted', 'leaderUnheard', 'unheardByLeader'] as const
 
-/** Runs for a while with one outcast. All faults must be healed first. Does nothing if a majority needs every node. */
+/**
+ * Runs the cluster with one node partially partitioned. All faults must be healed first. Does nothing if the quorum
+ * needs every node.
+ */
 export async function expectSteadyLeader<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   { electionTimeoutMs, random }: { readonly electionTimeoutMs: number; readonly random: SimulationRandom },
@@ -34,7 +40,7 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   const [changesBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
   await cluster.run(cluster.nowMs + STEADY_TIMEOUTS * electionTimeoutMs)
   const changes = invariants.leaderChanges - changesBefore
-  // A late request for a change may still move or remove the leader.
+  // A delayed membership change may still replace or remove the leader.
   if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
   const trouble = `${outcast} was ${parting}, and all others heard ${leader}`
   if (changes > 0) invariants.fail('leader-changes', `leadership moved ${changes} times while ${trouble} (H9, H14)`)

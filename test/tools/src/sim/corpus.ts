@@ -1,7 +1,7 @@
-// The corpus: a text file with the seeds whose runs were the first to hit some bucket of the coverage, one per line
-// with those buckets. A run over these few seeds covers nearly as much as a long run.
+// Reads and writes the seed corpus: a text file of the seeds that first hit each coverage bucket, one seed per line
+// with its buckets. Running these few seeds gives nearly the coverage of a long run.
 
-/** First lines of each corpus file. */
+/** Header of every corpus file. */
 export const CORPUS_HEADER =
   '# Seeds that were the first to hit some bucket of the coverage, and which; made by `npm run sim -- --corpus FILE`.\n'
 
@@ -9,7 +9,7 @@ export function formatCorpus(firstHits: ReadonlyMap<bigint, readonly string[]>):
   return [...firstHits].map(([seed, buckets]) => `${seed} ${buckets.join(' ')}\n`).join('')
 }
 
-/** @throws RangeError that names the line which isn't an entry of a corpus */
+/** @throws RangeError naming the malformed line */
 export function parseCorpus(text: string): ReadonlyMap<bigint, readonly string[]> {
   const firstHits = new Map<bigint, readonly string[]>()
   text.split('\n').forEach((line, at) => {

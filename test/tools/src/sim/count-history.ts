@@ -1,5 +1,6 @@
-// The calls of a run as a history that can be judged without the log. Each answer of the simulator's state machine says how many
-// commands it has applied, so to its clients it is a counter: each command adds 1, and a read returns the count.
+// Converts a run's calls into a history that can be checked without the log. Each result of the simulator's state
+// machine includes the number of commands applied, so clients see a counter: each command adds 1, and a read returns
+// the count.
 import type { CallRecord } from '../../../../dist/testing/checkers/history.js'
 import type { LinearizabilityModel } from '../../../../dist/testing/linearizability/model.js'
 import { kv, type KvInput, type KvOutput } from '../../../../dist/testing/linearizability/models/kv.js'
@@ -10,14 +11,15 @@ export type CountOperation = Operation<KvInput, KvOutput>
 
 const key = 'commands'
 
-/** Leaves out local reads, which may be stale, and reads without an answer. */
+/** Builds the history, omitting local reads, which may be stale, and reads that got no result. */
 export function countHistory(records: readonly CallRecord[]): readonly CountOperation[] {
   return records.flatMap((record) => (record.isRead ? readOf(record) : writesOf(record)))
 }
 
 /**
- * `models.kv` for a history in which each write adds 1. It keeps an unknown write from a count that an answered one has. Such an order
- * fails anyway, but much later, and with hundreds of unknown writes there are too many of them to try.
+ * Returns `models.kv` specialized for histories in which each write adds 1. It never assigns a write with an unknown
+ * outcome a count that an acknowledged write returned. Such orderings fail anyway, but much later, and with hundreds of
+ * unknown writes there are too many to try.
  */
 export function countModel(history: readonly CountOperation[]): LinearizabilityModel<unknown, KvInput, KvOutput> {
   const model = kv()
@@ -35,11 +37,14 @@ export function countModel(history: readonly CountOperation[]): LinearizabilityM
 function readOf({ client, invokedMs, returnedMs, outcome, output, isLocal }: CallRecord): readonly CountOperation[] {
   if (outcome !== 'ok' || isLocal) return []
   const { count } = output as ChainState
-  // A key that nothing was added to doesn't exist.
+  // The key doesn't exist until the first `add`.
   return [{ client, input: { op: 'get', key }, invokedMs, returnedMs, outcome, output: count === 0 ? null : count }]
 }
 
-/** One for each command: a read may come between two commands of a call, and a leader may die after it passed on the first. */
+/**
+ * Returns one operation per command, because a read may fall between two commands of a call, and a leader may crash
+ * after replicating only the first.
+ */
 function writesOf({ client, invokedMs, returnedMs, outcome, output, commands }: CallRecord): readonly CountOperation[] {
   const call = { client, input: { op: 'add', key, by: 1 }, invokedMs, returnedMs } as const
   if (outcome === 'ok')

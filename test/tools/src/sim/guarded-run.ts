@@ -1,9 +1,9 @@
-// Runs one seed and turns an exception of the library, or an unhandled rejection, into a violation like any other (H101). Only for
-// the processes of `npm run sim`, which run one seed at a time.
+// Runs one seed and reports a library exception or an unhandled rejection as an ordinary violation (H101). Use it only
+// in `npm run sim` processes, which run one seed at a time.
 import { runSeed, type SeedOptions, type SeedResult } from './run-seed.js'
 import { isError } from '../../../../dist/values.js'
 
-/** Never rejects. */
+/** Runs the seed and returns its result. Never rejects. */
 export async function runSeedGuarded(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
   let unhandled: string | null = null
   const onUnhandled = (error: unknown): void => {
@@ -22,7 +22,7 @@ export async function runSeedGuarded(seed: bigint, options: SeedOptions = {}): P
   }
 }
 
-/** The result of a run that never came to its end. */
+/** Returns the result for a run that did not complete. */
 export function brokenRun(seed: bigint, violation: string): SeedResult {
   const measures = { events: 0, simulatedMs: 0, faults: 0, calls: 0, traceHash: '', coverage: {} }
   return { seed, ...measures, check: 'exception', violation }

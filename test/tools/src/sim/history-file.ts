@@ -1,11 +1,11 @@
-// The files that `--histories` of `npm run sim` and `npm run chaos` writes, and that `npm run judges` reads: a line of JSON for each
-// operation. The format is in docs/internals/second-judge.md.
+// Writes the history files that `npm run sim` and `npm run chaos` produce with `--histories`, and that `npm run judges`
+// reads: one JSON line per operation. The format is in docs/internals/second-judge.md.
 import { accessSync, constants, mkdirSync, writeFileSync } from 'node:fs'
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
 import type { Operation } from '../../../../dist/testing/linearizability/operation.js'
 
-/** Creates the directory before a run, which may take hours. @throws UsageError if nothing can be written there */
+/** Creates the directory up front, since a run may take hours. @throws UsageError if the directory is not writable */
 export function prepareHistories(directory: string): void {
   try {
     mkdirSync(directory, { recursive: true })
@@ -15,7 +15,7 @@ export function prepareHistories(directory: string): void {
   }
 }
 
-/** Infinity, the end of an operation of unknown outcome, becomes null. */
+/** Writes one history. Infinity, the return time of an operation with an unknown outcome, is written as null. */
 export function writeHistory(file: string, history: readonly Operation<unknown, unknown>[]): void {
   writeFileSync(file, history.map((operation) => `${JSON.stringify(operation)}\n`).join(''))
 }
