@@ -1,26 +1,26 @@
-// The shape of a stored log without its payloads: where it begins and ends, where each term begins, and where
-// configuration entries are. Shared by the log stores, which keep the entries themselves. Pure, no I/O. Checks a
-// LogWrite before anything is touched, so that a caller's mistake can't damage the log (H84). Source: figure 2.
+// The shape of a stored log without its payloads: its bounds, the first index of each term, and the indexes of
+// configuration entries. Shared by the log stores, which keep the entries themselves. Pure, with no I/O. Validates a
+// LogWrite before anything is modified, so that a caller's mistake can't corrupt the log (H84). Source: figure 2.
 import type { TermRun } from '../core/log-trail.js'
 import type { LogEntry, LogIndex, Term } from '../core/types.js'
 import { RaftError } from '../errors.js'
 import type { LogWrite, RestoredLog } from '../interfaces/log-store.js'
 import { isBytes } from '../values.js'
 
-/** Immutable: a write makes a new one, which shares the arrays that it doesn't change. */
+/** The immutable shape of a log. Each write creates a new one, which shares the unchanged arrays. */
 export interface LogShape {
-  /** Position before the first entry; 0 and 0 for a log that begins at 1. */
+  /** Index and term before the first entry; both 0 for a log that starts at 1. */
   readonly baseIndex: LogIndex
   readonly baseTerm: Term
-  /** `baseIndex` when there is no entry. */
+  /** Index of the last entry; `baseIndex` for an empty log. */
   readonly lastIndex: LogIndex
-  /** Both indexes and terms rise. The first run begins at `baseIndex + 1`. Empty for an empty log. */
+  /** Term runs, ascending in both index and term. The first starts at `baseIndex + 1`. Empty for an empty log. */
   readonly runs: readonly TermRun[]
-  /** Indexes of the configuration entries, rising. */
+  /** Indexes of the configuration entries, in ascending order. */
   readonly configurations: readonly LogIndex[]
 }
 
-/** A log that never held anything. */
+/** The shape of a new, empty log. */
 export const EMPTY_SHAPE: LogShape = Object.freeze({
   baseIndex: 0,
   baseTerm: 0,
@@ -29,14 +29,14 @@ export const EMPTY_SHAPE: LogShape = Object.freeze({
   configurations: Object.freeze([]),
 })
 
-/** Whether `RestoredLog.configurations` returns the entry. */
+/** Returns whether the entry belongs in `RestoredLog.configurations`. */
 export function isConfiguration(entry: LogEntry): boolean {
   return entry.type === 'configuration'
 }
 
 /**
- * The shape after a write: `resetTo`, then truncation, then `entries`. Throws RAFT_INVARIANT when the batch doesn't fit
- * the log (a gap, a falling term, an entry at or below the base) or holds what can't be stored; nothing is changed then.
+ * Returns the shape after a write: `resetTo`, then truncation, then `entries`. Throws RAFT_INVARIANT if the batch
+ * doesn't fit the log (a gap, a decreasing term, an entry at or below the base) or contains an invalid value.
  */
 export function shapeAfter(shape: LogShape, batch: LogWrite): LogShape {
   const start = batch.resetTo === undefined ? shape : resetShape(batch.resetTo)
@@ -48,7 +48,7 @@ export function shapeAfter(shape: LogShape, batch: LogWrite): LogShape {
   return append(truncate(start, first.index), batch.entries)
 }
 
-/** The shape without the entries up to `index`; the same object when there is nothing to forget. */
+/** Returns the shape after compacting up to `index`, or the same object if there is nothing to compact. */
 export function shapeCompacted(shape: LogShape, index: LogIndex): LogShape {
   if (!Number.isSafeInteger(index) || index < 0) throw misfit(`${index} is not an index to compact to`)
   const baseIndex = Math.min(index, shape.lastIndex)
@@ -63,13 +63,13 @@ export function shapeCompacted(shape: LogShape, index: LogIndex): LogShape {
   }
 }
 
-/** Term of the entry at `index`, which is within `baseIndex..lastIndex`. */
+/** Returns the term at `index`, which must be within `baseIndex..lastIndex`. */
 export function termAt(shape: LogShape, index: LogIndex): Term {
   if (index === shape.baseIndex) return shape.baseTerm
   return shape.runs.findLast((run) => run.first <= index)?.term ?? shape.baseTerm
 }
 
-/** What is wrong with a shape that was read back, as a message; null if it is valid (H84). */
+/** Validates a shape that was read from disk. Returns a description of the problem, or null (H84). */
 export function shapeProblem(shape: LogShape): string | null {
   const { baseIndex, baseTerm, lastIndex, runs, configurations } = shape
   if (lastIndex < baseIndex) return `the log ends at ${lastIndex}, before its base ${baseIndex}`
@@ -91,7 +91,7 @@ export function shapeProblem(shape: LogShape): string | null {
     : `a configuration is noted at ${outside}, outside of ${baseIndex + 1}..${lastIndex}`
 }
 
-/** The part of RestoredLog that the shape knows. */
+/** Returns the fields of RestoredLog that are derived from the shape. */
 export function restoredShape(
   shape: LogShape,
 ): Pick<RestoredLog, 'firstIndex' | 'lastIndex' | 'previousTerm' | 'termRuns'> {
@@ -105,7 +105,7 @@ export function restoredShape(
 
 function resetShape(position: { readonly index: LogIndex; readonly term: Term }): LogShape {
   const { index, term } = position
-  // firstIndex is index + 1, and must be exact too.
+  // firstIndex is index + 1, which must also be a safe integer.
   if (!Number.isSafeInteger(index + 1) || index < 0 || !Number.isSafeInteger(term) || term < 0) {
     throw misfit(`{ index: ${index}, term: ${term} } is not a position to reset to`)
   }

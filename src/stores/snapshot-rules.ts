@@ -1,20 +1,20 @@
-// What every snapshot store refuses, and the errors for it: invalid metas and sources, more bytes than announced, and
-// content that differs from what its source announced. Pure. Sources: H56, H60, H91.
+// Validation and errors shared by all snapshot stores: invalid metadata or sources, more bytes than announced, and
+// content that differs from what the source announced. Pure. Sources: H56, H60, H91.
 import { RaftError } from '../errors.js'
 import type { Member } from '../core/types.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 
-/** What the sender of a snapshot announced. */
+/** The digest and size that the sender of a snapshot announced. */
 export interface SnapshotSource {
   /** SHA-256 of the content. */
   readonly digest: Uint8Array
   readonly sizeBytes: number
 }
 
-/** Bytes of a SHA-256. */
+/** Size of a SHA-256 digest, in bytes. */
 export const DIGEST_BYTES = 32
 
-/** What is wrong with a meta, as a message; null if it is valid. */
+/** Validates snapshot metadata. Returns a description of the problem, or null. */
 export function metaProblem(meta: SnapshotMeta): string | null {
   const { lastIncludedIndex, lastIncludedTerm, lastIncludedTimestamp, configurationIndex, configuration } = meta
   const numbers = { lastIncludedIndex, lastIncludedTerm, configurationIndex }
@@ -28,7 +28,7 @@ export function metaProblem(meta: SnapshotMeta): string | null {
   return all.every(isMember) ? null : 'a member lacks its id or its address, or has a field of another kind'
 }
 
-/** Whether the fields have the right types. The node checks their values. */
+/** Returns whether a member's fields have the right types. The node validates their values. */
 function isMember(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   const { id, address, metadata = {} } = value as Partial<Record<keyof Member, unknown>>
@@ -37,13 +37,13 @@ function isMember(value: unknown): boolean {
   return Object.values(metadata).every((fact) => typeof fact === 'string')
 }
 
-/** Throws RAFT_INVARIANT for an invalid meta. */
+/** Throws RAFT_INVARIANT for invalid snapshot metadata. */
 export function checkMeta(meta: SnapshotMeta): void {
   const problem = metaProblem(meta)
   if (problem !== null) throw new RaftError('RAFT_INVARIANT', `A snapshot can't be stored under this meta: ${problem}.`)
 }
 
-/** The meta as JSON, the same for equal metas whatever the order of their keys. */
+/** Returns the metadata as canonical JSON, which doesn't depend on key order. */
 export function canonicalMeta(meta: SnapshotMeta): string {
   return JSON.stringify(meta, (_key, value: unknown) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value
@@ -68,7 +68,7 @@ export function checkOffset(fromOffset: number, sizeBytes: number): void {
   throw new RaftError('RAFT_INVARIANT', `A snapshot of ${sizeBytes} bytes can't be read from offset ${fromOffset}.`)
 }
 
-/** The error of a commit whose content differs from what the source announced; null when it is the same. */
+/** Returns the commit error if the content differs from what the source announced, or null if it matches. */
 export function damagedSource(content: SnapshotSource, source: SnapshotSource): RaftError | null {
   if (content.sizeBytes !== source.sizeBytes) {
     const sizes = `${content.sizeBytes} bytes came, ${source.sizeBytes} were announced`
@@ -79,28 +79,28 @@ export function damagedSource(content: SnapshotSource, source: SnapshotSource): 
   return new RaftError('RAFT_CORRUPTION', `The received snapshot was dropped: ${digests}. Fetch it again.`)
 }
 
-/** The error of a write beyond the announced size: a sender must not fill the disk (H91). */
+/** Builds the error for a write beyond the announced size, so that a sender can't fill the disk (H91). */
 export function excessBytes(sizeBytes: number, source: SnapshotSource): RaftError {
   const sizes = `${sizeBytes} bytes would be more than the ${source.sizeBytes} that were announced`
   return new RaftError('RAFT_CORRUPTION', `A chunk of a received snapshot was refused: ${sizes}. Abort the transfer.`)
 }
 
-/** The error of a `create` while a sink of the same kind is open (H56). */
+/** Builds the error for a `create` while a sink of the same kind is open (H56). */
 export function openSink(kind: 'local' | 'received'): RaftError {
   return new RaftError('RAFT_INVARIANT', `A ${kind} snapshot is being written already. Commit or abort it first.`)
 }
 
-/** The error of a call on a sink that was committed or aborted, or whose store was closed. */
+/** Builds the error for a call on a sink that was committed or aborted, or whose store was closed. */
 export function spentSink(call: string): RaftError {
   return new RaftError('RAFT_STOPPED', `${call} was called on a snapshot sink that has ended. Create a new one.`)
 }
 
-/** Whether two byte strings are the same. */
+/** Returns whether two byte arrays are equal. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.byteLength === b.byteLength && a.every((byte, i) => byte === b[i])
 }
 
-/** Bytes as lower-case hexadecimal digits. */
+/** Formats bytes as lower-case hexadecimal. */
 export function hex(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }

@@ -1,11 +1,11 @@
-// Lets one process at a time use a directory (H85). Node has no file locks, and a file with a process id proves nothing
-// once ids are reused, as in containers. So each process that wants the directory makes a sign of life there, a file
-// under a name of its own that it rewrites all the time. It owns the directory as soon as it finds no other sign.
+// An exclusive lock on a directory, across processes and machines (H85). Node has no file locks, and a PID file proves
+// nothing once ids are reused, as in containers. Instead, each contender creates a uniquely named heartbeat file in the
+// directory and rewrites it periodically. It owns the directory as soon as it finds no other heartbeat file.
 //
-// Why there is at most one owner: of two processes, the later one to make its sign finds the other's. It only gets past
-// that one when its own machine knows that the process has ended, or after SILENCE_MS without a change. By then the
-// other has stopped writing: FRESH_MS after its last renewal began. No step needs a file system with locks, only that a
-// file that one machine has closed reads the same elsewhere from the next `open` on, as NFS and SMB promise.
+// There is at most one owner, because of any two processes, the later one to create its file sees the other's. It
+// proceeds only if its own machine knows that the other process has exited, or after SILENCE_MS without a change to
+// that file. By then the other process has stopped writing, which it does FRESH_MS after its last renewal began. The
+// file system needs no lock support, only close-to-open consistency, which NFS and SMB provide.
 import { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
@@ -18,38 +18,43 @@ import { type Machine, MachineNote, THIS_MACHINE } from './machine.js'
 import { idsAmong, OwnerFiles, SERVES, SIGN, SOCKET, STARTS } from './owner-files.js'
 import { OwnerSocket } from './owner-socket.js'
 
-/** Time between two renewals. */
+/** Interval between renewals of the heartbeat file. */
 export const BEAT_MS = 1_000
-/** Without a change for this long, an owner counts as ended. */
+/** Time without a change to its heartbeat file after which an owner is presumed dead. */
 export const SILENCE_MS = 4_000
 /**
- * For this long after a renewal, nobody else can have the directory. The time left until SILENCE_MS is for a write
- * under way.
+ * Time after a renewal during which the owner may start a write. The margin up to SILENCE_MS lets a write in progress
+ * finish.
  */
 const FRESH_MS = 2_500
-/** For this long after a renewal, nobody else has had the directory. The rest is for clocks that differ. */
+/**
+ * Time after a renewal during which no other process can have taken the directory. The margin up to SILENCE_MS allows
+ * for clock drift.
+ */
 const ALONE_MS = 3_500
 /**
- * Pause between two checks of another sign. The first ones are shorter, since a race between two starting processes
- * resolves quickly.
+ * Interval between polls of another process's heartbeat file. The first intervals are shorter, because a race between
+ * two starting processes resolves quickly.
  */
 const GLANCE_MS = 250
 const FIRST_GLANCE_MS = 10
 /**
- * The most silence that one more check can prove. When the directory's file server stalls, a live owner is silent too;
- * it needs fewer than this many checks to come back.
+ * Maximum silence credited to a single poll. When the file server stalls, a live owner is silent too, and this cap
+ * gives it several polls to recover.
  */
 const PROVEN_MS = 500
 const SIGN_LOST = 'the file by which this process shows that it lives was removed or changed'
 
 const owners = new WeakMap<object, string>()
 
-/** Who has the directory, such as `process 7`, if `take` was refused with this error because somebody does. */
+/**
+ * Returns the directory's owner, such as `process 7`, if `error` came from a `take` that found the directory in use.
+ */
 export function ownerIn(error: unknown): string | undefined {
   return owners.get(error as object)
 }
 
-/** What a store holds. It can be taken again after it was released, each time by a new `Claim`. */
+/** The directory lock that a store holds. It can be acquired again after release, each time with a new `Claim`. */
 export class DirectoryLock implements StorePlace {
   warnings: readonly string[] = []
   lost: Promise<Error> = new Promise(() => undefined)
@@ -62,8 +67,8 @@ export class DirectoryLock implements StorePlace {
   }
 
   /**
-   * Rejects with RAFT_LOCKED if the directory is in use, and names the process if it is known. Takes a few seconds if
-   * the previous owner ended without releasing it on another machine, or before this machine was started.
+   * Acquires the lock. Rejects with RAFT_LOCKED if the directory is in use, naming the process if known. Takes a few
+   * seconds if the previous owner exited without releasing it, either on another machine or before this machine booted.
    */
   async take(): Promise<void> {
     const directory = this.#directory
@@ -86,12 +91,12 @@ export class DirectoryLock implements StorePlace {
     }
   }
 
-  /** Writes into the directory. Rejects with RAFT_LOCKED if another process has it. */
+  /** Runs a write under the lock. Rejects with RAFT_LOCKED if another process owns the directory. */
   guard<T>(write: () => Promise<T>): Promise<T> {
     return this.#claim === null ? write() : this.#claim.guard(write)
   }
 
-  /** Idempotent. */
+  /** Releases the lock. Idempotent. */
   async release(): Promise<void> {
     const claim = this.#claim
     this.#claim = null
@@ -100,7 +105,7 @@ export class DirectoryLock implements StorePlace {
   }
 }
 
-/** All that a claim touches, so that a test can put a model of several machines in its place. */
+/** The dependencies of a `Claim`, which tests replace with a model of several machines. */
 export interface LockEnvironment {
   readonly files: Pick<OwnerFiles, keyof OwnerFiles>
   readonly socket: Pick<OwnerSocket, keyof OwnerSocket>
@@ -108,14 +113,14 @@ export interface LockEnvironment {
   readonly machine: Machine
 }
 
-/** What was seen of another process. */
+/** The latest observation of another process. */
 interface Sight {
-  /** Content of its sign. */
+  /** Content of the process's heartbeat file. */
   readonly text: string
   readonly seenAt: number
-  /** How long the sign has had this text, as far as can be proven. */
+  /** Time for which the heartbeat file has provably been unchanged. */
   readonly silentMs: number
-  /** Once it was seen alive, it `lives` until it has `ended`. */
+  /** Liveness of the process. Once `lives`, it stays so until it becomes `ended`. */
   readonly state: 'lives' | 'ended' | 'unknown'
 }
 
@@ -126,10 +131,13 @@ interface Moment {
 
 const NEVER: Moment = { now: Number.NEGATIVE_INFINITY, wallTime: 0 }
 
-/** One process's claim to a directory, from its first sign of life until it gives up, loses or releases the directory. */
+/**
+ * One process's claim to a directory, from creating its heartbeat file until it gives up, loses or releases the
+ * directory.
+ */
 export class Claim {
   #tellLost: (error: Error) => void = () => undefined
-  /** Resolves when an owner finds that it lost the directory, even if nobody writes. */
+  /** Resolves when the owner detects that it lost the directory, even without a write. */
   readonly lost: Promise<Error> = new Promise((resolve) => {
     this.#tellLost = resolve
   })
@@ -137,26 +145,26 @@ export class Claim {
   readonly #id: string
   readonly #around: LockEnvironment
   readonly #host = hostname()
-  /** What the sign may hold: the last renewal, and one whose write failed or is under way. */
+  /** Possible contents of the heartbeat file: the last renewal, and a renewal whose write failed or is in progress. */
   #texts: readonly string[] = []
   #isOwner = false
-  /** When the last renewal began. */
+  /** Start time of the last renewal. */
   #renewedAt: Moment = NEVER
-  /** When the last renewal that keeps everybody else out began. */
+  /** Start time of the last renewal that is known to exclude all other processes. */
   #safeFrom: Moment = NEVER
   #looking: Promise<void> | null = null
-  /** Why nothing more may be written. */
+  /** The error that rejects all further writes, once the lock is lost or released. */
   #end: Error | null = null
   #stopBeat: (() => void) | null = null
 
-  /** `id` begins with the id of the process, and is used once. */
+  /** `id` starts with the process id and is never reused. */
   constructor(directory: string, id: string, around: LockEnvironment) {
     this.#directory = directory
     this.#id = id
     this.#around = around
   }
 
-  /** Resolves as soon as no other process has the directory. Rejects with RAFT_LOCKED, or with the system's error. */
+  /** Acquires the directory once no other process owns it. Rejects with RAFT_LOCKED, or with the system's error. */
   async take(): Promise<void> {
     const { files, socket, machine } = this.#around
     const text = this.#nextText()
@@ -166,17 +174,17 @@ export class Claim {
     await this.#giveWayToOlderReleases()
     await this.#confirm()
     this.#isOwner = true
-    // Others that start now see by the new state that they are late.
+    // Publish the owner state, so that processes starting now see that the directory is taken.
     await this.#look()
-    // If the sign can't be renewed, the next write tries it again and reports why.
+    // If a renewal fails, the next write retries it and reports the error.
     this.#stopBeat = machine.every(BEAT_MS, () => void this.#look().catch(() => undefined))
-    // A process of an older release that connected before we listened mistook our socket for an abandoned one.
+    // A process of an older release that connected before we were listening may have removed our socket as abandoned.
     if (hasSocketFile && !(await files.names()).includes(SOCKET + this.#id)) throw inUse(this.#directory)
   }
 
   /**
-   * A process that was suspended may have been presumed dead. It then checks the directory before it writes, and again
-   * before it reports that the write is done.
+   * Runs a write under the lock. A process that was suspended may have been presumed dead, so it confirms ownership
+   * before the write, and again before reporting success.
    */
   async guard<T>(write: () => Promise<T>): Promise<T> {
     if (!this.#isSafeFor(FRESH_MS)) await this.#confirm()
@@ -185,7 +193,7 @@ export class Claim {
     return result
   }
 
-  /** Called once, also after `take` failed. */
+  /** Releases the claim. Call it once, even if `take` failed. */
   async release(): Promise<void> {
     const { files, socket, note } = this.#around
     await socket.close()
@@ -193,14 +201,17 @@ export class Claim {
     const isOwnSign = this.#end === null
     this.#end ??= noLongerOwned(this.#directory, 'it was given back')
     await this.#looking?.catch(() => undefined)
-    // After a loss the sign may be that of a copy of this process, as on a cloned machine. A sign that stays costs the
-    // next owner a few seconds.
+    // After the lock is lost, the heartbeat file may belong to a copy of this process on a cloned machine, so leave it.
+    // A leftover file delays the next owner by a few seconds.
     if (isOwnSign) await this.#removeFilesOf(this.#id).catch(() => undefined)
     files.close()
     await note.remove()
   }
 
-  /** Releases up to 0.1 have a socket, and no sign. */
+  /**
+   * Rejects if a process of release 0.1 or earlier holds the directory. Those releases have a socket but no heartbeat
+   * file.
+   */
   async #giveWayToOlderReleases(): Promise<void> {
     const { files, socket } = this.#around
     const names = await files.names()
@@ -209,17 +220,17 @@ export class Claim {
       const answer = await socket.ask(SOCKET + id)
       if (answer === 'lives') throw inUse(this.#directory, described(id))
       if (answer === 'unknown' && (await files.names()).includes(SOCKET + id)) throw undecided(this.#directory, id)
-      // Each name is used once, so nobody can listen there again.
+      // Socket names are never reused, so no process can listen there again.
       await files.remove(SOCKET + id).catch(() => undefined)
     }
   }
 
-  /** Resolves when nobody else can have the directory, for as long as a write that starts now takes. */
+  /** Resolves once exclusive ownership is guaranteed for the duration of a write that starts now. */
   async #confirm(): Promise<void> {
     while (!this.#isSafeFor(FRESH_MS)) await this.#look()
   }
 
-  /** Beats and writes share the check that is under way. */
+  /** Renews the heartbeat file and confirms ownership. The timer and concurrent writes share a check in progress. */
   #look(): Promise<void> {
     this.#looking ??= this.#lookOnce().finally(() => {
       this.#looking = null
@@ -229,16 +240,16 @@ export class Claim {
 
   async #lookOnce(): Promise<void> {
     await this.#renew()
-    // After a longer silence another process may have presumed this one dead before it saw the renewal.
+    // After a longer gap, another process may have presumed this one dead before it saw the renewal.
     if (!this.#isSafeFor(ALONE_MS)) await this.#becomeAlone()
     this.#safeFrom = this.#renewedAt
   }
 
-  /** Who else wants the directory? Resolves when there is no sign but this one, which has just been renewed. */
+  /** Resolves once this process's heartbeat file, just renewed, is the only one in the directory. */
   async #becomeAlone(): Promise<void> {
     const { files, machine } = this.#around
     const sights = new Map<string, Sight>()
-    /** A list of names may be older than the files. */
+    /** Ids whose files are known to be gone, because a directory listing may be stale. */
     const gone = new Set<string>()
     for (let pauseMs = FIRST_GLANCE_MS; ; pauseMs = Math.min(GLANCE_MS, pauseMs * 2)) {
       const ids = idsAmong(await files.names(), SIGN)
@@ -255,14 +266,15 @@ export class Claim {
     }
   }
 
-  /** Is that process alive? Null when its sign is gone. */
+  /** Checks whether another process is alive. Resolves to null if its heartbeat file is gone. */
   async #glanceAt(id: string, before: Sight | undefined): Promise<Sight | null> {
     const { files, socket, note, machine } = this.#around
     const askedAt = machine.now()
     const text = await files.read(SIGN + id)
     if (text === null) return null
     const answer = await socket.ask(SOCKET + id)
-    // The socket of another machine refuses, too, and its process isn't seen here. Only the note tells them apart.
+    // A process on another machine also has a refusing socket and no local PID. Only the machine's marker file shows
+    // that the process ran here.
     const endedHere = answer === 'refused' && !machine.isRunning(pidOf(id)) && (await note.holds(text))
     const silentMs = before?.text === text ? before.silentMs + Math.min(PROVEN_MS, askedAt - before.seenAt) : 0
     const sight = { text, silentMs, seenAt: machine.now() }
@@ -272,11 +284,11 @@ export class Claim {
   }
 
   /**
-   * Who gets the directory? A process that has ended is cleared away. This one gives way, and rejects, to a living owner,
-   * and among several that start at once to the one with the lowest id. For any other it waits.
+   * Resolves a conflict with another process, and returns whether to keep waiting for it. The files of a dead process
+   * are removed. Rejects if the other process is a live owner, or is starting concurrently and has a lower id.
    */
   async #waitsFor(id: string, { text, state }: Sight): Promise<boolean> {
-    // If this process was suspended since it checked, the other one may have come back and have the directory.
+    // If this process was suspended since the check, the other one may have recovered and own the directory.
     if (state === 'ended' && this.#isRecent(this.#renewedAt, FRESH_MS)) {
       await this.#removeFilesOf(id)
       return false
@@ -291,17 +303,18 @@ export class Claim {
     await this.#around.files.remove(SIGN + id)
   }
 
-  /** Gives the sign a new text, unless somebody else removed or changed it. */
+  /** Rewrites the heartbeat file. Fails if another process removed or changed it. */
   async #renew(): Promise<void> {
     if (this.#end !== null) throw this.#end
     const { files, note, machine } = this.#around
     const text = this.#nextText()
-    // Before the sign, so that the note holds whatever a kill leaves there.
+    // Write the marker first, so that it contains whatever text a kill leaves in the heartbeat file.
     if (this.#isOwner) await note.write([...this.#texts, text].join(''))
     let began = NEVER
     const isOwnSign = await files.renew(SIGN + this.#id, text, (found) => {
       if (!this.#texts.includes(found)) return false
-      // Nobody sees the new text earlier. What it took to get here must not count: a busy machine would never be fresh.
+      // The renewal starts here, because no process can see the new text earlier. If the time to get here counted, a
+      // busy machine would never be fresh.
       began = { now: machine.now(), wallTime: machine.wallTime() }
       this.#texts = [found, text]
       return true
@@ -316,7 +329,7 @@ export class Claim {
     return `{${this.#isOwner ? SERVES : STARTS},${rest.slice(1)}\n`
   }
 
-  /** The error for a process that doesn't get the directory, or for an owner that doesn't have it any more. */
+  /** Returns the error for a process that failed to acquire the directory, or for an owner that lost it. */
   #lose(reason: string, winner?: string): Error {
     if (!this.#isOwner) return inUse(this.#directory, winner)
     if (this.#end === null) {
@@ -330,7 +343,7 @@ export class Claim {
     return this.#end === null && this.#isRecent(this.#safeFrom, limitMs)
   }
 
-  /** By two clocks, since each misses some kind of pause. */
+  /** Returns whether a moment is within `limitMs` by both clocks, because each clock misses some kinds of pause. */
   #isRecent({ now, wallTime }: Moment, limitMs: number): boolean {
     const { machine } = this.#around
     return machine.now() - now < limitMs && Math.abs(machine.wallTime() - wallTime) < limitMs
@@ -341,7 +354,7 @@ function pidOf(id: string): number {
   return Number.parseInt(id, 10)
 }
 
-/** The process with that id, and its machine if the text of its sign names another one. */
+/** Describes a process for an error message, including its host if the heartbeat file names a different one. */
 function described(id: string, text = ''): string {
   const host = /"host":"([^"\\]*)"/.exec(text)?.[1] ?? ''
   return `process ${pidOf(id)}${host === '' || host === hostname() ? '' : ` on the machine '${host}'`}`

@@ -1,5 +1,5 @@
-// Directories that survive a power cut: created with mode 0700, each new name durable in its parent. The files in them
-// are up to the callers. Source: H53.
+// Creates directories durably: with mode 0700, and with each new name synced in its parent. Callers are responsible for
+// the files in them. Source: H53.
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
@@ -8,25 +8,26 @@ import { namesIn, openFile } from './open-file.js'
 import { shortageAdvice } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
-/** The errors from systems that don't support syncing a directory. A failing disk gives EIO. */
+/** Error codes from systems that don't support syncing a directory. A failing disk gives EIO instead. */
 const NO_SUCH_SYNC = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EBADF'] as const
 
-/** Writes only while the directory is still this process's. */
+/** Runs writes only while this process still owns the directory. */
 export interface DirectoryGuard {
   guard<T>(write: () => Promise<T>): Promise<T>
 }
 
-/** The absolute path of the option `directory`. Touches nothing. Throws RAFT_INVALID_OPTION. */
+/** Validates the `directory` option and returns its absolute path, without I/O. Throws RAFT_INVALID_OPTION. */
 export function directoryOption(directory: unknown): string {
   if (typeof directory === 'string' && directory !== '') return resolve(directory)
   const text = `directory is ${JSON.stringify(directory)}: give the path of a directory`
   throw new RaftError('RAFT_INVALID_OPTION', text)
 }
 
-/** Makes `directory` (absolute) with its parents where they are missing, mode 0700, durably. Rejects with RAFT_STORAGE. */
+/** Durably creates `directory` (absolute) and any missing parents, with mode 0700. Rejects with RAFT_STORAGE. */
 export async function ensureDirectory(directory: string): Promise<void> {
   try {
-    // One by one: where a file system refuses with ENOENT, as /proc does, Node's recursive mkdir never ends.
+    // Create them one by one. Node's recursive mkdir loops forever on a file system that fails with ENOENT, as /proc
+    // does.
     for (const missing of await missingPaths(directory)) {
       await mkdir(missing, { mode: OWNER_ONLY }).catch(unlessItExists)
       await syncDirectory(dirname(missing))
@@ -36,7 +37,7 @@ export async function ensureDirectory(directory: string): Promise<void> {
   }
 }
 
-/** The missing directories of a path, outermost first. */
+/** Returns the missing directories of a path, outermost first. */
 async function missingPaths(directory: string): Promise<readonly string[]> {
   const paths: string[] = []
   for (let at = directory; !(await exists(at)) && at !== dirname(at); at = dirname(at)) paths.unshift(at)
@@ -53,13 +54,14 @@ async function exists(path: string): Promise<boolean> {
   }
 }
 
-/** Another process may have made it a moment ago. */
+/** Ignores EEXIST, because another process may have just created the directory. */
 function unlessItExists(error: unknown): void {
   if (!hasCode(error, 'EEXIST')) throw error
 }
 
 /**
- * Size of all files in the directory, bytes. Ignores a file that disappears meanwhile. Rejects with the system's error.
+ * Returns the total size of the files in a directory, in bytes. Ignores files that disappear in the meantime. Rejects
+ * with the system's error.
  */
 export async function sizeOfFiles(directory: string): Promise<number> {
   const names = await namesIn(directory)
@@ -75,8 +77,8 @@ export async function sizeOfFiles(directory: string): Promise<number> {
 }
 
 /**
- * Makes the names in a directory durable. Returns whether the file system can do that; SMB, 9p and Docker Desktop
- * shares may not. Rejects with the system's error if a supported sync fails.
+ * Fsyncs a directory, and returns whether the file system supports that; SMB, 9p and Docker Desktop shares may not.
+ * Rejects with the system's error if a supported sync fails.
  */
 export async function syncDirectory(directory: string): Promise<boolean> {
   // Windows can't open a directory, and its renames are durable in the order of its journal.
@@ -91,7 +93,7 @@ export async function syncDirectory(directory: string): Promise<boolean> {
   }
 }
 
-/** The RAFT_STORAGE error for a failure of the file system. Never retried (H78). */
+/** Wraps a file system error in RAFT_STORAGE. Such failures are never retried (H78). */
 export function fileFailure(what: string, error: unknown): RaftError {
   if (isRaftError(error)) return error
   const reason = textOf(error)

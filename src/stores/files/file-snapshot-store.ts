@@ -1,6 +1,7 @@
-// Snapshots as files in one directory. Takes no lock, because the accompanying log store has one. Knows which files are
-// committed and which is the latest; snapshot-sink.ts writes them and snapshot-file.ts reads them. A damaged file is
-// reported and left alone. No older snapshot replaces it, because the log may begin after that one (H60).
+// Stores snapshots as files in one directory. Takes no lock, because the accompanying log store has one. Tracks which
+// files are committed and which is the latest; snapshot-sink.ts writes them and snapshot-file.ts reads them. A corrupt
+// file is reported and left in place. There is no fallback to an older snapshot, because the log may start after it
+// (H60).
 import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -26,13 +27,13 @@ export interface FileSnapshotStoreOptions {
   readonly directory: string
 }
 
-/** For a standalone store: nobody else may have the directory. */
+/** No-op guard for a standalone store, whose directory no other process may use. */
 const UNGUARDED: DirectoryGuard = { guard: (write) => write() }
 
 const LOCAL = /^local-[0-9a-f-]+\.tmp$/
 const RECEIVED = /^received-[0-9a-f]+\.partial$/
 
-/** From the first use to `close`. */
+/** State of the store from its first use until `close`. */
 interface Period {
   closed: boolean
   readonly files: Map<string, SnapshotFile>
@@ -41,8 +42,8 @@ interface Period {
 }
 
 /**
- * Snapshots that survive a power cut once `commit` has resolved. Keeps the latest. Older ones are removed when their
- * last reader ends.
+ * Stores snapshots as files, which survive a power cut once `commit` has resolved. Keeps the latest snapshot, and
+ * removes older ones when their last reader finishes.
  */
 export class FileSnapshotStore implements SnapshotStore {
   readonly #directory: string
@@ -50,7 +51,7 @@ export class FileSnapshotStore implements SnapshotStore {
   #period: Promise<Period> | null = null
 
   /**
-   * Touches nothing. Throws RAFT_INVALID_OPTION without a directory.
+   * Does no I/O. Throws RAFT_INVALID_OPTION without a directory.
    * @param guard - the lock of the accompanying log, if there is one
    */
   constructor(options: FileSnapshotStoreOptions, guard: DirectoryGuard = UNGUARDED) {
@@ -59,8 +60,9 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Rejects with RAFT_INVARIANT while a sink of that kind is open or when `meta` or `source` is invalid, RAFT_STORAGE
-   * when the disk fails. Removes the partial of any other source: at most one is kept.
+   * Creates a sink, and removes any partial snapshot from a different source, so that at most one is kept. Rejects with
+   * RAFT_INVARIANT if a sink of that kind is open or `meta` or `source` is invalid, and with RAFT_STORAGE if the disk
+   * fails.
    */
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {
     checkMeta(meta)
@@ -68,7 +70,7 @@ export class FileSnapshotStore implements SnapshotStore {
     const period = await this.#begin()
     const kind = source === undefined ? 'local' : 'received'
     if (period.sinks.has(kind)) throw openSink(kind)
-    // The place is taken before the first await, so that two calls can't both find it free.
+    // Reserve the slot before the next await, so that two calls can't both find it free.
     period.sinks.set(kind, null)
     let position: SnapshotPosition = { index: meta.lastIncludedIndex, sequence: 0 }
     const name = source === undefined ? `local-${randomUUID()}.tmp` : `received-${hex(source.digest)}.partial`
@@ -95,7 +97,10 @@ export class FileSnapshotStore implements SnapshotStore {
     }
   }
 
-  /** Rejects with RAFT_CORRUPTION or RAFT_VERSION when the newest file can't be trusted; no older one takes its place. */
+  /**
+   * Resolves to the latest snapshot. Rejects with RAFT_CORRUPTION or RAFT_VERSION if its file is unusable, and never
+   * falls back to an older one.
+   */
   async latest(): Promise<StoredSnapshot | null> {
     const period = await this.#begin()
     const newest = newestOf(period)
@@ -103,8 +108,8 @@ export class FileSnapshotStore implements SnapshotStore {
   }
 
   /**
-   * Ends open sinks and reads. Keeps a received partial until there is a snapshot at least as new. The store may be
-   * used again afterwards, as after a restart.
+   * Ends open sinks and reads. A partially received snapshot is kept until there is one at least as new. The store can
+   * be used again afterwards, as after a restart.
    */
   async close(): Promise<void> {
     const begun = this.#period
@@ -129,7 +134,7 @@ export class FileSnapshotStore implements SnapshotStore {
   async #load(): Promise<Period> {
     await ensureDirectory(this.#directory)
     const period: Period = { closed: false, files: new Map(), sinks: new Map(), sequence: 1 }
-    // A crash left them unfinished, and nothing can complete them.
+    // Remove local snapshots that a crash left unfinished. They can't be resumed.
     const names = await this.#removeAll((name) => LOCAL.test(name))
     for (const name of names) {
       const position = parseSnapshotFileName(name)
@@ -141,7 +146,10 @@ export class FileSnapshotStore implements SnapshotStore {
     return period
   }
 
-  /** Removes partials that no transfer will continue: if no other one came, they would take up space forever. */
+  /**
+   * Removes partial snapshots that no transfer will resume. Otherwise they would take up space until the next transfer,
+   * possibly forever.
+   */
   async #removeSpent(names: readonly string[], newestIndex: LogIndex): Promise<void> {
     const spent = new Set<string>()
     for (const name of names.filter((each) => RECEIVED.test(each))) {
@@ -184,9 +192,9 @@ export class FileSnapshotStore implements SnapshotStore {
 }
 
 /**
- * Whether no transfer will continue the partial at `path`: a leader never sends a snapshot that is no newer than the
- * node's own, and a partial with a torn header is begun again. A partial that a newer release wrote, or that can't be
- * read now, is left alone.
+ * Returns whether the partial snapshot at `path` can never be resumed: it is no newer than the node's own snapshot, so
+ * no leader will send it, or its header is torn. A partial that a newer release wrote, or that is currently unreadable,
+ * is kept.
  */
 async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<boolean> {
   const damage = (reason: string) => new RaftError('RAFT_CORRUPTION', `The partial '${path}' is torn: ${reason}`)
@@ -199,7 +207,7 @@ async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<bool
   }
 }
 
-/** The snapshot with the highest index; of several at that index, the one committed last. */
+/** Returns the snapshot with the highest index. Ties go to the one committed last. */
 function newestOf(period: Period): SnapshotFile | null {
   let newest: SnapshotFile | null = null
   for (const file of period.files.values()) {

@@ -1,4 +1,4 @@
-// helios-raft/files: snapshots as files, and which kind of log is stored with them.
+// helios-raft/files: the file snapshot store, and detection of the kind of log in a storage directory.
 export { FileSnapshotStore } from './file-snapshot-store.js'
 export type { FileSnapshotStoreOptions } from './file-snapshot-store.js'
 export type { DirectoryGuard } from './directory.js'

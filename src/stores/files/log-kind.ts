@@ -1,6 +1,6 @@
-// Tells which kind of log a storage directory holds. levelStorage and walStorage have separate folders for it, next to
-// the same snapshots. So either would begin an empty log next to the other's, and the node would forget its votes (H1,
-// H88). Owns the names of those folders; the stores judge what is in them.
+// Detects which kind of log a storage directory holds. levelStorage and walStorage use separate log folders next to the
+// same snapshots, so either could start an empty log beside the other's, and the node would lose its votes (H1, H88).
+// This file defines the folder names; the stores validate their content.
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
@@ -11,7 +11,7 @@ import { hasCode } from '../../values.js'
 export type LogKind = 'level' | 'wal'
 
 interface Kind {
-  /** In the directory of the storage. */
+  /** Name of the log's folder within the storage directory. */
   readonly folder: string
   /** Matches a file that exists as soon as anything may have been written. */
   readonly content: RegExp
@@ -22,14 +22,14 @@ const KINDS: Readonly<Record<LogKind, Kind>> = {
   wal: { folder: 'wal', content: /^(reached|\d+\.wal)$/ },
 }
 
-/** Where a storage in `directory` keeps its log. */
+/** Returns the path of the log folder for a storage in `directory`. */
 export function logFolder(directory: string, kind: LogKind): string {
   return join(directory, KINDS[kind].folder)
 }
 
 /**
- * Which kind of log a directory holds. Only the storage that wrote it, `levelStorage` or `walStorage`, can use it. Null
- * if neither was ever started there. Changes nothing.
+ * Resolves to the kind of log that a directory holds, or null if no storage was ever started there. Only the storage
+ * that wrote the log, `levelStorage` or `walStorage`, can use it. Read-only.
  * @throws RaftError RAFT_IDENTITY when the directory holds both, RAFT_STORAGE when it can't be read
  */
 export async function logKindIn(directory: string): Promise<LogKind | null> {
@@ -42,7 +42,8 @@ export async function logKindIn(directory: string): Promise<LogKind | null> {
 }
 
 /**
- * Called before a store of kind `own` makes anything. Rejects with RAFT_IDENTITY when there is a log of the other kind.
+ * Rejects with RAFT_IDENTITY if the directory holds a log of the other kind. Call it before a store of kind `own`
+ * creates any files.
  */
 export async function refuseOtherLog(directory: string, own: LogKind): Promise<void> {
   const other = own === 'wal' ? 'level' : 'wal'
@@ -60,13 +61,16 @@ async function holds(directory: string, kind: LogKind): Promise<boolean> {
   try {
     return (await readdir(folder)).some((name) => KINDS[kind].content.test(name))
   } catch (error) {
-    // Other errors don't answer the question: an unreadable log must not pass for a missing one (H88).
+    // Only ENOENT means that there is no log. An unreadable log must not be mistaken for a missing one (H88).
     if (hasCode(error, 'ENOENT')) return false
     throw fileFailure(`'${folder}' can't be read`, error)
   }
 }
 
-/** One of the two logs has votes that the other never heard of, and nothing here tells which. */
+/**
+ * Builds the error for a directory with both kinds of log. One of them has votes that the other lacks, and it is
+ * unknown which.
+ */
 function refusal(directory: string, one: LogKind, other: LogKind): RaftError {
   const text = `'${directory}' holds two logs, one of ${one}Storage and one of ${other}Storage`
   const advice =

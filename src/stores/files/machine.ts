@@ -1,5 +1,5 @@
-// What a process learns from its own machine: the time, which processes run, and by a note in memory what an owner on
-// this machine last wrote into a directory. All of it serves directory-lock.ts, which decides.
+// Machine-local facilities for directory-lock.ts: clocks, process liveness, and a marker file in shared memory that
+// records what a local owner last wrote to its heartbeat file.
 import { constants } from 'node:fs'
 import { type FileHandle, open, stat, statfs, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,19 +9,25 @@ import { TMPFS } from './file-system.js'
 
 const SHARED_MEMORY = '/dev/shm'
 const MOST_BYTES = 4096
-/** Everybody may put something under the name of a note: a link, or a pipe, whose `open` would wait forever. */
+/**
+ * Flags for reading a marker file. Any user could put a symlink under its name, or a FIFO, whose `open` would block
+ * forever.
+ */
 const READ = constants.O_RDONLY | (constants.O_NOFOLLOW ?? 0) | (constants.O_NONBLOCK ?? 0)
 
 /** Clocks, timers and processes. */
 export interface Machine {
-  /** Monotonic, ms. It may stop while the machine sleeps. */
+  /** Returns monotonic time in ms. It may stop while the machine sleeps. */
   now(): number
-  /** Ms since 1970. Setting the clock costs an owner one check of the directory. */
+  /** Returns ms since 1970. A clock adjustment costs the owner one extra check of the directory. */
   wallTime(): number
   sleep(ms: number): Promise<void>
   /** Calls `tick` repeatedly until the returned function is called. */
   every(ms: number, tick: () => void): () => void
-  /** False for this process: one that had its id before has ended. */
+  /**
+   * Returns whether another process has this id. False for this process's own id, because any earlier holder of it has
+   * exited.
+   */
   isRunning(pid: number): boolean
 }
 
@@ -46,13 +52,13 @@ export const THIS_MACHINE: Machine = {
 }
 
 /**
- * Spares a start after a kill the wait for silence. A note that says the same as the directory proves that the owner
- * ran here and that nobody wrote since, so a socket that refuses means that it has ended. Neither a name nor a boot id
- * would do: a cloned machine has both, and this note too, but the note stops changing while the owner on the first
- * machine continues.
+ * A machine-local marker file that lets a restart after a kill skip the silence timeout. If the marker matches the
+ * heartbeat file, the owner ran on this machine and nothing has written since, so a refused socket proves that it has
+ * exited. A host name or boot id would not work, because a cloned machine has the same ones. A clone has the marker
+ * too, but its copy stops changing while the original owner keeps running.
  */
 export class MachineNote {
-  /** Null where this machine has no place of its own. */
+  /** Path of the marker file; null if there is no machine-local directory for it. */
   readonly #path: string | null
   #handle: FileHandle | null = null
 
@@ -60,7 +66,7 @@ export class MachineNote {
     this.#path = path
   }
 
-  /** The note about a directory that exists. */
+  /** Returns the marker for an existing directory. */
   static async about(directory: string): Promise<MachineNote> {
     try {
       const { dev, ino } = await stat(directory, { bigint: true })
@@ -71,15 +77,15 @@ export class MachineNote {
     }
   }
 
-  /** Whether an owner on this machine was the last to write `text`, a line, into the directory. */
+  /** Returns whether the heartbeat line `text` was last written by an owner on this machine. */
   async holds(text: string): Promise<boolean> {
-    // A file that its owner has just made may be empty.
+    // A newly created heartbeat file may still be empty.
     return text.endsWith('\n') && (await this.#read()).includes(text)
   }
 
   /**
-   * Replaces the lines in place: older ones that stay after them do no harm. Without a note the next start takes a few
-   * seconds, so failures are ignored.
+   * Overwrites the marker in place; leftover older lines at the end are harmless. Failures are ignored, because a
+   * missing marker only delays the next start by a few seconds.
    */
   async write(text: string): Promise<void> {
     if (this.#path === null) return
@@ -90,11 +96,11 @@ export class MachineNote {
       }
       await this.#handle.write(text, 0)
     } catch {
-      // The old text doesn't match the directory any more, and proves nothing.
+      // The old marker no longer matches the heartbeat file, so it proves nothing.
     }
   }
 
-  /** Idempotent. */
+  /** Removes the marker file. Idempotent. */
   async remove(): Promise<void> {
     const handle = this.#handle
     this.#handle = null
@@ -103,7 +109,7 @@ export class MachineNote {
     await unlink(this.#path).catch(() => undefined)
   }
 
-  /** Nothing if there is no note, or none to trust. */
+  /** Reads the marker. Returns an empty string if it is missing or untrusted. */
   async #read(): Promise<string> {
     if (this.#path === null) return ''
     try {
@@ -121,7 +127,7 @@ export class MachineNote {
   }
 }
 
-/** A place that no other machine writes to. Rejects if there is none. */
+/** Returns a directory that no other machine writes to. Rejects if there is none. */
 async function ownPlace(): Promise<string> {
   if (process.platform !== 'linux') return tmpdir()
   const { type } = await statfs(SHARED_MEMORY)

@@ -1,5 +1,5 @@
-// Opens the files of the stores and lists their directories: as usual while the process has descriptors, then from the
-// reserve, and when that is empty too, as soon as one is free. Rejects with the system's error.
+// Opens files and lists directories for the stores, tolerating descriptor exhaustion. Falls back to the descriptor
+// reserve and, if that is empty too, retries until a descriptor is free. Rejects with the system's error.
 import { close, closeSync, fdatasync, fstat, fsync, ftruncate, open, openSync, read, readdirSync, write } from 'node:fs'
 import { open as openHandle, readdir } from 'node:fs/promises'
 import { promisify } from 'node:util'
@@ -19,14 +19,14 @@ export interface OpenFile {
   truncate(sizeBytes: number): Promise<void>
   sync(): Promise<void>
   datasync(): Promise<void>
-  /** After the calls that are under way. Idempotent. */
+  /** Closes the file after the calls in progress have settled. Idempotent. */
   close(): Promise<void>
 }
 
-/** For calls without the promises of a FileHandle. */
+/** A raw file descriptor, for callback-based calls that avoid the promise overhead of a FileHandle. */
 export interface Descriptor {
   readonly fd: number
-  /** Once, when no call is under way. */
+  /** Closes the descriptor. Call it once, with no call in progress. */
   close(): Promise<void>
 }
 
@@ -83,7 +83,9 @@ function lent(fd: number): Descriptor {
   }
 }
 
-/** A FileHandle can't be opened or closed within one turn, so this substitutes for it. */
+/**
+ * A FileHandle substitute for a descriptor from the reserve. A real FileHandle can't be opened or closed synchronously.
+ */
 class LentFile implements OpenFile {
   readonly #descriptor: Descriptor
   readonly #calls = new Set<Promise<unknown>>()
@@ -122,7 +124,10 @@ class LentFile implements OpenFile {
     return this.#closed
   }
 
-  /** After `close` the number may be that of a client's socket, or of the null device. */
+  /**
+   * Runs a call unless the file is closed. After `close`, the descriptor number may refer to a client's socket or the
+   * null device.
+   */
   async #call<T>(work: (fd: number) => Promise<T>): Promise<T> {
     if (this.#closed !== null) throw Object.assign(new Error('file closed'), { code: 'EBADF' })
     const call = work(this.#descriptor.fd)

@@ -1,6 +1,6 @@
-// The files by which processes claim a directory: their names, and how a sign of life is read and rewritten. Opens the
-// file again for each step: that is when NFS and SMB ask the server for what other machines have written. An owner that
-// can't renew its sign must not write, so renewing also works on a full disk and in a process without a free descriptor.
+// The files with which processes claim a directory: their names, and how a heartbeat file is read and rewritten. Each
+// operation reopens the file, because NFS and SMB fetch other machines' changes only on open. An owner that can't renew
+// its heartbeat must not write, so renewal also works on a full disk and without a free descriptor.
 import { closeSync, fstatSync, futimesSync, openSync, readdirSync, readSync, writeSync } from 'node:fs'
 import { open, readdir, unlink } from 'node:fs/promises'
 import { devNull } from 'node:os'
@@ -10,29 +10,35 @@ import { hasCode } from '../../values.js'
 import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 
-/** The name of a sign of life is this, and then the id of its claim. */
+/** Name prefix of a heartbeat file, followed by the claim's id. */
 export const SIGN = 'owner-'
-/** The same for a socket. */
+/** Name prefix of a lock socket, followed by the claim's id. */
 export const SOCKET = 'lock-'
-/** In the sign of a process that wants the directory. */
+/** State field in the heartbeat file of a process that is acquiring the directory. */
 export const STARTS = '"state":"starts"'
-/** In the owner's sign. The same length as the other one, since each text replaces the one before in place. */
+/**
+ * State field in the owner's heartbeat file. It has the same length as `STARTS`, because the file is overwritten in
+ * place.
+ */
 export const SERVES = '"state":"serves"'
 
-/** Anyone who may use the directory must be able to read who owns it. */
+/** Mode of a heartbeat file. Any user of the directory must be able to read who owns it. */
 const ALL_READ = 0o644
 /**
- * The upper bits of a time in seconds that encodes a text: from 1987 on and from 1991 on. No clock shows such a time,
- * not even that of a machine that has lost the time: those begin in 1970, 1980, 2000 or 2010.
+ * Upper bits of an mtime, in seconds, that encodes a heartbeat: dates from 1987 and from 1991 onwards. No real clock
+ * shows these, not even after a reset, which starts at 1970, 1980, 2000 or 2010.
  */
 const TIMES = { [STARTS]: 0x4, [SERVES]: 0x5 } as const
 const STATE_SHIFT = 27
-/** More than any text has. */
+/** Upper bound for the size of a heartbeat file. */
 const MOST_BYTES = 1024
-/** Some file systems keep even seconds only. */
+/**
+ * Mask for the checksum bits of such an mtime. The lowest bit is unused, because some file systems store only even
+ * seconds.
+ */
 const EVEN_BITS = 0x07fffffe
 
-/** The part of a FileHandle that a sign needs. */
+/** The part of a FileHandle that is needed for a heartbeat file. */
 interface SignFile {
   stat(): Promise<{ readonly mtimeMs: number }>
   read(buffer: Buffer, offset: number, length: number, position: number): Promise<{ readonly bytesRead: number }>
@@ -41,17 +47,20 @@ interface SignFile {
   close(): Promise<void>
 }
 
-/** The ids of all signs, or of all sockets. */
+/** Returns the claim ids of all heartbeat files, or of all sockets, among `names`. */
 export function idsAmong(names: readonly string[], kind: typeof SIGN | typeof SOCKET): readonly string[] {
   return names.filter((name) => name.startsWith(kind)).map((name) => name.slice(kind.length))
 }
 
-/** Another machine sees each step as soon as it has resolved. */
+/** Operations on heartbeat files. Each is visible to other machines as soon as it resolves. */
 export class OwnerFiles {
   readonly #directory: string
-  /** A descriptor of its own, which no snapshot can use up. Without it, a server with as many clients as files would stop. */
+  /**
+   * A private spare descriptor that snapshots can't use up. Without it, a server that hits its file limit with clients
+   * would stop.
+   */
   #spare: number | null = null
-  /** What the own sign seems to hold, if a text didn't fit. */
+  /** Set if the last heartbeat `text` didn't fit on the disk. `seems` is what the file reads as instead. */
   #untold: { readonly seems: string; readonly text: string } | null = null
 
   constructor(directory: string) {
@@ -71,12 +80,15 @@ export class OwnerFiles {
     this.#keepSpare()
   }
 
-  /** Null when there is no such file. */
+  /** Reads a heartbeat file. Resolves to null if it doesn't exist. */
   async read(name: string): Promise<string | null> {
     return await this.#with(name, 'r', contentOf)
   }
 
-  /** Reads a file, and overwrites it if `isOwn` says so. Returns false if it doesn't, or if there is none. */
+  /**
+   * Overwrites a heartbeat file if `isOwn` accepts its current content. Returns false if it doesn't, or if the file is
+   * missing.
+   */
   async renew(name: string, text: string, isOwn: (found: string) => boolean): Promise<boolean> {
     const isRenewed = await this.#with(name, 'r+', async (file) => {
       const found = await contentOf(file)
@@ -87,18 +99,21 @@ export class OwnerFiles {
     return isRenewed ?? false
   }
 
-  /** Also resolves when there is no such file. */
+  /** Removes a file. A missing file is not an error. */
   async remove(name: string): Promise<void> {
     await unlink(join(this.#directory, name)).catch(nullIfMissing)
   }
 
-  /** Gives back the spare descriptor. Idempotent. */
+  /** Closes the spare descriptor. Idempotent. */
   close(): void {
     if (this.#spare !== null) closeSync(this.#spare)
     this.#spare = null
   }
 
-  /** On a full disk a new file can't hold a text. Then the time of its last change tells the state, and changes as the text would. */
+  /**
+   * Writes the heartbeat text. On a full disk, encodes the state and a checksum of the text in the file's mtime
+   * instead.
+   */
   async #tell(file: SignFile, text: string): Promise<void> {
     try {
       await file.write(text, 0)
@@ -126,7 +141,10 @@ export class OwnerFiles {
     }
   }
 
-  /** `workAtOnce` runs in the same turn in which the spare descriptor is given up, before a client can get it. */
+  /**
+   * Runs `work`, and falls back to `workAtOnce` if descriptors are exhausted. The fallback runs synchronously after the
+   * spare is closed, before a client can take it.
+   */
   #orWithSpare<T>(work: () => Promise<T>, workAtOnce: () => T): Promise<T> {
     return retryOnExhaustion(async () => {
       try {
@@ -147,12 +165,13 @@ export class OwnerFiles {
     try {
       this.#spare ??= openSync(devNull, 'r')
     } catch {
-      // There is none now, or the process may not open that file, as under Node's permission model: it does without.
+      // Continue without a spare: no descriptor is free, or the null device is not allowed, as under Node's permission
+      // model.
     }
   }
 }
 
-/** Calls `onClosed` in the turn in which the descriptor becomes free. */
+/** Wraps a descriptor with synchronous calls. `onClosed` runs in the same event loop turn that frees the descriptor. */
 function fileAt(descriptor: number, onClosed: () => void): SignFile {
   return {
     stat: async () => fstatSync(descriptor),
@@ -168,7 +187,7 @@ function fileAt(descriptor: number, onClosed: () => void): SignFile {
 
 async function contentOf(file: SignFile): Promise<string> {
   const buffer = Buffer.alloc(MOST_BYTES)
-  // By position: the file may have been read before.
+  // Read from an explicit position, because the file may have been read before.
   const [{ mtimeMs }, { bytesRead }] = await Promise.all([file.stat(), file.read(buffer, 0, MOST_BYTES, 0)])
   const seconds = Math.floor(mtimeMs / 1_000)
   const state = ([STARTS, SERVES] as const).find((each) => TIMES[each] === seconds >> STATE_SHIFT)
@@ -176,7 +195,9 @@ async function contentOf(file: SignFile): Promise<string> {
   return state === undefined ? text : `${text}{${state},"beat":${seconds}}\n`
 }
 
-/** ESTALE: another machine removed it, and this one had not heard of it. */
+/**
+ * Maps a missing file to null. ESTALE means that another machine removed the file and this machine's cache is stale.
+ */
 function nullIfMissing(error: unknown): null {
   if (hasCode(error, 'ENOENT', 'ESTALE')) return null
   throw error

@@ -1,7 +1,7 @@
-// A socket in a directory, by which the processes of one machine find its owner at once. The kernel closes it with the
-// process, however it dies. Releases up to 0.1 support nothing else, so it is kept alongside the sign of life. Some
-// file systems don't support sockets: Docker Desktop shares, Windows drives under WSL2, SMB. There only the sign is
-// used.
+// A Unix socket in the directory, through which processes on the same machine detect its owner immediately. The kernel
+// closes it however the process exits. Releases up to 0.1 use only this socket, so it is kept alongside the heartbeat
+// file. On file systems without sockets (Docker Desktop shares, Windows drives under WSL2, SMB), only the heartbeat
+// file is used.
 import { createHash, randomUUID } from 'node:crypto'
 import { type FileHandle, open, symlink, unlink } from 'node:fs/promises'
 import { connect, createServer, type Server } from 'node:net'
@@ -14,7 +14,10 @@ import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 /** Maximum length of a socket path, bytes. Including the final zero, macOS and BSD allow 104, Linux 108. */
 const MAX_PATH_BYTES = 103
 
-/** `refused`: nobody listens on this machine. `unknown`: it belongs to another user, or there is none. */
+/**
+ * Result of probing a socket. `refused`: no process on this machine listens. `unknown`: the socket is missing or
+ * belongs to another user.
+ */
 type Answer = 'lives' | 'refused' | 'unknown'
 
 export class OwnerSocket {
@@ -30,8 +33,8 @@ export class OwnerSocket {
   }
 
   /**
-   * Returns whether the socket is a file of that name now; some directories can't hold one. On Windows there is a pipe
-   * instead, one for each directory: rejects with EADDRINUSE while another process has it.
+   * Starts listening, and returns whether a socket file with that name now exists; some directories don't support one.
+   * Windows uses one named pipe per directory instead, and this rejects with EADDRINUSE while another process holds it.
    */
   async listen(name: string): Promise<boolean> {
     if (process.platform === 'win32') {
@@ -44,21 +47,22 @@ export class OwnerSocket {
       this.#server = await retryOnExhaustion(() => listen(`${this.#root}/${name}`))
       return true
     } catch (error) {
-      // The directory takes other files, so it is sockets that it doesn't support. Each system has a different code for
-      // that. Its address is no path any more when somebody looks for what is short.
+      // The directory accepts other files, so any other error means that it doesn't support sockets; the code varies by
+      // system. For exhaustion, attach the real path, because the socket's short address is no longer valid when the
+      // cause is diagnosed.
       if (isExhaustion(error)) throw Object.assign(error as Error, { path: join(this.#directory, name) })
       return false
     }
   }
 
-  /** Whether a process listens at that name. Rejects when this process has no descriptor to ask with. */
+  /** Checks whether a process is listening on the named socket. Rejects if no file descriptor is available. */
   async ask(name: string): Promise<Answer> {
-    // The holder of the pipe knows that nobody else had it.
+    // This process holds the named pipe, so no other local process can own the directory.
     if (process.platform === 'win32') return 'refused'
     return await retryOnExhaustion(() => answerOf(`${this.#root}/${name}`))
   }
 
-  /** Idempotent. */
+  /** Stops listening. Idempotent. */
   async close(): Promise<void> {
     const server = this.#server
     this.#server = null
@@ -69,7 +73,7 @@ export class OwnerSocket {
     this.#link = null
   }
 
-  /** A path to the directory that is short enough for a socket in it. */
+  /** Returns a path to the directory that is short enough for a socket address. */
   async #shortPath(name: string): Promise<string> {
     if (process.platform === 'linux') {
       this.#handle = await retryOnExhaustion(() => open(this.#directory, 'r'))
@@ -87,11 +91,11 @@ function listen(path: string): Promise<Server> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy())
     server.once('error', reject)
-    // `exclusive`: otherwise a worker of node:cluster has its primary listen, where the path leads elsewhere.
-    // `writableAll`: the next process, of any user, must be able to connect, to find out that a socket is abandoned.
+    // `exclusive`: otherwise a node:cluster worker would have its primary listen, where the path resolves differently.
+    // `writableAll`: the next process, of any user, must be able to connect to detect an abandoned socket.
     server.listen({ path, exclusive: true, writableAll: true }, () => {
-      // A connection that arrives while the process has no descriptor left is lost. The caller has still learned that
-      // the lock is held.
+      // Ignore later errors. A connection that arrives while no descriptor is free is dropped, but the connecting
+      // process has still learned that the lock is held.
       server.off('error', reject)
       server.on('error', () => undefined)
       // The lock must not keep the process alive.
@@ -102,8 +106,8 @@ function listen(path: string): Promise<Server> {
 }
 
 /**
- * The kernel accepts for a process that is busy or suspended, and answers with another error when too many wait for it.
- * So only a refused connection means that nobody listens.
+ * Probes a socket. The kernel accepts connections for a busy or suspended process, and returns a different error when
+ * the backlog is full. Only a refused connection therefore means that no process is listening.
  */
 function answerOf(path: string): Promise<Answer> {
   return new Promise((resolve, reject) => {

@@ -1,10 +1,12 @@
-// Keeps a reader of a file busy while its consumer waits for something else, such as the answer of a peer.
+// Prefetches from a file reader while its consumer waits for something else, such as a peer's response.
 
-/** The same items, of which up to `count` are produced before they are asked for. An error surfaces in its place among them. */
+/**
+ * Yields the items of `source`, prefetching up to `count` of them. An error is thrown at its position in the sequence.
+ */
 export async function* readAhead<T>(source: AsyncGenerator<T, void>, count: number): AsyncGenerator<T, void> {
   const ask = (): Promise<IteratorResult<T, void>> => {
     const next = source.next()
-    // The consumer may leave before it gets this far.
+    // Avoid an unhandled rejection if the consumer stops before this item.
     next.catch(() => undefined)
     return next
   }
@@ -15,7 +17,7 @@ export async function* readAhead<T>(source: AsyncGenerator<T, void>, count: numb
       yield item.value
     }
   } finally {
-    // A generator takes its calls in order, so no read is under way after this.
+    // A generator processes calls in order, so no read is in progress after this.
     await source.return()
   }
 }

@@ -1,6 +1,6 @@
-// Small records of a store: a version byte, fields in a fixed order, and a CRC-32 over a key and the content, so that a
-// record under another key counts as damaged (H82). Also the two records that every store has, hard state and identity.
-// Doesn't know where records are. Sources: H88, H89, H104.
+// Format of a store's small records: a version byte, fields in a fixed order, and a CRC-32 over the key and the
+// content, so that a record under the wrong key counts as corrupt (H82). Also encodes the two records that every store
+// has, hard state and identity. The store decides where records go. Sources: H88, H89, H104.
 import { crc32 } from '../../codec/crc32.js'
 import type { HardState } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -9,12 +9,12 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 const RECORD_VERSION = 1
 const CRC_BYTES = 4
 const HALF = 0x1_0000_0000
-/** Longest string in a record, bytes of UTF-8. */
+/** Maximum length of a string in a record, in bytes of UTF-8. */
 const MAX_TEXT_BYTES = 0xffff
 const ENCODER = new TextEncoder()
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/** Makes the error for a record that fails a check. The store knows where the record is. */
+/** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
 export type RecordDamage = (reason: string) => Error
 
 export function writeHardState(writer: RecordWriter, { currentTerm, votedFor }: HardState): RecordWriter {
@@ -25,7 +25,7 @@ export function readHardState(reader: RecordReader): HardState {
   return { currentTerm: reader.count(), votedFor: reader.optionalText() }
 }
 
-/** Also written when there is no identity yet, so that a lost record is noticed (H88). */
+/** Writes the identity. A record is written even for a null identity, so that a lost record can be detected (H88). */
 export function writeIdentity(writer: RecordWriter, identity: StoreIdentity | null): RecordWriter {
   writer.flag(identity !== null)
   if (identity === null) return writer
@@ -77,7 +77,7 @@ export class RecordWriter {
   text(value: string): this {
     const bytes = ENCODER.encode(value)
     if (bytes.byteLength > MAX_TEXT_BYTES) throw unstorable(`a text has ${bytes.byteLength} bytes`)
-    // A lone surrogate would come back as another string (H104).
+    // A lone surrogate would not survive the round trip (H104).
     if (DECODER.decode(bytes) !== value) throw unstorable('a text is not well-formed Unicode')
     this.#view(2, (view) => view.setUint16(0, bytes.byteLength))
     this.#parts.push(bytes)
@@ -95,7 +95,7 @@ export class RecordWriter {
     return this
   }
 
-  /** The finished record, which is only valid under `key`. */
+  /** Appends the CRC and returns the finished record, which is valid only under `key`. */
   seal(key: Uint8Array): Uint8Array {
     const body = Buffer.concat(this.#parts)
     this.#view(CRC_BYTES, (view) => view.setUint32(0, crc32(body, crc32(key))))
@@ -127,7 +127,7 @@ export class RecordReader {
     if (this.#body[0] !== RECORD_VERSION) throw damage(`its record version is ${this.#body[0]}, not ${RECORD_VERSION}`)
   }
 
-  /** Reads the body by `read` and checks that nothing is left. */
+  /** Reads the body with `read` and checks that no bytes remain. */
   finish<T>(read: (reader: this) => T): T {
     const value = read(this)
     const rest = this.#body.byteLength - this.#offset
@@ -142,7 +142,10 @@ export class RecordReader {
     return value
   }
 
-  /** How many items follow, each at least this many bytes long, so no memory is allocated for missing ones (H91). */
+  /**
+   * Reads an item count and checks that this many items of at least `itemBytes` fit, so that a corrupt count can't
+   * cause a large allocation (H91).
+   */
   items(itemBytes: number): number {
     const count = this.count()
     if (count * itemBytes > this.#body.byteLength - this.#offset) throw this.#damage(`it claims ${count} items`)
@@ -169,7 +172,7 @@ export class RecordReader {
     return this.flag() ? this.text() : null
   }
 
-  /** A view of the record. */
+  /** Reads a length-prefixed byte array, as a view into the record. */
   bytes(): Uint8Array {
     const length = this.#view.getUint32(this.#take(4))
     const at = this.#take(length)

@@ -1,5 +1,5 @@
-// One committed snapshot file: its name, its header, and reads that verify the content while they stream it. A file is
-// only removed when a newer one is committed and nobody reads it, never because it can't be read (H60).
+// One committed snapshot file: its name, its header, and reads that verify the content while streaming it. A file is
+// removed only when a newer one is committed and it has no readers, never because it is unreadable (H60).
 import { createHash } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,24 +15,24 @@ import { decodeHeader, FIXED_HEADER_BYTES, headerLength, type SnapshotHeader } f
 
 /** Bytes of each chunk that a read yields; the last one may be smaller. */
 export const READ_CHUNK_BYTES: number = 256 * 1024
-/** As much as a leader sends in one message by default. */
+/** Number of chunks to prefetch, equal to what a leader sends in one message by default. */
 const CHUNKS_AHEAD = 4
 const NAME = /^snapshot-(\d{16})-(\d{16})\.snap$/
 
-/** Orders the committed snapshots. */
+/** Sort key of a committed snapshot. */
 export interface SnapshotPosition {
   readonly index: LogIndex
-  /** Rises with each commit: of two at one index, the later one counts. */
+  /** Commit sequence number. Of two snapshots at the same index, the later one wins. */
   readonly sequence: number
 }
 
-/** Zero-padded, so that the names sort as the positions do. */
+/** Returns the file name for a snapshot, zero-padded so that names sort by position. */
 export function snapshotFileName({ index, sequence }: SnapshotPosition): string {
   const digits = (value: number) => String(value).padStart(16, '0')
   return `snapshot-${digits(index)}-${digits(sequence)}.snap`
 }
 
-/** Null for a name that is not one of ours. */
+/** Parses a snapshot file name. Returns null for any other name. */
 export function parseSnapshotFileName(name: string): SnapshotPosition | null {
   const match = NAME.exec(name)
   return match === null ? null : { index: Number(match[1]), sequence: Number(match[2]) }
@@ -61,7 +61,7 @@ export class SnapshotFile {
     return new FileSnapshot(header, (fromOffset) => this.#read(header, fromOffset))
   }
 
-  /** Removes the file now, or when its last reader has ended. Rejects with what the file system says. */
+  /** Removes the file now, or when its last reader finishes. Rejects with the file system's error. */
   async retire(): Promise<void> {
     this.#retired = true
     if (this.#readers === 0) await rm(this.#path, { force: true })
@@ -90,7 +90,7 @@ export class SnapshotFile {
   }
 
   async *#read(header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array> {
-    // As long as another read holds the file, it still exists.
+    // A retired file still exists for as long as another read is in progress.
     if (this.#retired && this.#readers === 0) {
       const text = `The snapshot of index ${this.position.index} was replaced by a newer one before this read began`
       throw new RaftError('RAFT_STALE', `${text}. Ask latest() again.`)
@@ -116,7 +116,10 @@ export class SnapshotFile {
     }
   }
 
-  /** The content from `fromOffset` on. All of it is hashed; the last chunk is only handed out when the digest is right. */
+  /**
+   * Yields the content from `fromOffset` onwards. Hashes the whole file, and yields the last chunk only if the digest
+   * matches.
+   */
   async *#verified(handle: OpenFile, header: SnapshotHeader, fromOffset: number): AsyncGenerator<Uint8Array, void> {
     const hash = createHash('sha256')
     let offset = 0
@@ -179,7 +182,7 @@ class FileSnapshot implements StoredSnapshot {
   }
 }
 
-/** `length` bytes from `position`, in their own memory; fewer only where the file ends. */
+/** Reads `length` bytes at `position` into a new buffer. Returns fewer only at the end of the file. */
 export async function readExactly(handle: OpenFile, position: number, length: number): Promise<Uint8Array> {
   const bytes = new Uint8Array(length)
   let filled = 0
@@ -191,7 +194,7 @@ export async function readExactly(handle: OpenFile, position: number, length: nu
   return bytes
 }
 
-/** The header of a file and its length, bytes. `damage` makes the error for a file that isn't a snapshot. */
+/** Reads a file's header and its length in bytes. `damage` builds the error for a file that isn't a valid snapshot. */
 export async function readHeader(
   handle: OpenFile,
   damage: (reason: string) => RaftError,

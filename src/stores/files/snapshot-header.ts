@@ -12,22 +12,25 @@ const HALF = 0x1_0000_0000
 const CRC_OFFSET = 12
 const SIZE_OFFSET = 16
 const DIGEST_OFFSET = 24
-/** magic 4, version 1, state 1, reserved 2, meta length 4, CRC-32 4, content size 8, SHA-256 32; the meta follows. */
+/**
+ * Size of the fixed header: magic (4 bytes), version (1), state (1), reserved (2), meta length (4), CRC-32 (4), content
+ * size (8), SHA-256 (32). The meta follows.
+ */
 export const FIXED_HEADER_BYTES: number = DIGEST_OFFSET + DIGEST_BYTES
-/** Largest meta, bytes of JSON: 64 members with 1 KiB of metadata each take a fifteenth of it. */
+/** Maximum size of the metadata, in bytes of JSON. 64 members with 1 KiB of metadata each use a fifteenth of it. */
 const MAX_META_BYTES: number = 1024 * 1024
 
-/** What the header of a snapshot file says. */
+/** The decoded header of a snapshot file. */
 export interface SnapshotHeader {
   readonly meta: SnapshotMeta
   readonly sizeBytes: number
   /** SHA-256 of the content. */
   readonly digest: Uint8Array
-  /** False as long as content may be missing. */
+  /** Whether all content has been written. */
   readonly complete: boolean
 }
 
-/** The bytes before the content. Throws RAFT_TOO_LARGE for a meta above MAX_META_BYTES. */
+/** Encodes the header that precedes the content. Throws RAFT_TOO_LARGE if the metadata exceeds MAX_META_BYTES. */
 export function encodeHeader(header: SnapshotHeader): Uint8Array<ArrayBuffer> {
   const meta = new TextEncoder().encode(canonicalMeta(header.meta))
   if (meta.byteLength > MAX_META_BYTES) {
@@ -49,7 +52,8 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array<ArrayBuffer> {
 }
 
 /**
- * Length of the whole header, bytes, from its fixed part. `damage` makes the error for a file that isn't a snapshot.
+ * Returns the length of the whole header in bytes, given its fixed part. `damage` builds the error for a file that
+ * isn't a valid snapshot.
  */
 export function headerLength(fixed: Uint8Array, damage: (reason: string) => RaftError): number {
   if (fixed.byteLength < FIXED_HEADER_BYTES) throw damage(`it ends within its header`)
@@ -70,7 +74,7 @@ export function headerLength(fixed: Uint8Array, damage: (reason: string) => Raft
   return FIXED_HEADER_BYTES + metaBytes
 }
 
-/** The header of `bytes`, which are exactly as long as `headerLength` says. */
+/** Decodes a header. `bytes` must have exactly the length that `headerLength` returns. */
 export function decodeHeader(bytes: Uint8Array, damage: (reason: string) => RaftError): SnapshotHeader {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (bytes.byteLength !== headerLength(bytes, damage)) throw damage('it ends within its header')

@@ -1,5 +1,5 @@
-// A snapshot file being written: temporary until commit has written the header, synced the file, renamed it and synced
-// the directory, in that order (H53). A failed write or sync ends it; nothing is retried (H78).
+// Writes a snapshot to a temporary file. Commit writes the header, syncs the file, renames it and syncs the directory,
+// in that order (H53). A failed write or sync aborts the snapshot and is never retried (H78).
 import { createHash, type Hash } from 'node:crypto'
 import { rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -23,21 +23,21 @@ import { hasCode } from '../../values.js'
 
 const OWNER_ONLY = 0o600
 
-/** Where a sink writes, and what its store does with the outcome. */
+/** A sink's destination, and the callbacks into its store. */
 interface SinkPlan {
   readonly directory: string
   /** Name of the temporary file. */
   readonly name: string
   readonly meta: SnapshotMeta
-  /** Only for a received snapshot: then an existing file of that name is continued if its header is the same. */
+  /** Set only for a received snapshot. An existing file with the same name and header is then resumed. */
   readonly source: SnapshotSource | undefined
-  /** The name to commit under. */
+  /** Returns the file name to commit under. */
   readonly finalName: () => string
-  /** Lets the snapshot appear only where nobody else has the directory. */
+  /** Ensures that the snapshot is committed only while this process owns the directory. */
   readonly guard: DirectoryGuard
   /** Called when the commit is durable. */
   readonly committed: () => Promise<StoredSnapshot>
-  /** Called once, however the sink ended. */
+  /** Called once when the sink ends, whatever the outcome. */
   readonly ended: () => void
 }
 
@@ -61,7 +61,7 @@ export class FileSink implements SnapshotSink {
     this.#writtenBytes = start.writtenBytes
   }
 
-  /** Opens or makes the temporary file. Rejects with RAFT_STORAGE, or RAFT_TOO_LARGE for the meta. */
+  /** Opens or creates the temporary file. Rejects with RAFT_STORAGE, or with RAFT_TOO_LARGE for oversized metadata. */
   static async open(plan: SinkPlan): Promise<FileSink> {
     const path = join(plan.directory, plan.name)
     const header = encodeHeader({
@@ -88,8 +88,8 @@ export class FileSink implements SnapshotSink {
   }
 
   /**
-   * The chunk must not change until this settles. Rejects with RAFT_CORRUPTION beyond the announced size, and with
-   * RAFT_STORAGE when the disk failed, perhaps at an earlier chunk.
+   * Appends a chunk, which must not be modified until this settles. Rejects with RAFT_CORRUPTION beyond the announced
+   * size, and with RAFT_STORAGE if a disk write failed, possibly for an earlier chunk.
    */
   async write(chunk: Uint8Array): Promise<void> {
     if (this.#ended) throw spentSink('write')
@@ -107,8 +107,8 @@ export class FileSink implements SnapshotSink {
   }
 
   /**
-   * Durable and visible when it resolves. Rejects with RAFT_CORRUPTION, and drops everything, when size or digest
-   * differ from what the source announced.
+   * Resolves once the snapshot is durable and visible. Rejects with RAFT_CORRUPTION, and discards the file, if the size
+   * or digest differs from what the source announced.
    */
   async commit(): Promise<StoredSnapshot> {
     if (this.#ended) throw spentSink('commit')
@@ -139,7 +139,7 @@ export class FileSink implements SnapshotSink {
     if (!this.#ended) await this.#drop()
   }
 
-  /** Called when the store closes: a received partial stays for the next start, a local one is removed. */
+  /** Called when the store closes. Keeps a partially received snapshot for the next start, and removes a local one. */
   async suspend(): Promise<void> {
     if (this.#ended) return
     if (this.#plan.source === undefined) return await this.#drop()
@@ -148,7 +148,7 @@ export class FileSink implements SnapshotSink {
     await this.#content.flush().finally(() => this.#handle.close())
   }
 
-  /** Best effort: the next use of the store removes what is left. */
+  /** Discards the temporary file, best effort. The next use of the store removes any leftovers. */
   async #drop(): Promise<void> {
     this.#ended = true
     this.#release()
@@ -156,7 +156,7 @@ export class FileSink implements SnapshotSink {
     await rm(this.#path, { force: true }).catch(() => undefined)
   }
 
-  /** Acts only once: later its place may belong to another sink. */
+  /** Frees the store's sink slot, only once, because another sink may hold it later. */
   #release(): void {
     if (this.#released) return
     this.#released = true
@@ -182,8 +182,8 @@ async function openOrMake(path: string, reuse: boolean): Promise<OpenFile> {
 }
 
 /**
- * Continues with what the file holds of the same snapshot, or else starts over. Damage in it is found by the digest
- * check at commit.
+ * Resumes the file if it holds part of the same snapshot, and otherwise starts over. The digest check at commit detects
+ * any corruption in the existing part.
  */
 async function begin(handle: OpenFile, header: Uint8Array, source: SnapshotSource | undefined): Promise<SinkStart> {
   const hash = createHash('sha256')

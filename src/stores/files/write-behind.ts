@@ -1,19 +1,18 @@
-// Writes a file from beginning to end in pieces. One piece is written while the next one fills, so the disk works while
-// the next chunk is made or crosses the network.
-// Each piece goes to the disk at once, because the writes of the log wait for everything that a later sync would bring
-// there. Finishing the file is up to the owner.
+// A double-buffered sequential file writer. One buffer is written while the other fills, so disk I/O overlaps with
+// producing or receiving the next chunk. Each buffer is synced immediately, because one large sync later would stall
+// the log's writes. The caller does the final sync and closes the file.
 import type { OpenFile } from './open-file.js'
 
-/** Bytes that are written and synced at once. The rest of the node waits for the disk meanwhile. */
+/** Size of each buffer, which is written and synced in one step. The node's other disk I/O waits in the meantime. */
 const PIECE_BYTES: number = 512 * 1024
 
 const NOTHING = new Uint8Array()
 
 export class WriteBehind {
   readonly #handle: OpenFile
-  /** Where the next piece goes. */
+  /** File offset of the next write. */
   #position: number
-  /** The piece that is filling, and the piece that is being written or was written last. Made when they are needed. */
+  /** The buffer being filled, and the buffer being written or written last. Allocated lazily. */
   #pieces: readonly [Uint8Array, Uint8Array] = [NOTHING, NOTHING]
   #filled = 0
   #writing: Promise<void> = Promise.resolve()
@@ -23,10 +22,7 @@ export class WriteBehind {
     this.#position = position
   }
 
-  /**
-   * Takes the next bytes. The caller may change them once this resolves. Rejects when an earlier piece couldn't be
-   * written.
-   */
+  /** Appends bytes, which the caller may reuse once this resolves. Rejects if an earlier write failed. */
   async append(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
       if (this.#pieces[0] === NOTHING) this.#pieces = [new Uint8Array(PIECE_BYTES), this.#pieces[1]]
@@ -38,13 +34,13 @@ export class WriteBehind {
     }
   }
 
-  /** Resolves when everything that was taken is written. The last piece isn't synced. */
+  /** Resolves once all appended bytes are written. The last buffer isn't synced. */
   async flush(): Promise<void> {
     await this.#begin((bytes) => this.#write(bytes))
     await this.#writing
   }
 
-  /** Hands over the piece that is filling, as soon as the one before it is written. */
+  /** Swaps the buffers and starts writing the filled one, once the previous write has finished. */
   async #begin(write = (bytes: Uint8Array) => this.#writeDurably(bytes)): Promise<void> {
     await this.#writing
     if (this.#filled === 0) return
@@ -68,7 +64,7 @@ export class WriteBehind {
   }
 }
 
-/** Writes all of `bytes`, even when a call takes only a part. */
+/** Writes all of `bytes`, continuing after short writes. */
 export async function writeExactly(handle: OpenFile, bytes: Uint8Array, position: number): Promise<void> {
   let written = 0
   while (written < bytes.byteLength) {

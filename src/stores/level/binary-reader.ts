@@ -1,8 +1,8 @@
-// The numbers and texts in LevelDB's own files, which are little-endian and of variable length.
+// Reads the little-endian and variable-length numbers and strings in LevelDB's files.
 
 const ENDS_EARLY = 'it ends too early'
 
-/** Reads from the front; throws a RangeError beyond the end and above 2^53 - 1. */
+/** A sequential reader. Throws a RangeError when reading past the end, or for a number above 2^53 - 1. */
 export class LevelReader {
   readonly #bytes: Uint8Array
   #at = 0
@@ -15,7 +15,7 @@ export class LevelReader {
     return this.#at >= this.#bytes.length
   }
 
-  /** Seven bits a byte, the lowest first. */
+  /** Reads a varint: seven bits per byte, least significant first. */
   varint(): number {
     let value = 0
     for (let scale = 1; ; scale *= 128) {
@@ -28,7 +28,7 @@ export class LevelReader {
     }
   }
 
-  /** 4 bytes. */
+  /** Reads a four-byte little-endian integer. */
   fixed32(): number {
     const bytes = this.bytes(4)
     return new DataView(bytes.buffer, bytes.byteOffset, 4).getUint32(0, true)
@@ -42,7 +42,7 @@ export class LevelReader {
     return part
   }
 
-  /** With its length in front. */
+  /** Reads a byte string with a varint length prefix. */
   text(): Uint8Array {
     return this.bytes(this.varint())
   }

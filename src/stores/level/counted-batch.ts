@@ -1,20 +1,20 @@
-// Numbers the durable writes of a LevelDB in its own journal, from 1 at each opening. A compaction removes entries
-// without waiting for the disk. So a power cut may leave a hole of such removals, with durable writes after it and in
-// the next journal. Only a missing number means that an acknowledged write was lost (H123).
+// Gives each durable LevelDB write a sequence number in the journal, starting at 1 after each open. Compaction deletes
+// entries without syncing, so a power cut may leave a hole where those deletions were, followed by durable writes in
+// the same or the next journal. Only a gap in the numbers means that an acknowledged write was lost (H123).
 import { BYTES, type LevelBatch } from './database.js'
 import type { ReopeningLevel } from './reopening-level.js'
 
-/** Below every key of a log. */
+/** Key of the sequence number. Sorts before every key of the log. */
 const COUNT_KEY: Uint8Array<ArrayBuffer> = Uint8Array.of(0)
 const COUNT_BYTES = 8
-/** In the journal: a put (1), the key with its length in front, and the length of the value. */
+/** Journal bytes that precede the sequence number: the put tag (1), the length-prefixed key, and the value's length. */
 const COUNT_HEADER = Uint8Array.of(1, 1, 0, COUNT_BYTES)
 const TAIL_BYTES = COUNT_HEADER.length + COUNT_BYTES
 
-/** A batch that ends with its number. */
+/** A batch whose last operation stores its sequence number. */
 export class CountedBatch implements LevelBatch {
   readonly #level: ReopeningLevel
-  /** Null removes the key. */
+  /** Queued operations. A null value deletes the key. */
   readonly #operations: (readonly [key: Uint8Array, value: Uint8Array | null])[] = []
 
   constructor(level: ReopeningLevel) {
@@ -29,7 +29,10 @@ export class CountedBatch implements LevelBatch {
     this.#operations.push([key, null])
   }
 
-  /** With `sync` it is durable when it resolves. Without, a power cut may lose it, so it gets no number. */
+  /**
+   * Writes the batch. With `sync`, it is durable when this resolves. Without, a power cut may lose it, so it gets no
+   * sequence number.
+   */
   async write({ sync }: { readonly sync: boolean }): Promise<void> {
     await this.#level.write(({ level, journal }) => {
       if (!sync) return journal.run(() => this.#filled(level.batch()).write({ sync }))
@@ -60,7 +63,7 @@ function countRecord(number: number): Uint8Array {
   return record
 }
 
-/** The number of a durable write, from its record in the journal; null for one that nobody waited for. */
+/** Returns the sequence number in a journal record, or null for a write that wasn't synced. */
 export function countIn(record: readonly Uint8Array[]): number | null {
   // The last fragment alone may be shorter than the tail.
   const tail = Buffer.concat(record.slice(-2)).subarray(-TAIL_BYTES)

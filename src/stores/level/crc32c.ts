@@ -1,11 +1,13 @@
-// CRC-32C (Castagnoli), the checksum in LevelDB's files, which Node doesn't have. Takes eight bytes a step, with eight
-// tables in one array. That is five times as fast as one byte a step, and each start of a node waits for it.
+// CRC-32C (Castagnoli), the checksum in LevelDB's files, which Node doesn't provide. Uses slicing-by-8, with eight
+// tables in one array. That is five times as fast as bytewise processing, which matters because every node startup
+// waits for it.
 
 const CASTAGNOLI = 0x82f63b78
 const TABLES = makeTables()
 
 /**
- * Whether `stored`, a CRC in the masked form of LevelDB, is that of `bytes` from `from` up to but not including `to`.
+ * Returns whether `stored`, a CRC in LevelDB's masked form, matches `bytes` from `from` (inclusive) to `to`
+ * (exclusive).
  */
 export function hasCrc32c(
   bytes: Uint8Array,
@@ -15,7 +17,7 @@ export function hasCrc32c(
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0 === stored >>> 0
 }
 
-/** CRC-32C of `bytes` from `from` up to but not including `to`, an unsigned 32-bit integer. */
+/** Returns the CRC-32C of `bytes` from `from` (inclusive) to `to` (exclusive), as an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array, from: number = 0, to: number = bytes.length): number {
   let crc = ~0
   let at = from
@@ -44,7 +46,10 @@ function table(number: number, byte: number): number {
   return TABLES[(number << 8) | (byte & 0xff)] as number
 }
 
-/** The first table is the usual one. Each other table is the one before it, advanced by a byte of zeros. */
+/**
+ * Builds the slicing tables. The first is the standard CRC table, and each later one is its predecessor advanced by one
+ * zero byte.
+ */
 function makeTables(): Int32Array {
   const tables = new Int32Array(8 * 256)
   for (let byte = 0; byte < 256; byte++) {

@@ -1,15 +1,15 @@
-// What the log store needs of an abstract-level database, as a structural type: `Level` itself is not assignable to
-// AbstractLevel<any, ...> under exactOptionalPropertyTypes. Says how bytes go in and out; owns no database.
+// The part of an abstract-level database that the log store uses, and its byte encoding options. It is a structural
+// type, because `Level` itself is not assignable to AbstractLevel<any, ...> under exactOptionalPropertyTypes.
 
 import type { StorePlace } from '../../interfaces/log-store.js'
 
-/** Keys and values are bytes, whatever the database's own encodings are. */
+/** Options that encode keys and values as bytes, regardless of the database's default encodings. */
 export interface BytesOptions {
   readonly keyEncoding: 'view'
   readonly valueEncoding: 'view'
 }
 
-/** Sent with each operation. */
+/** Encoding options passed with every operation. */
 export const BYTES: BytesOptions = Object.freeze({ keyEncoding: 'view', valueEncoding: 'view' })
 
 /** A range of keys. */
@@ -18,23 +18,28 @@ export interface LevelRange extends BytesOptions {
   readonly gte?: Uint8Array
   readonly lt?: Uint8Array
   readonly limit?: number
-  /** False where only the keys are wanted: values are empty then. */
+  /** Set to false to read only keys. Values are then empty. */
   readonly values?: boolean
-  /** Maximum bytes that one `nextv` returns, but at least one record. Databases without native memory ignore it. */
+  /**
+   * Maximum bytes returned by one `nextv`, which always returns at least one record. Databases without native memory
+   * ignore it.
+   */
   readonly highWaterMarkBytes?: number
 }
 
-/** Sees the database as it was when the iterator was made. Must be closed, or the database's `close` waits (H90). */
+/**
+ * Iterates over a snapshot taken when the iterator was created. Must be closed, or the database's `close` blocks (H90).
+ */
 export interface LevelIterator {
   nextv(size: number): Promise<[Uint8Array, Uint8Array][]>
   close(): Promise<void>
 }
 
-/** Operations that take effect together. */
+/** A batch of operations that is applied atomically. */
 export interface LevelBatch {
   put(key: Uint8Array, value: Uint8Array, options: BytesOptions): unknown
   del(key: Uint8Array, options: { readonly keyEncoding: 'view' }): unknown
-  /** `sync`: resolves when it is durable. Databases without a disk ignore it. */
+  /** Writes the batch. With `sync`, resolves once it is durable; in-memory databases ignore the flag. */
   write(options: { readonly sync: boolean }): Promise<void>
   close(): Promise<void>
 }
@@ -46,24 +51,24 @@ export interface LevelDatabase {
   readonly supports: { readonly implicitSnapshots?: boolean }
   open(): Promise<void>
   close(): Promise<void>
-  /** Undefined when there is no such key. */
+  /** Resolves to the value, or undefined if the key doesn't exist. */
   get(key: Uint8Array, options: BytesOptions): Promise<Uint8Array | undefined>
   batch(): LevelBatch
   iterator(options: LevelRange): LevelIterator
-  /** Removes everything in the range, in any number of steps, and not durably. */
+  /** Deletes all keys in the range. Neither atomic nor durable. */
   clear(options: LevelRange): Promise<void>
   /**
-   * Gives the space of removed keys in `first..last` back to the disk, while reads and writes continue. Only for
-   * databases that don't do that soon by themselves. `close` waits for it.
+   * Reclaims the disk space of deleted keys in `first..last`, while reads and writes continue. Only needed for
+   * databases that don't reclaim it promptly on their own. `close` waits for it.
    */
   compactRange?(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void>
-  /** For the node. Only for databases that know it. */
+  /** Information about the database's location, passed on to the node. Optional. */
   readonly storePlace?: StorePlace | undefined
-  /** Space that the database takes on its disk, bytes. Only for databases that know it. */
+  /** Resolves to the database's size on disk, in bytes. Optional. */
   sizeBytes?(): Promise<number>
   /**
-   * Called before `close` if no write has failed. A database can end its files here in such a way that damage to the
-   * last write is noticed later.
+   * Called before `close` if no write has failed. Lets a database finalize its files so that later corruption of the
+   * last write can be detected.
    */
   seal?(): Promise<void>
 }

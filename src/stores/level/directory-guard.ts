@@ -1,7 +1,7 @@
-// Checks LevelDB's files before LevelDB opens them. LevelDB begins an empty database when the root file is gone, drops
-// damaged records of its journal, doesn't miss a lost journal, and verifies no checksum of a table. Acknowledged writes
-// would be lost silently. A torn last write isn't damage, because it was never acknowledged: LevelDB cuts it (H81, H85,
-// H88).
+// Verifies LevelDB's files before LevelDB opens them. On its own, LevelDB creates an empty database if CURRENT is
+// missing, drops corrupt journal records, ignores a missing journal, and verifies no table checksums, so acknowledged
+// writes would be lost silently. A torn last write isn't corruption, because it was never acknowledged; LevelDB
+// truncates it (H81, H85, H88).
 import { readdir, readFile, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
@@ -17,24 +17,27 @@ import { readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 import { isRangeError } from '../../values.js'
 
 const ROOT = 'CURRENT'
-/** What it holds until the database has been opened once. A journal is there before that ends. */
+/** Content of CURRENT until the first open completes. A journal is created before that. */
 const FIRST_ROOT = 'MANIFEST-000001\n'
-/** Files that exist only once the database has been in use: tables, its own journal, and the note of how far it got. */
+/** Matches files that exist only once the database has been used: tables, journals, and the high-water mark. */
 const CONTENT: RegExp = new RegExp(`\\.(ldb|sst|log)$|^${REACHED}$`)
-/** Tables that are read at the same time. */
+/** Number of tables that are checked concurrently. */
 const TABLES_AT_ONCE = 2
 /**
- * Bytes of tables that are fully verified at each start. This takes a new process 0.1 s, most of it to compile this
- * code.
+ * Total size of the tables that are fully verified at each start. This takes a new process 0.1 s, most of it to compile
+ * this code.
  */
 const VERIFIED_BYTES = 8 * 1024 * 1024
-/** Bytes of tables that are at least read at each start: all of most logs, because a snapshot comes after 64 MiB. */
+/**
+ * Total size of the tables that are read without verification at each start. Covers most logs completely, because a
+ * snapshot is taken after 64 MiB.
+ */
 const READ_BYTES = 128 * 1024 * 1024
 
 /**
- * Whether there is a database already. Removes the root file of one that LevelDB was only about to make: a power cut may
- * have emptied its manifest, which LevelDB takes for damage.
- * @throws RaftError RAFT_CORRUPTION for a database without its root file
+ * Returns whether the folder already has a database. Removes the CURRENT file of a database whose creation was
+ * interrupted, because a power cut may have emptied its manifest, which LevelDB treats as corruption.
+ * @throws RaftError RAFT_CORRUPTION for a database without its CURRENT file
  */
 export async function hasDatabase(folder: string): Promise<boolean> {
   const names = await readdir(folder)
@@ -49,16 +52,16 @@ export async function hasDatabase(folder: string): Promise<boolean> {
 }
 
 /**
- * Verifies manifest and journals whole, and tables up to `verifiedBytes`. Reads some more tables from beginning to end.
- * Of the remaining ones it verifies only what a start relies on. In a longer log each start chooses other tables, so that
- * one of the next starts finds a place at which LevelDB ends the process.
- * @throws RaftError RAFT_CORRUPTION naming file and place, RAFT_STORAGE naming a file that can't be read
+ * Fully verifies the manifest, the journals, and tables up to `verifiedBytes`. Some further tables are read from start
+ * to end, and in the rest only the data that startup relies on is verified. In a long log, each start picks tables at
+ * random, so that damage that makes LevelDB crash the process is found within a few restarts.
+ * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
 export async function refuseDamage(folder: string, verifiedBytes: number = VERIFIED_BYTES): Promise<void> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
   const reached = await readHighWaterMark(folder)
-  // Otherwise LevelDB has made tables of that journal since, whichever release opened it.
+  // The mark is obsolete if LevelDB has since flushed that journal to tables, whichever release opened it.
   const isNeeded = reached !== null && reached.journal >= manifest.logNumber
   await checkJournals(folder, journalsOf(names, manifest), isNeeded ? reached : null)
   await checkTables(folder, names, { ...manifest, verifiedBytes })
@@ -74,14 +77,14 @@ async function checkedManifest(folder: string, names: ReadonlySet<string>): Prom
   const { records, damagedAt, behind } = scanJournal(await namingFile(path, readFile(path)))
   if (behind.length > 0) throw damaged(path, unreadable(damagedAt))
   const manifest = understood(path, () => readManifest(records))
-  // A journal exists before the manifest names it. If it is missing, it was lost, or the edit that moved its content
-  // into tables was.
+  // A journal is created before the manifest refers to it. If it is missing, either it was lost, or the manifest edit
+  // that flushed it to tables was.
   const journal = journalName(manifest.logNumber)
   if (manifest.logNumber > 0 && !names.has(journal)) throw damaged(join(folder, journal), 'it is missing')
   return manifest
 }
 
-/** The journals that LevelDB will read, in order. The content of older ones is in tables. */
+/** Returns the journals that LevelDB will replay, in order. Older ones have been flushed to tables. */
 function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readonly string[] {
   return journalsAmong(names)
     .filter((number) => number >= logNumber)
@@ -89,9 +92,9 @@ function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readon
 }
 
 /**
- * Each durable write has a number, and none may be missing. After damage in a journal there may be one durable write: a
- * power cut can tear a removal that nobody waited for and spare the write under way after it. A second one proves that
- * the disk once had everything. So does a write up to the one that the log is known to have reached.
+ * Checks that no durable write is missing from the journals' sequence numbers. One durable write after a damaged record
+ * is tolerated, because a power cut can tear an unsynced deletion yet keep the write that was in progress after it. A
+ * second one, or one at or below the high-water mark, proves that the damaged record had been synced.
  */
 async function checkJournals(
   folder: string,
@@ -110,9 +113,9 @@ async function checkJournals(
       if (next === null) continue
       const isBehind = at >= records.length
       if (isBehind) damage ??= damaged(path, unreadable(damagedAt))
-      // Writes before the first one found are in tables, unless there is damage before it.
+      // Writes before the first one found have been flushed to tables, unless damage precedes it.
       const isNext = count === null ? damage === null || next === 1 : next === count + 1
-      // Whatever was written to the journal before a durable write was synced with it.
+      // A durable write also syncs everything before it in the journal.
       if (!isNext || isSpared || (isBehind && next <= known))
         throw damage ?? damaged(path, `write ${next} follows write ${count}`)
       isSpared = isBehind
@@ -142,7 +145,7 @@ async function checkTables(
       const path = join(folder, name)
       const isWhole = verified.take(sizeBytes)
       const isRead = isWhole || read.take(sizeBytes)
-      // Most tables of a large log hold only entries, and a start relies on none of them.
+      // Most tables of a large log contain only entries, which startup doesn't rely on.
       const isNeeded = isWhole || (smallestKey[0] as number) < TABLE.entry
       const check = isNeeded
         ? tableProblem(path, { sizeBytes, isWhole, scratch })
@@ -156,7 +159,7 @@ async function checkTables(
   await Promise.all(Array.from({ length: TABLES_AT_ONCE }, checkSome))
 }
 
-/** Bytes that may still be spent. */
+/** A remaining allowance of bytes. */
 class Budget {
   #bytes: number
 
@@ -171,7 +174,7 @@ class Budget {
   }
 }
 
-/** The system doesn't say in which file a read failed. */
+/** Adds the path to a read error, because the system's error doesn't include it. */
 async function namingFile<T>(path: string, reading: Promise<T>): Promise<T> {
   return await reading.catch((error: unknown) => {
     throw fileFailure(`The file '${path}' can't be read`, error)

@@ -1,5 +1,5 @@
-// The errors of a log in LevelDB: what the database reports becomes a RaftError that names the place and says what to
-// do. Missing, unreadable and damaged are three different things (H88).
+// Translates LevelDB errors into RaftErrors that give the location and what to do. Missing, unreadable and corrupt data
+// are kept distinct (H88).
 import { dirname } from 'node:path'
 import { isRaftError, RaftError } from '../../errors.js'
 import { LEAVE_OFF } from '../files/failures.js'
@@ -7,7 +7,7 @@ import { lacksDescriptors } from '../files/descriptor-reserve.js'
 import { inodeAdvice, RAISE_LIMIT, shortageAdvice } from '../files/exhaustion.js'
 import { hasCode, isError } from '../../values.js'
 
-/** The error for a failed call of the database. Never retried (H78). */
+/** Wraps the error of a failed database call. Such failures are never retried (H78). */
 export function databaseFailure(place: string, doing: string, error: unknown): RaftError {
   if (isRaftError(error)) return error
   const codes = codesOf(error)
@@ -33,8 +33,8 @@ function whatIsShort(error: unknown): string | null {
 }
 
 /**
- * Whether LevelDB, or a call of ours, got no descriptor for a file. LevelDB only passes on the C library's messages,
- * which differ on Alpine Linux.
+ * Returns whether LevelDB or this store ran out of file descriptors. LevelDB passes on only the C library's message
+ * text, which differs on Alpine Linux.
  */
 export function lacksFiles(error: unknown): boolean {
   return causesOf(error).some((cause) => {
@@ -46,7 +46,7 @@ export function lacksFiles(error: unknown): boolean {
 const NO_SPACE = /^IO error: (.+): No space left on device$/
 const LACKING = /: (Too many open files|No file descriptors available)/
 
-/** Deepest chain of causes that is looked at. */
+/** Maximum depth to which an error's `cause` chain is inspected. */
 const MAX_CAUSES = 8
 
 function causesOf(error: unknown): readonly Error[] {

@@ -1,15 +1,15 @@
-// The names of LevelDB's files: a number, which no two files of a database share and which only rises, and a kind.
+// Names of LevelDB's files. Each has a unique, increasing number and an extension for its kind.
 
 export function journalName(number: number): string {
   return `${digits(number)}.log`
 }
 
-/** The names that a table may have; earlier versions of LevelDB used the second. */
+/** Returns the possible file names of a table. Earlier versions of LevelDB used the second. */
 export function tableNames(number: number): readonly [string, string] {
   return [`${digits(number)}.ldb`, `${digits(number)}.sst`]
 }
 
-/** Numbers of the journals among the files of a directory, in order. */
+/** Returns the numbers of the journals among `names`, in ascending order. */
 export function journalsAmong(names: Iterable<string>): readonly number[] {
   return [...names]
     .filter((name) => /^\d+\.log$/.test(name))

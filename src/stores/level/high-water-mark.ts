@@ -1,6 +1,6 @@
-// How far a log has got, in a small file of its own next to LevelDB's. A log that has lost its end looks like one whose
-// last write a crash cut off; this file tells them apart (H81). The numbers of journals and writes only rise. So what
-// it says stays true as the log grows, even under an older release that doesn't know it, and it is never withdrawn.
+// The log's high-water mark, stored in a small file next to LevelDB's. It distinguishes a log that lost its tail from
+// one whose last write was torn by a crash (H81). Journal and write numbers only increase, so the mark stays valid as
+// the log grows, even under an older release that ignores it, and never has to be withdrawn.
 import { constants } from 'node:fs'
 import { type FileHandle, open, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -10,20 +10,26 @@ import { RecordReader, RecordWriter } from '../files/record.js'
 import { retryOnExhaustion } from '../files/exhaustion.js'
 import { writeExactly } from '../files/write-behind.js'
 
-/** A durable write. */
+/** The position of a write that is known to be durable. */
 export interface HighWaterMark {
-  /** The journal that it went to, or an earlier one. When LevelDB doesn't need that journal any more, the rest says nothing. */
+  /**
+   * Number of the journal that holds the write, or of an earlier one. The mark is obsolete once LevelDB no longer needs
+   * that journal.
+   */
   readonly journal: number
-  /** Its number since the database was opened. */
+  /** Sequence number of the write, counted since the database was opened. */
   readonly write: number
 }
 
-/** Name of the file. */
+/** Name of the high-water mark file. */
 export const REACHED = 'reached'
 const KEY: Uint8Array = new TextEncoder().encode(REACHED)
 const OWNER_ONLY = 0o600
 
-/** What the file in `folder` says; null if there is none, or a crash tore it. Rejects when it can't be read. */
+/**
+ * Reads the high-water mark in `folder`. Resolves to null if the file is missing or torn, and rejects if it is
+ * unreadable.
+ */
 export async function readHighWaterMark(folder: string): Promise<HighWaterMark | null> {
   try {
     return decode(await retryOnExhaustion(() => readFile(join(folder, REACHED))))
@@ -33,7 +39,7 @@ export async function readHighWaterMark(folder: string): Promise<HighWaterMark |
   }
 }
 
-/** The file of a log that is open. Rejects with the system's error. */
+/** Writes the high-water mark file of an open log. Its methods reject with the system's error. */
 export class HighWaterMarkFile {
   readonly #folder: string
   #file: FileHandle | null = null
@@ -42,10 +48,10 @@ export class HighWaterMarkFile {
     this.#folder = folder
   }
 
-  /** Durable when it resolves. One call at a time. */
+  /** Writes the mark and resolves once it is durable. Calls must not overlap. */
   async note({ journal, write }: HighWaterMark): Promise<void> {
     const isFirst = this.#file === null
-    // Never cut first: a crash must leave what the file said before, or what it says now.
+    // Never truncate first: a crash must leave either the old mark or the new one.
     this.#file ??= await retryOnExhaustion(() =>
       open(join(this.#folder, REACHED), constants.O_RDWR | constants.O_CREAT, OWNER_ONLY),
     )

@@ -1,6 +1,6 @@
-// Writes to an open LevelDB, one write at a time, and numbers the durable ones. Does what LevelDB leaves undone: it
-// records how far the log has got, and on macOS it syncs the journal. LevelDB switches to another journal only on a
-// write or a requested compaction, so while neither happens, the newest one has the last write.
+// Serializes writes to an open LevelDB and numbers the durable ones. Also does what LevelDB doesn't: it records the
+// log's high-water mark, and on macOS it fully syncs the journal. LevelDB switches journals only during a write or a
+// requested compaction, so at any other time the newest journal contains the last write.
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { hasCode } from '../../values.js'
@@ -11,17 +11,20 @@ import { Serial } from '../serial.js'
 import { journalName, journalsAmong } from './file-names.js'
 import { type HighWaterMark, HighWaterMarkFile } from './high-water-mark.js'
 
-/** Minimum time between two notes, ms. After a crash only a write of that time can go missing unnoticed. */
+/**
+ * Minimum interval between high-water mark updates, in ms. After a crash, only the loss of writes from this window can
+ * go undetected.
+ */
 const NOTE_MS = 1_000
 
 export interface JournalWriterOptions {
-  /** @defaultValue that of this process */
+  /** The platform to assume. @defaultValue that of this process */
   readonly platform?: NodeJS.Platform
   /** Makes the content of a file durable. @defaultValue Node's sync */
   readonly syncFile?: (path: string) => Promise<void>
 }
 
-/** Runs what writes into the directory, as long as that is still this process's. */
+/** Runs writes to the directory only while this process still owns it. */
 type Guard = Pick<DirectoryLock, 'guard'>
 
 export class JournalWriter {
@@ -33,11 +36,11 @@ export class JournalWriter {
   readonly #reached: HighWaterMarkFile
   /** Number of the last durable write. */
   #write = 0
-  /** A journal that was the newest one before that write, or has it. */
+  /** Number of the journal that contains the last durable write, or that was the newest before it. */
   #journal: number
-  /** Whether nothing was written after it. */
+  /** Whether nothing has been written since the last durable write. */
   #isLast = false
-  /** Calls of `compact` that are under way. */
+  /** Number of `compact` calls in progress. */
   #compactions = 0
   #notedWrite = 0
   #syncedJournal = 0
@@ -45,7 +48,7 @@ export class JournalWriter {
   #noting: Promise<void> = Promise.resolve()
   #isClosed = false
 
-  /** For a database that was opened a moment ago, whose newest journal is `journal`. */
+  /** Creates a writer for a database that was just opened, whose newest journal is `journal`. */
   constructor(
     folder: string,
     journal: number,
@@ -55,13 +58,13 @@ export class JournalWriter {
     this.#folder = folder
     this.#journal = journal
     this.#reached = new HighWaterMarkFile(folder)
-    // LevelDB calls `fsync` there, which leaves the bytes in the cache of the drive. Node's sync has that emptied, but
-    // perhaps not for a file that `fsync` has written already.
+    // On macOS, LevelDB calls `fsync`, which leaves the data in the drive's cache. Node's sync flushes that cache, but
+    // possibly not for a file that `fsync` has already written.
     this.#syncsItself = platform === 'darwin'
     this.#syncFile = syncFile
   }
 
-  /** Has `write` write a batch with the next number. It is durable when this resolves. */
+  /** Calls `write` with the next sequence number, and resolves once the batch is durable. */
   async commit(write: (number: number, options: { readonly sync: boolean }) => Promise<void>): Promise<void> {
     await this.run(async () => {
       const staysNewest = this.#compactions === 0
@@ -76,7 +79,7 @@ export class JournalWriter {
     }, NOTE_MS).unref()
   }
 
-  /** Runs what writes without being durable. */
+  /** Runs a write in order and under the lock, without making it durable. */
   async run(work: () => Promise<void>): Promise<void> {
     await this.#serial.run(async () => {
       this.#isLast = false
@@ -84,7 +87,7 @@ export class JournalWriter {
     })
   }
 
-  /** Runs a compaction concurrently with the writes. At some point during it LevelDB begins another journal. */
+  /** Runs a compaction concurrently with writes. LevelDB starts a new journal at some point during it. */
   async compact(work: () => Promise<void>): Promise<void> {
     await this.run(async () => {
       this.#compactions += 1
@@ -96,9 +99,9 @@ export class JournalWriter {
     }
   }
 
-  /** Records the last durable write, after the database was closed. Idempotent. */
+  /** Records the final high-water mark. Call it after the database is closed. Idempotent. */
   async close(): Promise<void> {
-    // Once the database has been reopened, its newest journal is one that never had that write.
+    // Must not run again: after a reopen, the newest journal is one that never contained that write.
     if (this.#isClosed) return
     this.#isClosed = true
     if (this.#timer !== null) clearTimeout(this.#timer)
@@ -107,21 +110,24 @@ export class JournalWriter {
     await this.#reached.close().catch(() => undefined)
   }
 
-  /** A log does without notes where there is no room for them. The next write says what else is wrong with the disk. */
+  /**
+   * Updates the high-water mark, best effort. The log works without it on a full disk, and the next write reports any
+   * other disk problem.
+   */
   async #note(): Promise<void> {
     try {
       const reached = await this.#serial.run(() => this.#reachedNow())
       if (reached.write === this.#notedWrite) return
-      // Only once for each write, because `#journal` may be newer than that write from now on.
+      // Record each write only once, because from now on `#journal` may be newer than that write.
       this.#notedWrite = reached.write
       await this.#lock.guard(() => this.#reached.note(reached))
     } catch {
-      // What was noted before is still true.
+      // The previous mark is still valid.
     }
   }
 
   async #reachedNow(): Promise<HighWaterMark> {
-    // Without waiting for a descriptor, because writes would wait, too.
+    // Don't retry on descriptor exhaustion, because that would block writes too.
     const newest = newestOf(await readdir(this.#folder))
     const journal = this.#isLast ? newest : this.#journal
     this.#journal = newest
@@ -133,7 +139,7 @@ export class JournalWriter {
     const newest = newestOf(names)
     for (const journal of isInNewest ? [newest] : journalsAmong(names)) {
       await this.#syncFile(join(this.#folder, journalName(journal))).catch((error: unknown) => {
-        // LevelDB removes a journal when its content is in a table.
+        // LevelDB deletes a journal once it has been flushed to a table.
         if (isInNewest || !hasCode(error, 'ENOENT')) throw error
       })
     }
@@ -142,7 +148,7 @@ export class JournalWriter {
   }
 }
 
-/** Of an open database. */
+/** Returns the number of the newest journal of an open database. */
 export async function newestJournal(folder: string): Promise<number> {
   return newestOf(await retryOnExhaustion(() => readdir(folder)))
 }
@@ -153,7 +159,7 @@ function newestOf(names: readonly string[]): number {
   return newest
 }
 
-/** On macOS Node also has the drive empty its cache. */
+/** Syncs a file. On macOS, Node also flushes the drive's cache. */
 async function syncWhole(path: string): Promise<void> {
   const file = await retryOnExhaustion(() => open(path, 'r+'))
   try {

@@ -1,35 +1,32 @@
-// Reads LevelDB's journals and manifests, to find what LevelDB would drop silently. A record is a batch of writes or an
-// edit of the manifest. It has one or more fragments, which never cross blocks of 32 KiB.
+// Parses LevelDB's journals and manifests to find records that LevelDB would drop silently. A record is a write batch
+// or a manifest edit. It consists of one or more fragments, which never cross a 32 KiB block boundary.
 import { hasCrc32c } from './crc32c.js'
 
 const BLOCK_BYTES = 32_768
-/** CRC-32C (4), length (2), type (1). */
+/** Size of a fragment header: CRC-32C (4 bytes), length (2), type (1). */
 const HEADER_BYTES = 7
 const FULL = 1
 const FIRST = 2
 const MIDDLE = 3
 const LAST = 4
 
-/** A record in its fragments. */
+/** A record, as the list of its fragments' payloads. */
 type JournalRecord = readonly Uint8Array[]
 
-/** What a journal holds. */
+/** The result of scanning a journal. */
 interface JournalScan {
-  /** The whole records before the first damage. */
+  /** The intact records before the first damage. */
   readonly records: readonly JournalRecord[]
-  /** Where the first damaged or incomplete record begins; null when the journal ends after a whole one. */
+  /** Offset of the first damaged or incomplete record; null if the journal ends with an intact one. */
   readonly damagedAt: number | null
-  /**
-   * The whole records after the damage. There are none if a power cut tore the last record, whatever part of it
-   * survived.
-   */
+  /** The intact records after the damage. Empty if a power cut tore the last record, whichever part of it survived. */
   readonly behind: readonly JournalRecord[]
 }
 
 interface Fragment {
   readonly type: number
   readonly payload: Uint8Array
-  /** Where the next fragment begins. */
+  /** Offset of the next fragment. */
   readonly end: number
 }
 
@@ -47,7 +44,7 @@ export function scanJournal(journal: Uint8Array): JournalScan {
   return { records, damagedAt, behind }
 }
 
-/** The records from `from`, where one begins, to the first damage. */
+/** Reads records from `from`, which must be the start of one, up to the first damage. */
 function readRecords(journal: Uint8Array, from: number) {
   const records: JournalRecord[] = []
   let fragments: Uint8Array[] = []
@@ -72,7 +69,7 @@ function readRecords(journal: Uint8Array, from: number) {
   return { records, damagedAt: fragments.length === 0 ? null : beganAt, resumeAt: journal.length }
 }
 
-/** The intact fragment at `at`, if there is one. */
+/** Returns the fragment at `at`, or null if it is not intact. */
 function fragmentAt(journal: Uint8Array, at: number, blockEnd: number): Fragment | null {
   const type = journal[at + 6] as number
   const end = at + HEADER_BYTES + ((journal[at + 4] as number) | ((journal[at + 5] as number) << 8))
@@ -83,8 +80,8 @@ function fragmentAt(journal: Uint8Array, at: number, blockEnd: number): Fragment
 }
 
 /**
- * Where the next record begins, at `from` or later. A damaged length doesn't lead there, so in that block every byte is
- * tried.
+ * Returns the offset of the next record at or after `from`, or null. Tries every byte of the damaged block, because its
+ * length fields can't be trusted.
  */
 function nextBeginning(journal: Uint8Array, from: number): number | null {
   const firstEnd = from % BLOCK_BYTES === 0 ? from : blockEndOf(journal, from)

@@ -1,6 +1,6 @@
-// LevelDB in a directory of our own. Nothing is touched before open(), which makes the directory, locks it, and refuses
-// damage that LevelDB itself would ignore (H85, H88). LevelDB's own lock isn't enough: a second attempt of the same
-// process is refused, but releases the lock, and files that another process is writing look damaged.
+// LevelDB in a directory that this library manages. No I/O happens before open(), which creates and locks the directory
+// and rejects corruption that LevelDB itself would ignore (H85, H88). LevelDB's own lock isn't enough: a second attempt
+// from the same process fails but releases the lock, and files that another process is writing look corrupt.
 import { Level } from 'level'
 import { RaftError } from '../../errors.js'
 import { DirectoryLock } from '../files/directory-lock.js'
@@ -62,11 +62,12 @@ export class LevelDirectory implements LevelDatabase {
         throw fileFailure(`The log in '${folder}' can't be read`, error)
       })
     }
-    // Not earlier: a Level opens itself as soon as it is made.
+    // Construct it only now, because a Level opens itself as soon as it is created.
     const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
     await level.open()
     try {
-      // LevelDB doesn't sync the directory after it makes a journal, and a lost journal is damage to `refuseDamage`.
+      // LevelDB doesn't sync the directory after creating a journal, and `refuseDamage` treats a missing journal as
+      // corruption.
       await syncDirectory(folder)
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })
       return { level, journal }
@@ -101,8 +102,8 @@ export class LevelDirectory implements LevelDatabase {
   }
 
   /**
-   * Adds a write that changes nothing. Damage to the last write of a journal looks like one that a crash cut off, so
-   * the last one must not be an acknowledged write.
+   * Appends a no-op write. Corruption of a journal's last write looks like a torn write, so the last one must not be an
+   * acknowledged write.
    */
   async seal(): Promise<void> {
     await this.batch().write({ sync: true })
@@ -114,7 +115,10 @@ export class LevelDirectory implements LevelDatabase {
   }
 }
 
-/** LevelDB syncs the directory itself when it opens, and gives up with a code that tells nobody why. */
+/**
+ * Builds a clear error for a file system that can't sync directories. LevelDB needs that on open, and would fail with
+ * an obscure code.
+ */
 function needsSync(folder: string): RaftError {
   const text = `LevelDB can't keep a log in '${folder}': the file system there can't sync a directory, as shares of SMB, 9p and Docker Desktop can't`
   return new RaftError(
@@ -124,8 +128,8 @@ function needsSync(folder: string): RaftError {
 }
 
 /**
- * A database that another process is writing looks damaged. Opening it with `errorIfExists` tries the lock and touches
- * nothing.
+ * Rejects if another process has the database open, which would make it look corrupt. Opening it with `errorIfExists`
+ * tests the lock without modifying anything.
  */
 async function refuseIfLocked(folder: string): Promise<void> {
   const level = new Level(folder, { createIfMissing: false, errorIfExists: true })

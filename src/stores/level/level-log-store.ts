@@ -1,6 +1,6 @@
-// A LogStore in an abstract-level database: each write is one atomic batch with `sync: true`, entries and the small
-// index records together (H79, H80). Keeps the log's shape in memory, never the entries. After a failed write it
-// refuses everything (H78). A start reads only both ends of the log (restore.ts).
+// A LogStore in an abstract-level database. Each write is one atomic batch with `sync: true`, containing the entries
+// and the small index records (H79, H80). Keeps the log's shape in memory, but never the entries. Rejects all calls
+// after a failed write (H78). Startup reads only the two ends of the log (restore.ts).
 import { decodeEntry, encodeEntry } from '../../codec/entry-codec.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
@@ -25,16 +25,16 @@ export interface LevelLogStoreOptions {
   readonly database: LevelDatabase
 }
 
-/** Entries that one step of a compaction removes, so that a write never waits for all of them. */
+/** Number of entries deleted per compaction step, so that a write never waits for the whole compaction. */
 const TRIM_ENTRIES = 1000
-/** Written between two requests to give the space of removed entries back, bytes. */
+/** Minimum bytes written between two requests to reclaim the space of deleted entries. */
 const RECLAIM_BYTES = 32 * 1024 * 1024
-/** Entries that one call of an iterator returns. */
+/** Maximum number of entries per iterator call. */
 const PAGE_ENTRIES = 256
-/** Bytes that one call of an iterator returns, but at least one entry. */
+/** Maximum bytes per iterator call, which always returns at least one entry. */
 const PAGE_BYTES = 256 * 1024
 
-/** Databases that a store of this process has open: a second store on one of them is refused (H85). */
+/** Databases that a store in this process has open. A second store on the same database is rejected (H85). */
 const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new WeakSet())
 
 /** A durable log over LevelDB or any other abstract-level database. */
@@ -45,21 +45,19 @@ export class LevelLogStore implements LogStore {
   #opened = false
   #failure: RaftError | null = null
   #shape: LogShape = EMPTY_SHAPE
-  /** Entries up to this index are known to be gone. Later ones up to `baseIndex` may still be there. */
+  /** Highest index known to be physically deleted. Later entries up to `baseIndex` may still exist. */
   #trimmedIndex: LogIndex = 0
-  /** Size at the start or the last compaction, bytes; null if the database doesn't know it. */
+  /** Size in bytes at startup or after the last compaction; null if the database doesn't report it. */
   #measuredBytes: number | null = null
-  /** Bytes of the entries written since then. */
+  /** Bytes of entries written since the size was last measured. */
   #addedBytes = 0
-  /** Bytes that were there at the start, or written since space was last given back. */
+  /** Bytes present at startup or written since space was last reclaimed. */
   #unreclaimedBytes = 0
   #isReclaiming = false
-  /**
-   * The write under way replaces the entries from this index on. It isn't known yet whether the database has done it.
-   */
+  /** First index that the write in progress replaces. Until it resolves, the database may or may not reflect it. */
   #replacedFrom: LogIndex = Number.POSITIVE_INFINITY
 
-  /** Touches nothing. Throws RAFT_INVALID_OPTION for what can't be an abstract-level database. */
+  /** Does no I/O. Throws RAFT_INVALID_OPTION if `database` is not a suitable abstract-level database. */
   constructor({ database }: LevelLogStoreOptions) {
     const methods = ['open', 'close', 'get', 'batch', 'iterator', 'clear'] as const
     const missing = methods.find((method) => typeof database?.[method] !== 'function')
@@ -75,7 +73,7 @@ export class LevelLogStore implements LogStore {
     this.#place = typeof database.location === 'string' ? `'${database.location}'` : 'the database'
   }
 
-  /** Size at the start or the last compaction, plus what was written since, bytes. */
+  /** Size in bytes at startup or after the last compaction, plus the bytes written since. */
   get sizeBytes(): number | undefined {
     return this.#measuredBytes === null || !this.#opened ? undefined : this.#measuredBytes + this.#addedBytes
   }
@@ -85,9 +83,9 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Rejects with RAFT_LOCKED when another process or store has it open, RAFT_CORRUPTION when what it holds is damaged
-   * or contradicts itself, RAFT_VERSION when a newer release wrote it, RAFT_STORAGE when it can't be read. After that
-   * the store is closed.
+   * Opens the store. Rejects with RAFT_LOCKED if another process or store has it open, RAFT_CORRUPTION if its data is
+   * corrupt or inconsistent, RAFT_VERSION if a newer release wrote it, and RAFT_STORAGE if it can't be read. After a
+   * failure, the store is closed.
    */
   async open(): Promise<RestoredLog> {
     if (this.#opened || inUse.has(this.#database)) {
@@ -106,7 +104,7 @@ export class LevelLogStore implements LogStore {
       return log
     } catch (error) {
       const failure = databaseFailure(this.#place, 'Opening the log', error)
-      // Only the first failure tells what happened; that closing failed too adds nothing.
+      // Report the original failure, not a follow-up error from closing.
       await this.#database.close().catch(() => undefined)
       this.#release()
       throw failure
@@ -114,8 +112,8 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Durable when it resolves. RAFT_INVARIANT and RAFT_TOO_LARGE change nothing; after RAFT_STORAGE it is unknown whether
-   * the batch is durable, and every later call but `close` is refused.
+   * Writes a batch and resolves once it is durable. After RAFT_INVARIANT or RAFT_TOO_LARGE, nothing has changed. After
+   * RAFT_STORAGE, the batch may or may not be durable, and every later call except `close` is rejected.
    */
   async write(batch: LogWrite): Promise<void> {
     this.#requireUsable('write')
@@ -133,7 +131,7 @@ export class LevelLogStore implements LogStore {
         await operations.write({ sync: true })
       } catch (error) {
         if (!filled) await operations.close().catch(() => undefined)
-        // A value that can't be stored is refused before anything reaches the database.
+        // An invalid value is rejected before anything reaches the database, so the store stays usable.
         if (isRaftError(error, 'RAFT_INVARIANT', 'RAFT_TOO_LARGE')) throw error
         throw this.#fail(databaseFailure(this.#place, 'A write', error))
       } finally {
@@ -144,14 +142,17 @@ export class LevelLogStore implements LogStore {
     })
   }
 
-  /** Rejects with RAFT_CORRUPTION for a missing or damaged entry, RAFT_STORAGE when the database can't read. */
+  /**
+   * Reads entries. Rejects with RAFT_CORRUPTION for a missing or corrupt entry, and with RAFT_STORAGE if the database
+   * can't be read.
+   */
   async read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     this.#requireUsable('read')
     const isReplaced = Math.min(last, this.#shape.lastIndex) >= this.#replacedFrom
     const found = isReplaced ? null : await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
     if (found !== null) return found
-    // The shape and the database disagree, or may, because a write or a compaction is under way. After it they must
-    // agree.
+    // The shape and the database may disagree while a write or compaction is in progress. Retry after it, when they
+    // must agree.
     return await this.#serial.run(async () => {
       this.#requireUsable('read')
       const entries = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
@@ -163,7 +164,7 @@ export class LevelLogStore implements LogStore {
     })
   }
 
-  /** The new beginning is durable when it resolves, and the entries before it are removed. */
+  /** Compacts the log. When this resolves, the new first index is durable and the earlier entries are deleted. */
   async compact(index: LogIndex): Promise<void> {
     this.#requireUsable('compact')
     await this.#serial.run(async () => {
@@ -180,7 +181,10 @@ export class LevelLogStore implements LogStore {
     if (this.#database.sizeBytes !== undefined) await this.#measure()
   }
 
-  /** A write without a sync: it outlasts the process at once, and a power cut after the next write or `close`. */
+  /**
+   * Records the commit position without a sync. It survives a process crash immediately, and a power cut after the next
+   * write or `close`.
+   */
   async noteCommitted(position: LogPosition): Promise<void> {
     this.#requireUsable('noteCommitted')
     await this.#serial.run(async () => {
@@ -191,12 +195,14 @@ export class LevelLogStore implements LogStore {
     })
   }
 
-  /** Closes the store after the calls that are under way. It may be opened again afterwards, as after a restart. */
+  /**
+   * Closes the store after the calls in progress have settled. It can be opened again afterwards, as after a restart.
+   */
   async close(): Promise<void> {
     await this.#serial.run(async () => {
       if (!this.#opened) return
       try {
-        // After a failure nothing more may be written, not even this (H78). No acknowledged write depends on it.
+        // Nothing may be written after a failure, not even the seal (H78). No acknowledged write depends on it.
         if (this.#failure === null) await this.#database.seal?.().catch(() => undefined)
         await this.#database.close()
       } catch (error) {
@@ -207,8 +213,8 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Left alone, LevelDB keeps removed entries until it holds gigabytes (H86). Nobody waits for this, because reads
-   * would have to. If it fails, the next write says what is wrong with the disk.
+   * Reclaims the space of deleted entries, which LevelDB would otherwise keep until it holds gigabytes (H86). Runs in
+   * the background, because awaiting it would block reads. If it fails, the next write reports the disk problem.
    */
   async #reclaim(): Promise<void> {
     if (this.#isReclaiming || this.#unreclaimedBytes < RECLAIM_BYTES || !this.#opened || this.#failure !== null) return
@@ -220,7 +226,7 @@ export class LevelLogStore implements LogStore {
     await this.#measure()
   }
 
-  /** Only for `sizeBytes`: a failure does no harm to the log. */
+  /** Updates the estimate for `sizeBytes`. A failure doesn't affect the log. */
   async #measure(): Promise<void> {
     this.#addedBytes = 0
     this.#measuredBytes = (await this.#database.sizeBytes?.().catch(() => null)) ?? null
@@ -254,7 +260,7 @@ export class LevelLogStore implements LogStore {
 
   #fill(operations: LevelBatch, batch: LogWrite, shape: LogShape): void {
     const { hardState, identity, entries = [] } = batch
-    // A reset has deleted everything after the base already.
+    // A reset has already deleted everything after the base.
     if (batch.resetTo === undefined && entries.length > 0) {
       for (let index = shape.lastIndex + 1; index <= this.#shape.lastIndex; index++) {
         operations.del(keyOf(TABLE.entry, index), BYTES)
@@ -271,7 +277,7 @@ export class LevelLogStore implements LogStore {
     if (identity !== undefined) put(operations, META.identity, (key) => encodeIdentity(key, identity))
   }
 
-  /** The small records that differ between the shape in force and the next one. */
+  /** Adds the index records that differ between the current shape and `shape` to the batch. */
   #putIndex(operations: LevelBatch, shape: LogShape, entries: readonly LogEntry[] = []): void {
     const { runs, configurations } = this.#shape
     put(operations, META.bounds, (key) => encodeBounds(key, shape))
@@ -296,8 +302,8 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Deletes every entry after `index` in the same batch: the rest of the replaced log, and what a compaction hasn't
-   * removed yet. Goes by the keys that exist, because the jump to `index` may be of any width.
+   * Adds a deletion of every entry after `index` to the batch: the rest of the replaced log, and compacted entries that
+   * are not yet deleted. Iterates over existing keys, because the jump to `index` may be arbitrarily large.
    */
   async #deleteBehind(operations: LevelBatch, index: LogIndex): Promise<void> {
     const range = { ...BYTES, gt: keyOf(TABLE.entry, index), lt: endOf(TABLE.entry) }
@@ -312,9 +318,9 @@ export class LevelLogStore implements LogStore {
   }
 
   /**
-   * Removes some of the compacted entries, and returns whether there may be more. Not durable: entries that come back
-   * are removed after the next compaction. The remaining entries have consecutive indexes, so a range of keys holds no
-   * more entries than its width.
+   * Deletes some compacted entries, and returns whether there may be more. Not durable: entries that reappear after a
+   * crash are deleted after the next compaction. Indexes are consecutive, so the width of the key range bounds the
+   * work.
    */
   async #trim(): Promise<boolean> {
     const { baseIndex } = this.#shape
@@ -343,7 +349,7 @@ export class LevelLogStore implements LogStore {
     }
   }
 
-  /** The entries at one point in time; null when they aren't what the shape in force promises. */
+  /** Reads entries from one database snapshot. Returns null if they don't match the current shape. */
   async #scan(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[] | null> {
     const { baseIndex, lastIndex } = this.#shape
     if (first <= baseIndex || first > lastIndex) return []
@@ -362,7 +368,8 @@ export class LevelLogStore implements LogStore {
           for (const [key, record] of page) {
             if (indexOf(key) !== expected) return null
             const entry = decodeEntry(record, expected, damage)
-            // An overwritten entry is intact too, and may be all that a damaged database finds (H81).
+            // An overwritten entry also has a valid CRC, and a corrupt database may return it instead of the current
+            // one (H81).
             if (entry.term !== termAt(this.#shape, expected)) return null
             bytes += entry.data.byteLength
             if (bytes > maxBytes && found.length > 0) return found

@@ -1,5 +1,5 @@
-// Everything that a node keeps, in one directory: the log in LevelDB, snapshots as files next to it. The log's lock
-// guards both. Owns the names in the directory, not their content.
+// All of a node's storage in one directory: the log in LevelDB, and snapshots as files next to it. The log's lock
+// guards both. This file only defines the directory layout.
 import { join } from 'node:path'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { checkKeys } from '../../option-checks.js'
@@ -17,9 +17,9 @@ export interface LevelStorageOptions {
 const SNAPSHOTS = 'snapshots'
 
 /**
- * LevelDB log and file snapshots in one directory: `new RaftNode({ ...levelStorage({ directory: 'data' }), ... })`.
- * Touches nothing until the node starts. The start then fails with RAFT_LOCKED if the directory is in use, and with
- * RAFT_IDENTITY if it holds a log of `walStorage`.
+ * Creates a LevelDB log store and a file snapshot store in one directory:
+ * `new RaftNode({ ...levelStorage({ directory: 'data' }), ... })`. Does no I/O until the node starts. The start fails
+ * with RAFT_LOCKED if the directory is in use, and with RAFT_IDENTITY if it holds a log of `walStorage`.
  */
 export function levelStorage(options: LevelStorageOptions): RaftStorage {
   checkKeys(options, ['directory'], 'option of levelStorage')

@@ -1,12 +1,12 @@
-// LevelDB's manifest: which tables and journals make up the database now. LevelDB mistakes an unreadable last edit for
-// one that a crash cut off. It then doesn't notice if the files that the edit named are gone.
+// Parses LevelDB's manifest, which lists the database's current tables and journals. LevelDB mistakes an unreadable
+// last edit for a torn write, and then doesn't notice if the files that the edit named are missing.
 import { LevelReader } from './binary-reader.js'
 
 /** The database as the manifest describes it. */
 export interface Manifest {
-  /** Journals from this number on are not in tables yet. 0 for a database that was never opened. */
+  /** Number of the oldest journal not yet flushed to tables. 0 for a database that was never opened. */
   readonly logNumber: number
-  /** By file number. */
+  /** The live tables, keyed by file number. */
   readonly tables: ReadonlyMap<number, TableFile>
 }
 
@@ -15,7 +15,7 @@ interface TableFile {
   readonly smallestKey: Uint8Array
 }
 
-/** Applies the edits in their order. Throws a RangeError for one that makes no sense. */
+/** Replays the manifest's edits in order. Throws a RangeError for an invalid edit. */
 export function readManifest(edits: readonly (readonly Uint8Array[])[]): Manifest {
   const tables = new Map<number, TableFile>()
   let logNumber: number | null = null
@@ -41,7 +41,7 @@ function skipCompactPointer(reader: LevelReader): void {
   reader.text()
 }
 
-/** The number of a table, which follows its level. */
+/** Reads a table's file number, skipping the level that precedes it. */
 function tableOf(reader: LevelReader): number {
   reader.varint()
   return reader.varint()
@@ -50,6 +50,6 @@ function tableOf(reader: LevelReader): number {
 function addTable(reader: LevelReader, tables: Map<number, TableFile>): void {
   const number = tableOf(reader)
   tables.set(number, { sizeBytes: reader.varint(), smallestKey: reader.text() })
-  // The largest key.
+  // Skip the largest key.
   reader.text()
 }

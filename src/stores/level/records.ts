@@ -1,5 +1,5 @@
-// The small records of a log in LevelDB: schema, hard state, identity, bounds, term runs, positions of configurations.
-// Each is sealed with its own key (stores/files/record.ts). Entries have a format of their own (codec/entry-codec.ts).
+// The small records of a log in LevelDB: schema, hard state, identity, bounds, term runs and configuration positions.
+// Each record's CRC covers its key (stores/files/record.ts). Entries have their own format (codec/entry-codec.ts).
 // Source: H88, H89.
 import type { HardState, LogIndex, Term } from '../../core/types.js'
 import type { LogPosition, StoreIdentity } from '../../interfaces/log-store.js'
@@ -13,7 +13,7 @@ import {
   writeIdentity,
 } from '../files/record.js'
 
-/** Raised when an older release could misread what a newer one wrote. */
+/** Version of the database format. Raise it when an older release could misread what a newer one writes. */
 export const SCHEMA_VERSION = 1
 
 /** Where the log begins and ends. */
@@ -23,7 +23,7 @@ interface Bounds {
   readonly lastIndex: LogIndex
 }
 
-/** The version of everything else in the database. It must stay readable by every release. */
+/** Encodes the schema version record, which must stay readable by every release. */
 export function encodeSchema(key: Uint8Array): Uint8Array {
   return new RecordWriter().count(SCHEMA_VERSION).seal(key)
 }
@@ -64,7 +64,7 @@ export function encodeCommitted(key: Uint8Array, { index, term }: LogPosition): 
   return new RecordWriter().count(index).count(term).seal(key)
 }
 
-/** Null for a damaged record: nothing is lost with it. */
+/** Decodes the commit position. Returns null for a corrupt record, because it is safe to lose. */
 export function decodeCommitted(key: Uint8Array, record: Uint8Array): LogPosition | null {
   try {
     const reader = new RecordReader(key, record, (reason) => new Error(reason))
@@ -74,7 +74,7 @@ export function decodeCommitted(key: Uint8Array, record: Uint8Array): LogPositio
   }
 }
 
-/** The key says where the run begins. */
+/** Encodes the term of a run. The key holds the run's first index. */
 export function encodeTermRun(key: Uint8Array, term: Term): Uint8Array {
   return new RecordWriter().count(term).seal(key)
 }
@@ -83,7 +83,7 @@ export function decodeTermRun(key: Uint8Array, record: Uint8Array, damage: Recor
   return new RecordReader(key, record, damage).finish((reader) => reader.count())
 }
 
-/** The key says it all: there is a configuration entry at that index. */
+/** Encodes an empty record, whose key marks the index of a configuration entry. */
 export function encodeMark(key: Uint8Array): Uint8Array {
   return new RecordWriter().seal(key)
 }

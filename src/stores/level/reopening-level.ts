@@ -1,19 +1,19 @@
-// An open LevelDB that survives a shortage of descriptors. LevelDB creates files while it writes and in the background.
-// Once it fails to get a descriptor for one, it refuses every write until it is reopened. Nothing of a write that it
-// refuses for that reason has reached the disk, so the write is repeated then (H78). Reads wait meanwhile.
+// A LevelDB wrapper that survives file descriptor exhaustion. LevelDB creates files during writes and in the
+// background, and once that fails it rejects every write until it is reopened. No part of such a write has reached the
+// disk, so it is safe to retry after reopening (H78). Reads wait in the meantime.
 import type { Level } from 'level'
 import { needDescriptors, retryOnExhaustion } from '../files/exhaustion.js'
 import type { BytesOptions, LevelDatabase, LevelIterator, LevelRange } from './database.js'
 import { lacksFiles } from './failures.js'
 import type { JournalWriter } from './journal-writer.js'
 
-/** A LevelDB from one opening to the next. */
+/** An open LevelDB instance and its journal writer, replaced on each reopen. */
 export interface OpenedLevel {
   readonly level: Level<Uint8Array, Uint8Array>
   readonly journal: JournalWriter
 }
 
-/** Maximum number of files that LevelDB and the store have open at once while they open a log. */
+/** Maximum number of files that LevelDB and the store have open concurrently while opening a log. */
 const OPENING_FILES = 12
 
 interface Gate {
@@ -27,7 +27,7 @@ export class ReopeningLevel {
   #opened: OpenedLevel
   /** Whether LevelDB must be reopened before it writes again. */
   #isRefusing = false
-  /** Present from the first attempt to reopen it until that ends. */
+  /** Blocks reads from the first attempt to reopen the database until the write settles; otherwise null. */
   #gate: Gate | null = null
   #iterators = 0
   #onceUnread: (() => void) | null = null
@@ -38,12 +38,15 @@ export class ReopeningLevel {
     this.#opened = opened
   }
 
-  /** `open` is called again where LevelDB must be reopened. */
+  /** Opens the database with `open`, which is called again for every reopen. */
   static async open(folder: string, open: () => Promise<OpenedLevel>): Promise<ReopeningLevel> {
     return new ReopeningLevel(folder, open, await open())
   }
 
-  /** One call at a time. `write` may be called several times, and must do the same each time. */
+  /**
+   * Runs a write, reopening and retrying if descriptors ran out. Calls must not overlap, and `write` must do the same
+   * thing on each attempt.
+   */
   async write(write: (opened: OpenedLevel) => Promise<void>): Promise<void> {
     try {
       await retryOnExhaustion(async () => {
@@ -67,7 +70,7 @@ export class ReopeningLevel {
   async compactRange(first: Uint8Array, last: Uint8Array, options: BytesOptions): Promise<void> {
     await this.#gate?.whenOpen
     const { level, journal } = this.#opened
-    // The type of `Level` has only what its build for browsers has, too.
+    // The `Level` type declares only the methods that its browser build also has.
     const native = level as Pick<LevelDatabase, 'compactRange' | 'close'>
     await journal.compact(async () => await native.compactRange?.(first, last, options))
   }
@@ -93,10 +96,10 @@ export class ReopeningLevel {
   }
 
   async #openAnew(): Promise<void> {
-    // Before anything is closed: an opening that fails half-way has cost time and left files behind.
+    // Check before closing anything, because an open that fails halfway wastes time and leaves files behind.
     await needDescriptors(this.#folder, OPENING_FILES)
     this.#gate ??= closedGate()
-    // LevelDB would end the iterators that are under way. Each reads a few pages.
+    // Wait for open iterators, which closing would abort. Each reads only a few pages.
     if (this.#iterators > 0) {
       await new Promise<void>((resolve) => {
         this.#onceUnread = resolve
@@ -109,7 +112,7 @@ export class ReopeningLevel {
 
   #beginAfter({ whenOpen }: Gate, options: LevelRange): Promise<LevelIterator> {
     const begun = whenOpen.then(() => this.#begin(options))
-    // The first call of the iterator tells.
+    // The iterator's first call reports the error.
     begun.catch(() => undefined)
     return begun
   }

@@ -1,6 +1,6 @@
-// Reads what open() needs: the small records and both ends of the log, never all of it. Checks that they agree. Guesses
-// nothing: a record that is missing, damaged or contradicts another is RAFT_CORRUPTION, and nothing is deleted or
-// repaired. Sources: H84, H88, H89.
+// Reads and cross-checks what open() needs: the small records and the two ends of the log, never the whole log. A
+// missing, corrupt or inconsistent record is RAFT_CORRUPTION, and nothing is guessed, deleted or repaired. Sources:
+// H84, H88, H89.
 import { decodeEntry } from '../../codec/entry-codec.js'
 import type { TermRun } from '../../core/log-trail.js'
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
@@ -26,16 +26,18 @@ import {
   SCHEMA_VERSION,
 } from './records.js'
 
-/** Records that one call of an iterator returns. */
+/** Maximum number of records per iterator call. */
 const PAGE_RECORDS = 1000
 
-/** What survived, and its shape. */
+/** The recovered log and its shape. */
 interface Restored {
   readonly log: RestoredLog
   readonly shape: LogShape
 }
 
-/** Reads the log in an open database; makes a new one in an empty database. `place` names it in errors. */
+/**
+ * Restores the log from an open database, or creates a new log in an empty one. `place` names the database in errors.
+ */
 export async function restore(database: LevelDatabase, place: string): Promise<Restored> {
   const reader = new Reader(database, place)
   const schema = await reader.find(TABLE.meta, META.schema)
@@ -64,7 +66,9 @@ export async function restore(database: LevelDatabase, place: string): Promise<R
   return { shape, log: committed === null ? log : { ...log, committed } }
 }
 
-/** Writes every small record at once: if one is missing later, it was lost (H88). */
+/**
+ * Creates a new log. Writes all small records in one batch, so that any record missing later must have been lost (H88).
+ */
 async function create(reader: Reader): Promise<Restored> {
   const [other] = await reader.range({ ...BYTES, limit: 1 })
   if (other !== undefined) {
@@ -127,7 +131,7 @@ async function checkEnds(reader: Reader, shape: LogShape): Promise<void> {
 
 type Decode<T> = (key: Uint8Array, record: Uint8Array, damage: (reason: string) => Error) => T
 
-/** Reads records of one database; every failure names place and record. */
+/** Reads records from one database. Every error names the location and the record. */
 class Reader {
   readonly database: LevelDatabase
   readonly place: string
@@ -161,7 +165,7 @@ class Reader {
     return decodeEntry(record, index, (reason) => this.wrong(TABLE.entry, index, reason))
   }
 
-  /** A whole small table, in order. */
+  /** Reads all records of a small table, in order. */
   async table<T>(
     table: Table,
     read: (index: LogIndex, key: Uint8Array, record: Uint8Array, damage: (reason: string) => Error) => T,

@@ -1,13 +1,16 @@
-// Reads blocks that LevelDB compressed with Snappy: literals, and copies of what came before.
+// Decompresses the Snappy blocks in LevelDB's tables, which consist of literals and back-references.
 import { LevelReader } from './binary-reader.js'
 
-/** Largest block that is unpacked, bytes; the index of a table of 2 MiB has some 20 KiB. */
+/** Maximum uncompressed size of a block, in bytes. The index of a 2 MiB table is about 20 KiB. */
 const MAX_BYTES = 64 * 1024 * 1024
 
-/** A copy of 64 bytes takes three: what claims to grow by more is refused before it is given memory (H91). */
+/**
+ * Maximum expansion ratio: a 64-byte copy is encoded in three bytes. A block that claims more is rejected before
+ * allocation (H91).
+ */
 const MOST_GROWTH = 22
 
-/** Throws a RangeError for what isn't Snappy. */
+/** Decompresses a Snappy block. Throws a RangeError for invalid input. */
 export function unpackSnappy(packed: Uint8Array): Uint8Array {
   const reader = new LevelReader(packed)
   const length = reader.varint()
@@ -25,14 +28,14 @@ export function unpackSnappy(packed: Uint8Array): Uint8Array {
     }
     const { count, distance } = copyOf(reader, tag)
     if (distance === 0 || distance > at || at + count > length) throw new RangeError('a copy has no source')
-    // Byte by byte: a copy may repeat what it has just written.
+    // Copy byte by byte, because the source may overlap the destination.
     for (const end = at + count; at < end; at++) output[at] = output[at - distance] as number
   }
   if (at !== length) throw new RangeError('a block is shorter than it says')
   return output
 }
 
-/** Above 59 the length follows, in one to four bytes. */
+/** Decodes a literal's length. A tag value above 59 means that the length follows in one to four bytes. */
 function lengthOf(reader: LevelReader, short: number): number {
   return short < 60 ? short : littleEndian(reader.bytes(short - 59))
 }

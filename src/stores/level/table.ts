@@ -1,8 +1,8 @@
-// Verifies LevelDB's tables, because LevelDB doesn't check their checksums when it reads. Entries are safe: each has a
-// checksum of its own, and an index and a term that no other entry has. But another table may hold an older, intact
-// version of a small record. It would turn up if a bit changed in the newer one's key, and a vote would be forgotten
-// (H1, H81). So the blocks that hold small records, and everything that leads to them, are verified at each start.
-// LevelDB may end the process when it meets damage in another block.
+// Verifies LevelDB's tables, because LevelDB doesn't check their checksums on read. Entries are safe, since each has
+// its own checksum and a unique index and term. But another table may hold an older, intact version of a small record,
+// which would resurface if a bit flipped in the newer one's key, and a vote would be lost (H1, H81). Every startup
+// therefore verifies the blocks with small records and the index blocks that lead to them. LevelDB may crash the
+// process if it finds corruption in any other block.
 import { type FileHandle, open, stat } from 'node:fs/promises'
 import { LevelReader } from './binary-reader.js'
 import { hasCrc32c } from './crc32c.js'
@@ -12,9 +12,9 @@ import { isRangeError } from '../../values.js'
 
 const FOOTER_BYTES = 48
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]
-/** After each block: how it is packed (1), CRC-32C (4). */
+/** Size of the trailer after each block: compression type (1 byte), CRC-32C (4). */
 const TRAILER_BYTES = 5
-/** Read at once from the end, where the index and the filter are. */
+/** Bytes read in one call from the end of a table, where the index and the filter are. */
 const TAIL_BYTES = 48 * 1024
 
 /** The location of a block. */
@@ -23,17 +23,20 @@ interface BlockHandle {
   readonly bytes: number
 }
 
-/** How to check a table. */
+/** Options for checking a table. */
 interface TableCheck {
   /** Size according to the manifest. */
   readonly sizeBytes: number
-  /** Whether all of it is verified, or only what a start relies on. */
+  /** Whether to verify the whole table, or only the blocks that startup relies on. */
   readonly isWhole: boolean
-  /** Memory to read into, for one table at a time: megabytes of new memory for each would keep the garbage collector busy. */
+  /**
+   * Reusable read buffer, for one table at a time. Allocating megabytes per table would keep the garbage collector
+   * busy.
+   */
   readonly scratch: Scratch
 }
 
-/** Memory that grows to the size of the largest table. */
+/** A reusable buffer that grows to the size of the largest table. */
 export class Scratch {
   #bytes: Uint8Array = new Uint8Array()
 
@@ -43,7 +46,10 @@ export class Scratch {
   }
 }
 
-/** What is wrong with the table, as a message; null if it is intact. Rejects with the file system's error. */
+/**
+ * Verifies a table. Resolves to a description of the problem, or null if it is intact. Rejects with the file system's
+ * error.
+ */
 export async function tableProblem(path: string, check: TableCheck): Promise<string | null> {
   const file = await open(path, 'r')
   try {
@@ -53,11 +59,14 @@ export async function tableProblem(path: string, check: TableCheck): Promise<str
   }
 }
 
-/** The same for a table that is only read, from beginning to end. LevelDB maps it into memory, where a sector that can't be read ends the process. */
+/**
+ * Like `tableProblem`, but only reads the file from start to end. LevelDB memory-maps tables, so an unreadable sector
+ * would crash the process.
+ */
 export async function readingProblem(path: string, sizeBytes: number, scratch: Scratch): Promise<string | null> {
   const file = await open(path, 'r')
   try {
-    // One byte more would be there if the file had grown.
+    // Ask for one extra byte, to detect a file that is too long.
     const { bytesRead } = await file.read(scratch.room(sizeBytes + 1), 0, sizeBytes + 1, 0)
     return bytesRead === sizeBytes ? null : wrongSize(bytesRead, sizeBytes)
   } finally {
@@ -65,7 +74,7 @@ export async function readingProblem(path: string, sizeBytes: number, scratch: S
   }
 }
 
-/** The same for a table of which only the size is checked. */
+/** Like `tableProblem`, but checks only the file size. */
 export async function sizeProblem(path: string, sizeBytes: number): Promise<string | null> {
   const { size } = await stat(path)
   return size === sizeBytes ? null : wrongSize(size, sizeBytes)
@@ -111,8 +120,7 @@ class TableReader {
     const [filters, index] = [handleIn(reader), handleIn(reader)]
     for (const { value } of recordsIn(unpacked(await this.#block(filters))))
       await this.#block(handleIn(new LevelReader(value)))
-    // Blocks are in the order of their keys, small records first. The key in the index is at or after the block's last
-    // key.
+    // Blocks are sorted by key, with the small records first. A block's index key is at or after its last key.
     for (const { keyStart, value } of recordsIn(unpacked(await this.#block(index)))) {
       await this.#block(handleIn(new LevelReader(value)))
       if (!this.#isWhole && keyStart >= TABLE.entry) break
@@ -120,7 +128,8 @@ class TableReader {
   }
 
   /**
-   * A block with the byte after it, which says how it is packed. Throws a RangeError with the place of a damaged block.
+   * Reads and verifies a block, including its trailing compression type byte. Throws a RangeError with the offset of a
+   * corrupt block.
    */
   async #block({ offset, bytes }: BlockHandle): Promise<Uint8Array> {
     if (offset + bytes + TRAILER_BYTES > this.#sizeBytes)
@@ -151,7 +160,10 @@ function handleIn(reader: LevelReader): BlockHandle {
   return { offset: reader.varint(), bytes: reader.varint() }
 }
 
-/** The values of a block, each with the first byte of its key. A key shares its beginning with the one before it. */
+/**
+ * Yields the values in a block, each with the first byte of its key. Keys are prefix-compressed against the previous
+ * key.
+ */
 function* recordsIn(block: Uint8Array): Generator<{ readonly keyStart: number; readonly value: Uint8Array }> {
   const restarts = new LevelReader(block.subarray(-4)).fixed32()
   const reader = new LevelReader(block.subarray(0, Math.max(0, block.length - 4 - 4 * restarts)))

@@ -1,6 +1,6 @@
-// A LogStore that lasts as long as its process. Closed and opened again, as after a restart of the node, it still has
-// what was written. No Node built-ins: it runs in a browser. Shares no memory with its caller (H96). Source: figure 2,
-// "persistent state".
+// An in-memory LogStore. Its content survives `close` and `open`, as across a node restart, but not the process.
+// Browser-compatible, with no Node built-ins. Shares no memory with its caller (H96). Source: figure 2, "persistent
+// state".
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
@@ -16,7 +16,7 @@ export class MemoryLogStore implements LogStore {
   /** The entries of `baseIndex + 1..lastIndex`. */
   #entries: LogEntry[] = []
 
-  /** Rejects with RAFT_LOCKED while it is open. After `close` it may be opened again. */
+  /** Opens the store, which is allowed again after `close`. Rejects with RAFT_LOCKED if it is already open. */
   async open(): Promise<RestoredLog> {
     if (this.#opened) {
       throw new RaftError('RAFT_LOCKED', 'This MemoryLogStore is open already. Give each node a store of its own.')
@@ -32,8 +32,7 @@ export class MemoryLogStore implements LogStore {
   }
 
   /**
-   * Takes effect before it returns. Rejects with RAFT_INVARIANT, and changes nothing, when the batch doesn't fit the
-   * log.
+   * Applies a batch synchronously. Rejects with RAFT_INVARIANT, and changes nothing, if the batch doesn't fit the log.
    */
   async write(batch: LogWrite): Promise<void> {
     this.#requireOpen('write')
@@ -95,8 +94,8 @@ export class MemoryLogStore implements LogStore {
 }
 
 /**
- * Copies the payloads into one piece of memory: an allocation for each entry costs more than everything else that is
- * done to it here. Entries that were written together are also compacted together, or nearly so.
+ * Copies all payloads into one buffer, because an allocation per entry would dominate the cost of a write. Entries that
+ * are written together are also compacted at about the same time.
  */
 function copyTogether(entries: readonly LogEntry[]): readonly LogEntry[] {
   let sizeBytes = 0

@@ -1,5 +1,5 @@
-// A SnapshotStore that lasts as long as its process. Its partials survive `close`, as they would on a disk. Shares no
-// memory with its caller. Source: H61 (content stays in chunks and is never doubled).
+// An in-memory SnapshotStore. Partially received snapshots survive `close`, as they would on a disk. Shares no memory
+// with its caller. Source: H61 (content stays in chunks and is never duplicated).
 import { Sha256 } from '../../codec/sha256.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
@@ -21,7 +21,7 @@ interface Content {
   sizeBytes: number
 }
 
-/** What was received of a snapshot that isn't committed yet. There is at most one. */
+/** A partially received, uncommitted snapshot. There is at most one. */
 interface Partial extends Content {
   readonly metaKey: string
   readonly digest: Uint8Array
@@ -34,7 +34,9 @@ export class MemorySnapshotStore implements SnapshotStore {
   #partial: Partial | null = null
   readonly #openSinks: Map<'local' | 'received', MemorySink> = new Map()
 
-  /** Rejects with RAFT_INVARIANT while another sink of that kind is open, or when `meta` or `source` is invalid. */
+  /**
+   * Creates a sink. Rejects with RAFT_INVARIANT if another sink of that kind is open, or `meta` or `source` is invalid.
+   */
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {
     checkMeta(meta)
     if (source !== undefined) checkSource(source)
@@ -57,7 +59,10 @@ export class MemorySnapshotStore implements SnapshotStore {
     return this.#latest
   }
 
-  /** Ends the open sinks; what they received is kept for the next `create`. The store may be used again afterwards. */
+  /**
+   * Ends the open sinks, keeping a partially received snapshot for the next `create`. The store can be used again
+   * afterwards.
+   */
   async close(): Promise<void> {
     for (const sink of this.#openSinks.values()) sink.end()
     this.#openSinks.clear()
@@ -79,7 +84,7 @@ export class MemorySnapshotStore implements SnapshotStore {
 
   #commit(meta: SnapshotMeta, content: Content, digest: Uint8Array): StoredSnapshot {
     const stored = new MemorySnapshot(meta, content, digest)
-    // An older snapshot may be committed after a newer one (H119). Of two at one index, the later commit counts.
+    // An older snapshot may be committed after a newer one (H119). At the same index, the later commit wins.
     const newest = this.#latest?.meta.lastIncludedIndex ?? 0
     if (this.#latest === null || meta.lastIncludedIndex >= newest) this.#latest = stored
     return stored
@@ -137,7 +142,7 @@ class MemorySink implements SnapshotSink {
     this.#owner.ended(false)
   }
 
-  /** Called when the store closes: the sink takes nothing more, and what was received is kept. */
+  /** Called when the store closes. The sink rejects further writes, and the received data is kept. */
   end(): void {
     this.#ended = true
     this.#owner.ended(true)

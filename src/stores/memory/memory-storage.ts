@@ -1,12 +1,12 @@
-// Both memory stores at once, to be spread into the options of a node.
+// Creates both in-memory stores, to be spread into the options of a node.
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { isOptions, refuse } from '../../option-checks.js'
 import { MemoryLogStore } from './memory-log-store.js'
 import { MemorySnapshotStore } from './memory-snapshot-store.js'
 
 /**
- * Storage that lasts as long as the process: `new RaftNode({ ...memoryStorage(), ... })`. For tests, examples and
- * browsers.
+ * Creates in-memory storage that lasts as long as the process: `new RaftNode({ ...memoryStorage(), ... })`. For tests,
+ * examples and browsers.
  * @throws RaftError RAFT_INVALID_OPTION when it is given options: a caller that names a directory expects its data to
  * persist
  */

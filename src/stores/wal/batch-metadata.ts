@@ -1,6 +1,6 @@
-// What a batch says besides its entries: hard state, identity, and a new beginning of the log. The first batch of a
-// segment also says everything that the segments before it say, so that a start reads only one segment. Owns the order
-// of the fields.
+// Encodes the metadata of a batch: hard state, identity, and any reset or compaction of the log. The first batch of a
+// segment also holds a checkpoint of all earlier segments, so that startup reads only one segment. This file defines
+// the field order.
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { entryOverheadBytes, readEntry, writeEntry } from '../../codec/entries-field.js'
 import type { LogEntry, LogIndex, Term } from '../../core/types.js'
@@ -16,21 +16,24 @@ import {
 import { shapeProblem } from '../log-shape.js'
 import type { Change, LogState } from './log-state.js'
 
-/** The change that a batch makes, without its entries. */
+/** The changes that a batch makes, other than its entries. */
 export interface BatchMetadata extends Omit<Change, 'entries'> {
   /** The state before this batch. Only in the first batch of each segment. */
   readonly checkpoint?: LogState
-  /** The log continues in the next segment. If that is missing, it was lost. */
+  /**
+   * Whether this batch seals the segment. The log then continues in the next segment, so a missing next segment means
+   * data loss.
+   */
   readonly isSealed?: boolean
 }
 
-/** Two numbers. */
+/** Size of a pair of 8-byte numbers. */
 const PAIR_BYTES = 16
-/** Its length, and the entry. */
+/** Minimum size of a stored entry: its length prefix and its header. */
 const LEAST_ENTRY_BYTES: number = 4 + entryOverheadBytes
 const NOTHING = new Uint8Array()
 
-/** No bytes for an empty note, which nearly all notes are. */
+/** Encodes batch metadata. Empty metadata, the usual case, takes no bytes. */
 export function encodeNote(note: BatchMetadata): Uint8Array {
   const { checkpoint, hardState, identity, resetTo, compactTo, isSealed = false } = note
   const says = [checkpoint, hardState, identity, resetTo, compactTo].some((part) => part !== undefined)

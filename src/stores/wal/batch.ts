@@ -1,30 +1,33 @@
-// One write in a segment: a header, a note and entries. The CRC covers all of it and is seeded with that of the
-// segment's header, so that bytes from an earlier use of the file never pass for a batch. A batch is valid as a whole
-// or not at all. Entries are as in messages (codec/entries-field.ts).
+// The format of one write in a segment: a header, metadata and entries. The CRC covers all of it and is seeded with the
+// CRC of the segment header, so that stale bytes in a recycled file are never mistaken for a batch. A batch is valid as
+// a whole or not at all. Entries use the wire format (codec/entries-field.ts).
 import { ByteReader, ByteWriter } from '../../codec/binary.js'
 import { crc32 } from '../../codec/crc32.js'
 import { entryOverheadBytes, readEntry, writeEntry } from '../../codec/entries-field.js'
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 
-/** mark of the segment 4, bytes after the header 4, number 8, bytes of the note 4, CRC-32 4. */
+/**
+ * Size of a batch header: segment mark (4 bytes), content length (4), batch number (8), metadata length (4), CRC-32
+ * (4).
+ */
 export const BATCH_HEADER_BYTES = 24
 const NOTE_SIZE_OFFSET = 16
 const CRC_OFFSET = 20
 const HALF = 0x1_0000_0000
-/** Maximum bytes of note and entries in one batch. Node reads and writes less than 2 GiB at once. */
+/** Maximum size of the metadata and entries in one batch. Node can read or write less than 2 GiB per call. */
 const MAX_CONTENT_BYTES = 1024 * 1024 * 1024
-/** A buffer that one large batch needed isn't kept for the small ones that follow. */
+/** Maximum size of the encode buffer that is reused. A larger one, needed for a single big batch, is discarded. */
 const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
 
-/** A valid batch and its place. */
+/** A validated batch and its position in the segment. */
 export interface Batch {
   readonly number: number
-  /** A view. */
+  /** The encoded metadata, as a view into the read buffer. */
   readonly note: Uint8Array
-  /** A view of all entries. */
+  /** The encoded entries, as a view into the read buffer. */
   readonly entries: Uint8Array
-  /** Where it begins in the segment. */
+  /** Offset of the batch in the segment. */
   readonly offset: number
   readonly endOffset: number
 }
@@ -33,11 +36,11 @@ export interface Batch {
 export interface Draft {
   readonly note: Uint8Array
   readonly entries: readonly LogEntry[]
-  /** Exactly what it takes in a segment. */
+  /** Exact size of the encoded batch. */
   readonly sizeBytes: number
 }
 
-/** Throws RAFT_TOO_LARGE for more than a start could read. */
+/** Creates a draft batch. Throws RAFT_TOO_LARGE if it would be too large to read back at startup. */
 export function draftOf(note: Uint8Array, entries: readonly LogEntry[]): Draft {
   let contentBytes = note.byteLength
   for (const { data } of entries) contentBytes += entryOverheadBytes + data.length
@@ -46,13 +49,13 @@ export function draftOf(note: Uint8Array, entries: readonly LogEntry[]): Draft {
   throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)
 }
 
-/** Encodes one batch after the other into the same memory: each is written before the next one is encoded. */
+/** Encodes batches into a reused buffer. Each batch must be written before the next is encoded. */
 export class BatchEncoder {
   #buffer = new Uint8Array(1024)
 
   /**
-   * Encodes everything but what `placeBatch` fills in. Valid until the next call. Throws RAFT_INVARIANT for a value
-   * that can't be stored.
+   * Encodes a batch, except for the fields that `placeBatch` fills in. The result is valid until the next call. Throws
+   * RAFT_INVARIANT for an invalid value.
    */
   encode({ note, entries, sizeBytes }: Draft): Uint8Array<ArrayBuffer> {
     const writer = new ByteWriter(this.#room(sizeBytes), 4)
@@ -73,7 +76,7 @@ export class BatchEncoder {
   }
 }
 
-/** Gives an encoded batch its segment and its number. */
+/** Fills in the segment mark, batch number and CRC of an encoded batch. */
 export function placeBatch(batch: Uint8Array<ArrayBuffer>, { mark, number }: { mark: number; number: number }): void {
   const writer = new ByteWriter(batch, 0)
   writer.uint32(mark)
@@ -83,14 +86,19 @@ export function placeBatch(batch: Uint8Array<ArrayBuffer>, { mark, number }: { m
   writer.uint32(batchCrc(batch, mark))
 }
 
-/** The size of the batch whose header `bytes` begin with; 0 when they don't begin with one of this segment. */
+/**
+ * Returns the size of the batch at the start of `bytes`, or 0 if they don't start with a batch header of this segment.
+ */
 export function sizeOfBatch(bytes: Uint8Array, mark: number): number {
   if (bytes.byteLength < BATCH_HEADER_BYTES) return 0
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   return view.getUint32(0) === mark ? BATCH_HEADER_BYTES + view.getUint32(4) : 0
 }
 
-/** The batch at `at` of `bytes`, which begin at `offset` of the segment; null when it is incomplete or invalid. */
+/**
+ * Parses the batch at position `at` of `bytes`, which start at `offset` in the segment. Returns null if it is
+ * incomplete or invalid.
+ */
 export function readBatch(
   bytes: Uint8Array,
   at: number,
@@ -114,15 +122,18 @@ export function readBatch(
   }
 }
 
-/** Which entries of a batch are asked for. */
+/** The range of entries to decode from a batch. */
 interface Wanted {
   readonly first: LogIndex
   readonly last: LogIndex
-  /** Payload. One entry more is given, or two, so that a reader sees that it has enough. */
+  /**
+   * Payload limit, in bytes. One or two entries beyond it are returned, so that the reader can see that the limit was
+   * reached.
+   */
   readonly maxBytes: number
 }
 
-/** The entries of a batch, all or those that are asked for, in their own memory. Throws RAFT_CORRUPTION. */
+/** Decodes all entries of a batch, or only the wanted ones, into new memory. Throws RAFT_CORRUPTION. */
 export function entriesOf({ entries }: Batch, wanted?: Wanted): LogEntry[] {
   const reader = new ByteReader(wanted === undefined ? entries : partOf(entries, wanted), 'A batch of entries')
   const found: LogEntry[] = []
@@ -131,8 +142,8 @@ export function entriesOf({ entries }: Batch, wanted?: Wanted): LogEntry[] {
 }
 
 /**
- * Where those entries are. Skips the others, so that a reader that takes a large batch piece by piece doesn't decode
- * all of it for each.
+ * Returns the bytes of the wanted entries. Skips the others, so that reading a large batch in several parts doesn't
+ * decode all of it each time.
  */
 function partOf(entries: Uint8Array, { first, last, maxBytes }: Wanted): Uint8Array {
   if (entries.byteLength < entryOverheadBytes) return entries
@@ -149,7 +160,7 @@ function partOf(entries: Uint8Array, { first, last, maxBytes }: Wanted): Uint8Ar
   return entries.subarray(from, to)
 }
 
-/** The first and the last index in a batch; null for one without entries. Looks at no more than that. */
+/** Returns the first and last index in a batch without decoding its entries, or null if it has none. */
 export function indexesOf({ entries }: Batch): { readonly first: LogIndex; readonly last: LogIndex } | null {
   if (entries.byteLength < entryOverheadBytes) return null
   const view = new DataView(entries.buffer, entries.byteOffset, entries.byteLength)
@@ -163,7 +174,7 @@ function firstIndexIn(entries: DataView): LogIndex {
   return entries.getUint32(0) * HALF + entries.getUint32(4)
 }
 
-/** Of the entry that begins at `at`, with its payload. */
+/** Returns the size of the entry at offset `at`, including its payload. */
 function entryBytesAt(entries: DataView, at: number): number {
   return entryOverheadBytes + entries.getUint32(at + entryOverheadBytes - 4)
 }

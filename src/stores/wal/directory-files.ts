@@ -1,5 +1,5 @@
-// The files of an append-only log in a directory of the machine. Where the system has O_DSYNC, a durable write is one
-// call instead of two; elsewhere a sync follows it. Never repeats what failed (H78).
+// The LogFiles implementation for a real directory. With O_DSYNC, a durable write takes one system call; otherwise each
+// write is followed by a sync. Failed writes and syncs are never retried (H78).
 import { constants, fdatasync, fstat, read, write } from 'node:fs'
 import { rename, unlink } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -14,7 +14,7 @@ import type { LogFile, LogFiles } from './log-files.js'
 const OWNER_ONLY = 0o600
 const ZEROS_BYTES = 1024 * 1024
 const A_WHILE_MS = 1_000
-/** On macOS the flag is there, but leaves the bytes in the cache of the disk. */
+/** O_DSYNC where it is reliable. macOS has the flag, but leaves the data in the disk's cache. */
 const DSYNC = process.platform === 'linux' || process.platform === 'freebsd' ? constants.O_DSYNC : 0
 
 const sizeOf = promisify(fstat)
@@ -89,10 +89,7 @@ export class DirectoryFiles implements LogFiles {
   }
 }
 
-/**
- * Writes the zeros piece by piece and syncs each: a disk that had to take all of them at once would keep the writes of
- * the log waiting.
- */
+/** Fills a file with zeros, syncing each chunk. Syncing all of them at the end would stall the log's writes. */
 async function fill(file: OpenFile, sizeBytes: number): Promise<void> {
   const zeros = Buffer.alloc(Math.min(ZEROS_BYTES, sizeBytes))
   for (let left = sizeBytes; left > 0; ) {
@@ -133,7 +130,7 @@ class DirectoryFile implements LogFile {
 
   async write(position: number, bytes: Uint8Array): Promise<void> {
     await this.#lock.guard(async () => {
-      // Nearly always one call; a full disk may take only a part.
+      // Usually a single call, but a nearly full disk may cause a short write.
       for (let done = 0; done < bytes.byteLength; ) done += await this.#writeSome(bytes, done, position + done)
       if (!this.#syncsWrites) await syncData(this.#descriptor.fd)
     })

@@ -1,35 +1,34 @@
-// How far the log has got, in a small file of its own. Segments can't tell a log that lost its end from a shorter one;
-// this file can. It names a batch that was durable before, so it never has to be withdrawn: whatever is written later,
-// by this release or by an older one that knows nothing of the file, has a higher number (H81, H88). A second record in
-// the same write says how far the log is committed. An older release leaves that one as it is, and it stays true as
-// well.
+// The log's high-water mark, stored in a small separate file. It detects a log that lost its tail, which the segments
+// alone can't. It names a batch that is already durable, so it never has to be withdrawn: every later batch has a
+// higher number, even if an older release that ignores the file writes it (H81, H88). A second record in the same write
+// holds the commit position, which also stays valid under an older release.
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { RecordReader, RecordWriter } from '../files/record.js'
 import { isExhaustion } from '../files/exhaustion.js'
 import type { LogFile, LogFiles } from './log-files.js'
 
-/** A batch that was durable. */
+/** The position of a batch that is known to be durable. */
 export interface HighWaterMark {
-  /** Of the log, as in the headers of its segments. */
+  /** The log's seed, as in its segment headers. */
   readonly seed: number
   readonly segment: number
   readonly batchNumber: number
-  /** What the node last noted; left out for nothing. */
+  /** The commit position that the node last recorded, if any. */
   readonly committed?: LogPosition | undefined
 }
 
 const NAME = 'reached'
-/** Name of the file until it holds something. */
+/** Temporary name of the file while it is being created. */
 const UNFINISHED_NAME = 'reached.new'
 const KEY: Uint8Array = new TextEncoder().encode(NAME)
 const COMMITTED_KEY: Uint8Array = new TextEncoder().encode('committed')
 const FILE_BYTES = 512
-/** A record of three numbers. Both are in one sector, which is written whole. */
+/** Size of a record of three numbers. Both records fit in one sector, which is written atomically. */
 const RECORD_BYTES = 29
 
 /**
- * What the file says. Null if it doesn't exist, as in a log of an older release, or can't be understood: then it can't
- * tell whether something is missing, and nothing is lost with it.
+ * Reads the high-water mark. Resolves to null if the file is missing, as in a log of an older release, or invalid. A
+ * lost tail then can't be detected, but the file holds no other essential data.
  */
 export async function readHighWaterMark(files: LogFiles, names: readonly string[]): Promise<HighWaterMark | null> {
   if (!names.includes(NAME)) return null
@@ -39,7 +38,7 @@ export async function readHighWaterMark(files: LogFiles, names: readonly string[
   if (first === null) return null
   const [seed, segment, batchNumber] = first
   const second = numbersIn(COMMITTED_KEY, bytes.subarray(RECORD_BYTES))
-  // An older release may have begun another log here.
+  // Check the seed, because an older release may have started a new log in this directory.
   const committed = second?.[0] === seed ? { committed: { index: second[1], term: second[2] } } : {}
   return { seed, segment, batchNumber, ...committed }
 }
@@ -53,19 +52,19 @@ function numbersIn(key: Uint8Array, record: Uint8Array): readonly [number, numbe
   }
 }
 
-/** Writes the file of one log, as long as that is open. */
+/** Writes the high-water mark file of an open log. */
 export class HighWaterMarkFile {
   readonly #files: LogFiles
   #file: LogFile | null = null
   #noted: HighWaterMark | null = null
-  /** There was no room for it. The log does without, until it is opened again. */
+  /** Whether writing the file failed for lack of resources. The log then runs without it until it is reopened. */
   #isMissing = false
 
   constructor(files: LogFiles) {
     this.#files = files
   }
 
-  /** Durable when it resolves. The batch must be durable already. */
+  /** Writes the mark and resolves once it is durable. The batch must already be durable. */
   async note(reached: HighWaterMark): Promise<void> {
     const isNoted = reached.batchNumber === this.#noted?.batchNumber && reached.committed === this.#noted.committed
     if (this.#isMissing || isNoted) return

@@ -1,6 +1,6 @@
-// The segments as one stream of batches. Knows where the next batch goes, which segment follows, and which files are
-// free for reuse. Durable writes are fastest in a file whose blocks exist already, so a new segment is made ready while
-// the last one fills. Knows nothing of what a log means.
+// Presents the segments as one stream of batches. Tracks the write position, the next segment, and the files that can
+// be recycled. Durable writes are fastest in a preallocated file, so the next segment is prepared while the current one
+// fills. Doesn't interpret the content of batches.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { isExhaustion } from '../files/exhaustion.js'
@@ -12,34 +12,34 @@ import { HighWaterMarkFile } from './high-water-mark.js'
 import { Found, Segment } from './segment.js'
 import { makeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.js'
 
-/** Name of a segment that isn't ready yet. What a crash leaves under it is removed. */
+/** Temporary name of a segment being preallocated. Recovery removes a file left under this name. */
 export const UNFINISHED = 'unfinished'
 const SEAL_NOTE = encodeNote({ isSealed: true })
-/** Free files that are kept for reuse, since a compaction frees several at once. Any more are removed. */
+/** Maximum number of free files kept for recycling, since one compaction may free several. Any others are removed. */
 const MAX_SPARES = 8
 
-/** Whether a batch says only that the log continues in the next segment. */
+/** Returns whether a batch is a seal, which only marks that the log continues in the next segment. */
 export function isSeal(batch: Uint8Array): boolean {
   const note = batch.subarray(BATCH_HEADER_BYTES)
   return note.byteLength === SEAL_NOTE.byteLength && note.every((byte, at) => byte === SEAL_NOTE[at])
 }
 
-/** The file of a segment. */
+/** Returns the file name of a segment. */
 export function segmentName(segment: number): string {
   return `${String(segment).padStart(10, '0')}.wal`
 }
 
-/** The number in a segment's name; null for another file. */
+/** Returns the segment number in a file name, or null for any other file. */
 export function segmentNumber(name: string): number | null {
   return /^\d{10,16}\.wal$/.test(name) ? Number.parseInt(name, 10) : null
 }
 
-/** Where the last batch ended. */
+/** The position after the last batch. */
 export interface JournalEnd {
   readonly segment: Segment
   readonly offset: number
   readonly batchNumber: number
-  /** Nothing more may be written there. */
+  /** Whether the segment is sealed and accepts no more batches. */
   readonly isSealed: boolean
 }
 
@@ -48,9 +48,9 @@ interface JournalOptions {
   /** Size of a new segment, bytes. A segment is larger if its first batch needs it. */
   readonly segmentBytes: number
   readonly seed: number
-  /** The segments that hold something, by number. */
+  /** The segments that contain data, keyed by number. */
   readonly segments: Map<number, Segment>
-  /** Null for a new log. */
+  /** The position after the last batch; null for a new log. */
   readonly end: JournalEnd | null
   /** Files that are free for reuse. */
   readonly spares: readonly Spare[]
@@ -78,8 +78,8 @@ export class Journal {
   readonly #encoder = new BatchEncoder()
   readonly #reached: HighWaterMarkFile
   /**
-   * The last batch of each segment but the newest: it says that the log continues in the next one. Every segment keeps
-   * room for it.
+   * The seal batch, which ends every segment but the newest and marks that the log continues in the next one. Every
+   * segment reserves space for it.
    */
   readonly #seal = new BatchEncoder().encode(draftOf(SEAL_NOTE, []))
   #spares: readonly Spare[]
@@ -94,12 +94,12 @@ export class Journal {
     this.#spares = options.spares
   }
 
-  /** The segment that the next batch goes to when there is room. */
+  /** Number of the current segment, which receives the next batch if it fits. */
   get segment(): number {
     return this.#end?.segment.header.segment ?? 0
   }
 
-  /** Size of all files but one that is being made ready, bytes. */
+  /** Total size of the segment and spare files in bytes, excluding a segment being prepared. */
   get sizeBytes(): number {
     let sum = 0
     for (const { sizeBytes } of this.#options.segments.values()) sum += sizeBytes
@@ -108,24 +108,25 @@ export class Journal {
   }
 
   /**
-   * Encodes the next batch, which must be appended before another is encoded. Throws RAFT_INVARIANT for what can't be
-   * stored.
+   * Encodes the next batch, which must be appended before another is encoded. Throws RAFT_INVARIANT for an invalid
+   * value.
    */
   encode(draft: Draft): Uint8Array<ArrayBuffer> {
     return this.#encoder.encode(draft)
   }
 
-  /** Whether a batch of that size fits where the last one ended. */
+  /** Returns whether a batch of `sizeBytes` fits in the current segment. */
   hasRoom(sizeBytes: number): boolean {
     if (this.#end === null || this.#end.isSealed) return false
     return this.#end.offset + sizeBytes + this.#seal.byteLength <= this.#end.segment.sizeBytes
   }
 
-  /** Continues in `segment + 1`, with room for a batch of that size. Its first batch must say what came before. */
+  /**
+   * Rolls over to `segment + 1`, with space for a batch of `sizeBytes`. The first batch there must carry a checkpoint.
+   */
   async advance(sizeBytes: number): Promise<void> {
     const next = await this.#takeNext(SEGMENT_HEADER_BYTES + sizeBytes + this.#seal.byteLength)
-    // Only now that the next segment's name is durable: if the log is said to continue there and the segment is
-    // missing, something was lost.
+    // Seal only after the next segment's name is durable, so that a seal without a next segment always means data loss.
     if (this.#end !== null && !this.#end.isSealed) await this.append(this.#seal)
     await this.#file?.close()
     this.#file = next.file
@@ -135,7 +136,7 @@ export class Journal {
     this.#end = { segment: next.segment, offset: SEGMENT_HEADER_BYTES, batchNumber, isSealed: false }
   }
 
-  /** Writes one batch where the last one ended. Durable when it resolves. */
+  /** Appends one batch and resolves once it is durable. */
   async append(batch: Uint8Array<ArrayBuffer>): Promise<Place> {
     const end = this.#end
     if (end === null) throw new Error('a new log has no segment yet')
@@ -150,7 +151,7 @@ export class Journal {
     return { segment, offset }
   }
 
-  /** Notes outside the segments how far the log has got, so that a start notices when its end is missing. */
+  /** Records the high-water mark outside the segments, so that startup can detect a lost tail. */
   async noteEnd(committed?: LogPosition): Promise<void> {
     if (this.#end === null) return
     const { segment, batchNumber } = this.#end
@@ -179,7 +180,7 @@ export class Journal {
     return found.entries
   }
 
-  /** Frees the segments that hold no piece any more, as soon as nobody reads them. */
+  /** Frees the segments that no longer hold live entries, once they have no readers. */
   retire(pieces: readonly Piece[]): void {
     const { segments } = this.#options
     const used = new Set([this.segment, ...pieces.map(({ segment }) => segment)])
@@ -192,7 +193,7 @@ export class Journal {
     }
   }
 
-  /** Removes free files that are too many, or that differ in size from new segments. */
+  /** Removes spare files that exceed the limit or differ from the segment size. */
   async tidy(): Promise<void> {
     const { files, segmentBytes } = this.#options
     const usable = this.#spares.filter(({ sizeBytes }) => sizeBytes === segmentBytes).slice(0, MAX_SPARES)
@@ -221,7 +222,10 @@ export class Journal {
     await this.#reached.close()
   }
 
-  /** The result stays in `#next`, where `close` finds it, until the log continues there. */
+  /**
+   * Returns the next segment, preparing it if needed. It stays in `#next` until the rollover completes, so that `close`
+   * can close it.
+   */
   async #takeNext(sizeBytes: number): Promise<Ready> {
     const next = await this.#next?.catch(unlessShort)
     if (next !== null && next !== undefined) {
@@ -239,7 +243,7 @@ export class Journal {
     this.#next.catch(() => undefined)
   }
 
-  /** Makes the next segment from a free file or a new one, with its header and under its name. */
+  /** Prepares the next segment from a spare or new file: writes its header and renames it. */
   async #prepare(sizeBytes: number): Promise<Ready> {
     const { files, seed } = this.#options
     const segment = this.segment + 1
@@ -258,7 +262,7 @@ export class Journal {
 }
 
 /**
- * If there were no descriptors, memory or space to make a segment in advance, it is made from scratch when it is
+ * Ignores a preallocation that failed for lack of descriptors, memory or space; the segment is then created when it is
  * needed. No other failure is retried (H78, H86).
  */
 function unlessShort(error: unknown): null {

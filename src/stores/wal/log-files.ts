@@ -1,36 +1,35 @@
-// What the append-only log needs of a file system, and no more: a few operations on whole files in one directory. So
-// the simulator can put another file system below it and stop the machine at each operation. Decides nothing about a
-// log.
+// The minimal file system interface that the append-only log needs: a few operations on files in one directory. It lets
+// the simulator substitute its own file system and inject a crash at any operation.
 
 import type { StorePlace } from '../../interfaces/log-store.js'
 
 /** One directory, which belongs to one log at a time. */
 export interface LogFiles {
-  /** Named in errors. */
+  /** Description of the location, used in errors. */
   readonly place: string
-  /** For the node. */
+  /** Information about the location, passed on to the node. */
   readonly storePlace?: StorePlace | undefined
-  /** Makes the directory if it is missing, and locks it. Rejects with RAFT_LOCKED while another store has it. */
+  /** Creates the directory if it is missing, and locks it. Rejects with RAFT_LOCKED if another store holds the lock. */
   lock(): Promise<void>
   /** Releases the lock. Idempotent. */
   unlock(): Promise<void>
   names(): Promise<readonly string[]>
   /**
-   * Makes a file of zeros. When it resolves, all blocks of the file exist, so that writes into it don't change its
-   * size. Its name may still be lost.
+   * Creates a zero-filled file. When this resolves, all its blocks are allocated, so later writes don't change its
+   * size. Its name may not be durable yet.
    */
   create(name: string, sizeBytes: number): Promise<void>
   open(name: string): Promise<LogFile>
-  /** Replaces an existing file `to`. Durable when it resolves. */
+  /** Renames a file, replacing any existing `to`. Resolves once the rename is durable. */
   rename(from: string, to: string): Promise<void>
-  /** The name may come back after a power cut. */
+  /** Removes a file. Not durable: the file may reappear after a power cut. */
   remove(name: string): Promise<void>
-  /** 32 bits that distinguish a new log from all others. */
+  /** Returns 32 random bits that distinguish a new log from all others. */
   newSeed(): number
   /**
-   * Calls back once, in about a second, and doesn't keep the process alive for it. The log then notes how far it has
-   * come. Without this it does so only when it is opened and closed, and after a crash can't tell that more than the
-   * last write is missing.
+   * Calls `work` once after about a second, without keeping the process alive. The log uses it to update its high-water
+   * mark. Without this method, the mark is updated only on open and close, so after a crash the log can't detect that
+   * more than the last write is missing.
    */
   inAWhile?(work: () => void): void
 }
@@ -38,9 +37,9 @@ export interface LogFiles {
 /** A file whose size never changes. */
 export interface LogFile {
   readonly sizeBytes: number
-  /** Up to `sizeBytes` bytes from `position` on, fewer only at the end of the file, in their own memory. */
+  /** Reads `sizeBytes` bytes at `position` into a new buffer. Returns fewer only at the end of the file. */
   read(position: number, sizeBytes: number): Promise<Uint8Array<ArrayBuffer>>
-  /** Durable when it resolves. The caller doesn't change `bytes` before that. */
+  /** Writes `bytes` at `position` and resolves once they are durable. The caller must not modify `bytes` until then. */
   write(position: number, bytes: Uint8Array): Promise<void>
   close(): Promise<void>
 }

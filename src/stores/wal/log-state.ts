@@ -1,10 +1,10 @@
-// What the append-only log knows without reading entries: the shape of the log, hard state, identity, the configuration
-// entries, and which segment holds which indexes. Pure: a change makes a new state, in the writer and at a start alike.
+// The in-memory state of the append-only log: its shape, hard state, identity, configuration entries, and the index
+// range in each segment. Pure: each change produces a new state, both when writing and during recovery.
 import type { HardState, LogEntry, LogIndex } from '../../core/types.js'
 import type { LogWrite, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import { EMPTY_SHAPE, isConfiguration, type LogShape, restoredShape, shapeAfter, shapeCompacted } from '../log-shape.js'
 
-/** The entries from `first` to the next piece, or the end of the log, are in the segment with that number. */
+/** An index range stored in one segment. It extends from `first` to the next piece, or to the end of the log. */
 export interface Piece {
   readonly first: LogIndex
   readonly segment: number
@@ -16,7 +16,7 @@ export interface LogState {
   readonly identity: StoreIdentity | null
   /** The entries at `shape.configurations`. */
   readonly configurations: readonly LogEntry[]
-  /** Both numbers rise, and no piece is empty. */
+  /** Index ranges by segment, ascending in both index and segment number. None is empty. */
   readonly pieces: readonly Piece[]
 }
 
@@ -33,21 +33,21 @@ export const NEW_STATE: LogState = Object.freeze({
   pieces: Object.freeze([]),
 })
 
-/** What is known of a change that will be stored. */
+/** Information about a validated change. */
 interface Accepted {
-  /** From `checkedShape`. */
+  /** The resulting shape, from `checkedShape`. */
   readonly shape: LogShape
-  /** Where its entries go. */
+  /** Number of the segment that receives the change's entries. */
   readonly segment: number
 }
 
-/** The shape of the log after a change. Throws RAFT_INVARIANT for a change that doesn't fit the log. */
+/** Returns the shape of the log after a change. Throws RAFT_INVARIANT if the change doesn't fit the log. */
 export function checkedShape(state: LogState, change: Change): LogShape {
   const written = shapeAfter(state.shape, change)
   return change.compactTo === undefined ? written : shapeCompacted(written, change.compactTo)
 }
 
-/** The state after a change. Shares no memory with the change. */
+/** Returns the state after a change. The result shares no memory with the change. */
 export function stateAfter(state: LogState, change: Change, { shape, segment }: Accepted): LogState {
   return {
     shape,
@@ -58,7 +58,7 @@ export function stateAfter(state: LogState, change: Change, { shape, segment }: 
   }
 }
 
-/** What `LogStore.open` returns. */
+/** Converts the state to the result of `LogStore.open`. */
 export function restoredLog({ shape, hardState, identity, configurations }: LogState): RestoredLog {
   return {
     ...restoredShape(shape),

@@ -1,6 +1,6 @@
-// Finds the log at a start. The newest segment that holds anything describes the whole log, so that no start reads more
-// than that segment. A torn write at its end is cut. Damage before something valid, a missing segment, or a log that is
-// known to have been longer, is RAFT_CORRUPTION with file and offset, and nothing is changed (H81, H88).
+// Recovers the log at startup. The newest non-empty segment describes the whole log, so recovery scans only that
+// segment. A torn write at its end is discarded. Corruption followed by valid data, a missing segment, or a log shorter
+// than its high-water mark is reported as RAFT_CORRUPTION with file and offset, and nothing is modified (H81, H88).
 import { RaftError, textOf } from '../../errors.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { damaged } from '../files/failures.js'
@@ -16,7 +16,7 @@ import { eachBatch, laterBatch } from './segment-scan.js'
 interface Recovered {
   readonly journal: Journal
   readonly state: LogState
-  /** Nothing was ever written. */
+  /** Whether nothing was ever written to the log. */
   readonly isNew: boolean
   readonly committed: LogPosition | undefined
 }
@@ -27,20 +27,20 @@ interface End {
   readonly lastBatch: { readonly offset: number; readonly endOffset: number }
 }
 
-/** What the files of a directory are. */
+/** The result of classifying the segment files in a directory. */
 interface Finding {
-  /** The segment with the end of the log and all older ones, by number. */
+  /** The segment that holds the end of the log and all older segments, keyed by number. */
   readonly segments: Map<number, Segment>
-  /** Numbers of the segments after the end of the log, in which nothing was written yet. */
+  /** Numbers of the still-empty segments after the end of the log. */
   readonly blank: Set<number>
   readonly spares: Spare[]
-  /** Errors of files whose header is damaged. */
+  /** Errors for files with a corrupt header. */
   readonly damage: RaftError[]
   readonly found: End | null
 }
 
 /**
- * Reads the log in a directory. Removes an unfinished segment and writes the last batch again; changes nothing else.
+ * Recovers the log in a directory. Removes an unfinished segment and rewrites the last batch; modifies nothing else.
  */
 export async function recover(files: LogFiles, segmentBytes: number): Promise<Recovered> {
   const names = await files.names()
@@ -78,7 +78,7 @@ async function find(files: LogFiles, numbers: readonly number[]): Promise<Findin
   return { segments, blank, spares, damage, found }
 }
 
-/** The error for a part of the log that was lost; null when everything exists that its end refers to. */
+/** Returns the error for a lost part of the log, or null if every segment that the log refers to exists. */
 function problemOf(
   { segments, blank, damage, found }: Finding,
   numbers: readonly number[],
@@ -86,15 +86,16 @@ function problemOf(
 ): RaftError | null {
   const last = found?.end.segment.header.segment ?? 0
   const piece = found?.state.pieces.find(({ segment }) => !segments.has(segment))
-  // A sealed segment is followed by another one. That one is followed by a third only when something was written in it.
+  // A sealed segment always has a successor, and that successor has one of its own only if it was written to.
   const goesOn = found?.end.isSealed === true || numbers.some((number) => number > last + 1)
   const isCut = goesOn && !(blank.has(last + 1) && numbers.every((number) => number <= last + 1))
-  // A damaged file that nothing needs is free for reuse. But if no log was found, it may have been the whole log.
+  // A corrupt file that nothing refers to can be recycled. But if no log was found, that file may have been the whole
+  // log.
   if (piece === undefined && !isCut) return found === null ? (damage[0] ?? null) : null
   return damage[0] ?? missing(place, segmentName(piece?.segment ?? last + 1))
 }
 
-/** The error for a log that ends before a batch that was durable; null when it doesn't. */
+/** Returns the error for a log that ends before its high-water mark, or null. */
 function lostEnd({ found, damage }: Finding, reached: HighWaterMark | null, place: string): RaftError | null {
   if (reached === null) return null
   if (found === null) return missing(place, segmentName(reached.segment))
@@ -113,8 +114,8 @@ function lostEnd({ found, damage }: Finding, reached: HighWaterMark | null, plac
 }
 
 /**
- * The last batch may be readable but not durable, because a process was killed or its write failed. A power cut would
- * then undo it. It is written again, and so made durable, before anybody hears of it (H78).
+ * Rewrites the last batch to make it durable before it is reported (H78). After a kill or a failed write, it may be
+ * readable but not durable, and a power cut would then undo it.
  */
 async function renew(files: LogFiles, { end, lastBatch }: End): Promise<void> {
   const { offset, endOffset } = lastBatch
@@ -126,7 +127,10 @@ async function renew(files: LogFiles, { end, lastBatch }: End): Promise<void> {
   }
 }
 
-/** `segment` is an error if the header is damaged, and null if the file was about to become another segment. */
+/**
+ * Reads a segment's header. `segment` is an error if the header is corrupt, and null if the file was being recycled as
+ * another segment.
+ */
 async function openSegment(
   files: LogFiles,
   number: number,
@@ -151,7 +155,7 @@ function checkHeader(
   throw new RaftError('RAFT_VERSION', `${text}. Start a release at least as new as the one that wrote it.`)
 }
 
-/** The end of the log, when it is in this segment; null when nothing was ever written there. */
+/** Returns the end of the log in this segment, or null if the segment is empty. */
 async function readEnd(files: LogFiles, segment: Segment): Promise<End | null> {
   const file = await files.open(segment.name)
   try {

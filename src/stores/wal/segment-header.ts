@@ -1,25 +1,28 @@
-// The first bytes of a segment file: which segment it is now, and of which log. Their CRC is the mark with which each
-// batch in the segment begins, and the seed of the CRCs of the batches. Source: H89.
+// The header of a segment file, which holds its current segment number and identifies its log. The header's CRC is the
+// mark that starts each batch in the segment, and seeds the CRCs of the batches. Source: H89.
 import { ByteWriter } from '../../codec/binary.js'
 import { crc32 } from '../../codec/crc32.js'
 
 /** 'HRWL' */
 const MAGIC = 0x4852574c
-/** Raised when an older release could misread what a newer one wrote. */
+/** Version of the WAL format. Raise it when an older release could misread what a newer one writes. */
 export const WAL_VERSION = 1
-/** magic 4, version 1, reserved 3, number of the segment 8, seed of the log 4, reserved 8, CRC-32 4. */
+/**
+ * Size of a segment header: magic (4 bytes), version (1), reserved (3), segment number (8), log seed (4), reserved (8),
+ * CRC-32 (4).
+ */
 export const SEGMENT_HEADER_BYTES = 32
 const CRC_OFFSET = 28
 const HALF = 0x1_0000_0000
 
 export interface SegmentHeader {
   readonly segment: number
-  /** Random, one for each log, so that what another log left in a file never passes for this log's. */
+  /** Random value per log, so that another log's leftover data in a file is never mistaken for this log's. */
   readonly seed: number
   readonly mark: number
 }
 
-/** A header with its bytes. */
+/** Builds a segment header and its encoded bytes. */
 export function makeSegmentHeader({ segment, seed }: Pick<SegmentHeader, 'segment' | 'seed'>): {
   readonly header: SegmentHeader
   readonly bytes: Uint8Array
@@ -36,7 +39,10 @@ export function makeSegmentHeader({ segment, seed }: Pick<SegmentHeader, 'segmen
   return { header: { segment, seed, mark }, bytes: writer.bytes }
 }
 
-/** The header; what is wrong with it in words; or the version of another release. */
+/**
+ * Decodes a segment header. Returns a description of the problem if it is corrupt, or only the version if that is
+ * unsupported.
+ */
 export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | string | { readonly version: number } {
   if (bytes.byteLength < SEGMENT_HEADER_BYTES) return `it has only ${bytes.byteLength} bytes`
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)

@@ -1,18 +1,17 @@
-// Reads the batches of a segment in order, a piece of the file at a time, so that neither a start nor a first read
-// blocks the event loop for longer than a piece takes. Also tells whether anything valid follows the first damage: a
-// torn write, which was never acknowledged and is cut, has nothing after it; damage to acknowledged writes does (H81,
-// H123).
+// Scans the batches of a segment in order, one chunk of the file at a time, so that neither startup nor a first read
+// blocks the event loop for long. Also checks for valid data after the first invalid batch. A torn write, which was
+// never acknowledged and is discarded, has none after it; a corrupt acknowledged write does (H81, H123).
 import { type Batch, BATCH_HEADER_BYTES, readBatch, sizeOfBatch } from './batch.js'
 import type { LogFile } from './log-files.js'
 import { SEGMENT_HEADER_BYTES } from './segment-header.js'
 
-/** Bytes that one read of the file takes; more where a batch is larger. */
+/** Bytes per file read; more if a single batch is larger. */
 const CHUNK_BYTES = 256 * 1024
-/** Less, where every batch in it is looked into in one turn. */
+/** Smaller read size for scans, which decode every batch of a chunk in one event loop turn. */
 const SCAN_BYTES = 64 * 1024
 const SEARCH_BYTES = 1024 * 1024
 
-/** A part of the file in memory. It moves to the batch that is asked for. */
+/** A sliding in-memory window over a segment file, which moves to the requested batch. */
 export class BatchWindow {
   readonly #file: LogFile
   readonly #mark: number
@@ -26,14 +25,14 @@ export class BatchWindow {
     this.#chunkBytes = chunkBytes
   }
 
-  /** The batch at `offset`, if it is in memory as a whole. */
+  /** Returns the batch at `offset` if it is entirely within the window, or null. */
   find(offset: number): Batch | null {
     const at = offset - this.#offset
     if (at < 0 || at >= this.#bytes.byteLength) return null
     return readBatch(this.#bytes, at, { mark: this.#mark, offset: this.#offset })
   }
 
-  /** The batch at `offset`; null when there is no valid one. */
+  /** Reads the batch at `offset`. Resolves to null if there is no valid batch. */
   async batchAt(offset: number): Promise<Batch | null> {
     return this.find(offset) ?? (await this.#move(offset, this.#chunkBytes))
   }
@@ -46,7 +45,9 @@ export class BatchWindow {
   }
 }
 
-/** Takes the valid batches from the beginning of the segment on, as far as their numbers rise one by one. */
+/**
+ * Calls `take` for each valid batch from the start of the segment, for as long as the batch numbers are consecutive.
+ */
 export async function eachBatch(file: LogFile, mark: number, take: (batch: Batch) => void): Promise<void> {
   const window = new BatchWindow(file, mark, SCAN_BYTES)
   let number: number | null = null
@@ -61,8 +62,8 @@ export async function eachBatch(file: LogFile, mark: number, take: (batch: Batch
 }
 
 /**
- * A valid batch after `offset`, where batch `number` should be but isn't valid; null when there is none. Only one write
- * is under way at a time, so a later batch proves that the one at `offset` had been acknowledged.
+ * Searches for a valid batch after `offset`, where batch `number` was expected but is invalid. Resolves to null if
+ * there is none. Writes never overlap, so a later batch proves that the one at `offset` had been acknowledged.
  */
 export async function laterBatch(
   file: LogFile,
@@ -71,13 +72,13 @@ export async function laterBatch(
   const beginning = Buffer.alloc(4)
   beginning.writeUInt32BE(mark)
   const window = new BatchWindow(file, mark)
-  // The pieces overlap by three bytes, so that each beginning is in one of them as a whole.
+  // The chunks overlap by three bytes, so that every four-byte mark lies entirely within one of them.
   for (let from = offset; from < file.sizeBytes; from += SEARCH_BYTES - 3) {
     const read = await file.read(from, SEARCH_BYTES)
     const bytes = Buffer.from(read.buffer, read.byteOffset, read.byteLength)
     for (let at = bytes.indexOf(beginning); at !== -1; at = bytes.indexOf(beginning, at + 1)) {
       const sizeBytes = Math.max(BATCH_HEADER_BYTES, sizeOfBatch(bytes.subarray(at), mark))
-      // What doesn't fit into the file can't be a batch, so it isn't read.
+      // Skip a candidate that would extend beyond the end of the file.
       if (from + at + sizeBytes > file.sizeBytes) continue
       const isHere = at + sizeBytes <= bytes.byteLength
       const batch = isHere ? readBatch(bytes, at, { mark, offset: from }) : await window.batchAt(from + at)

@@ -1,6 +1,6 @@
-// One segment file: a sparse index of its entries, and how to read them back. The index of the segment that is being
-// written grows with it. That of an older segment is made at the first read. A segment that is no longer needed is
-// reused, but not during a read.
+// One segment file, with a sparse index for reading its entries. The index of the active segment grows with each write,
+// and that of an older segment is built on the first read. A segment that is no longer needed is recycled, but never
+// during a read.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { damaged } from '../files/failures.js'
 import { type Batch, entriesOf, indexesOf } from './batch.js'
@@ -9,7 +9,10 @@ import { decodeNote, type BatchMetadata } from './batch-metadata.js'
 import { BatchWindow, eachBatch } from './segment-scan.js'
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.js'
 
-/** From the batch at `offset` on, indexes rise one by one from `first` to the next point. */
+/**
+ * A sparse index entry. Starting with the batch at `offset`, log indexes are consecutive from `first` up to the next
+ * point.
+ */
 interface Point {
   readonly first: LogIndex
   readonly offset: number
@@ -18,7 +21,7 @@ interface Point {
 /** Minimum bytes between two points: a read may have to skip this many. */
 const POINT_BYTES = 64 * 1024
 
-/** Entries that a read has found, up to its limit. */
+/** Collects the entries of a read, up to its byte limit. */
 export class Found {
   readonly entries: LogEntry[] = []
   readonly #maxBytes: number
@@ -29,7 +32,7 @@ export class Found {
     this.#maxBytes = maxBytes
   }
 
-  /** Payload that still fits, bytes. */
+  /** Remaining payload capacity, in bytes. */
   get roomBytes(): number {
     return this.#maxBytes - this.#bytes
   }
@@ -45,13 +48,15 @@ export class Segment {
   readonly header: SegmentHeader
   readonly name: string
   readonly sizeBytes: number
-  /** Null until the first read. Replaced, never changed, so that a read keeps the index that it began with. */
+  /**
+   * The sparse index; null until the first read. Copy-on-write, so that a read keeps the index that it started with.
+   */
   #points: readonly Point[] | null
   #lastIndex: LogIndex = 0
   #readers = 0
   #whenUnread: (() => void) | null = null
 
-  /** `isNew`: nothing is in it yet. */
+  /** `isNew` is true for an empty segment. */
   constructor(header: SegmentHeader, file: { readonly name: string; readonly sizeBytes: number }, isNew: boolean) {
     this.header = header
     this.name = file.name
@@ -59,7 +64,7 @@ export class Segment {
     this.#points = isNew ? [] : null
   }
 
-  /** Adds a batch to the index. It continues the log, or replaces it from `first` on. */
+  /** Adds a batch to the sparse index. The batch either continues the log or overwrites it from `first` onwards. */
   note({ first, last, offset }: { readonly first: LogIndex; readonly last: LogIndex; readonly offset: number }): void {
     const points = this.#points ?? []
     const continues = first === this.#lastIndex + 1
@@ -69,13 +74,16 @@ export class Segment {
     this.#points = [...kept, { first, offset }]
   }
 
-  /** Calls back when no read is under way any more; at once when none is. */
+  /** Calls `callback` once no read is in progress, immediately if there is none. */
   whenUnread(callback: () => void): void {
     if (this.#readers === 0) callback()
     else this.#whenUnread = callback
   }
 
-  /** Begins to read `first..last`, which are here now. Later writes to the segment make no difference. */
+  /**
+   * Starts a read of `first..last`, which this segment must currently hold. Later writes to the segment don't affect
+   * it.
+   */
   reading(files: LogFiles, first: LogIndex, last: LogIndex): { into(found: Found): Promise<void>; end(): void } {
     this.#readers += 1
     const points = this.#points
@@ -104,7 +112,7 @@ export class Segment {
       if (indexes !== null) scanned.note({ ...indexes, offset: batch.offset })
       last = batch
     })
-    // Entries after the damage may have replaced entries before it.
+    // Fail unless the scan reached the seal, because entries after the damage may have overwritten entries before it.
     if (last === undefined || !this.noteOf(last, files.place).isSealed) {
       throw this.damage(files.place, `the batch at byte ${last?.endOffset ?? SEGMENT_HEADER_BYTES} is not valid`)
     }
@@ -112,12 +120,12 @@ export class Segment {
     return this.#points ?? []
   }
 
-  /** What the batch says besides its entries. */
+  /** Decodes the metadata of a batch. */
   noteOf(batch: Batch, place: string): BatchMetadata {
     return decodeNote(batch.note, (reason) => this.damage(place, `the batch at byte ${batch.offset}: ${reason}`))
   }
 
-  /** Like `note`, for a batch that was found in the file. */
+  /** Decodes a batch that was read from the file, adds it to the sparse index, and returns its entries. */
   noteBatch(batch: Batch, place: string): readonly LogEntry[] {
     const entries = this.#decode(batch, place)
     const [first] = entries
