@@ -1,5 +1,6 @@
-// Damages one file of a log, each time in a fresh copy, starts again, and reports what the store says and what is lost,
-// one table row each (H81, H88). Once with a log that was closed, once with one whose process was killed.
+// Damages one file of a log, each time in a fresh copy, reopens the store, and records what it reports and what is
+// lost, one table row per case (H81, H88). Runs once with a cleanly closed log, and once with a log whose process was
+// killed.
 import { spawn } from 'node:child_process'
 import { mkdtemp, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -13,7 +14,7 @@ import { type Damage, type DamagedFile, DAMAGES } from './damages.js'
 
 interface DamageRunOptions {
   readonly store: string
-  /** An existing directory, in which the run makes its own. */
+  /** An existing directory, in which the run creates a temporary one. */
   readonly directory: string
   readonly onProgress: (line: string) => void
 }
@@ -23,7 +24,7 @@ type Ending = 'closed' | 'killed'
 
 export interface DamageRow {
   readonly ending: Ending
-  /** The file, and what was done to it. */
+  /** The file, and the damage done to it. */
   readonly file: string
   readonly done: string
   /** What the store reports on opening, or on a later read. */
@@ -32,7 +33,7 @@ export interface DamageRow {
   readonly lost: string | null
 }
 
-/** The writes before the older copy is taken, and all of them: enough to fill more than one file. */
+/** Number of writes before the older copy is taken, and in total: enough to fill more than one file. */
 const OLDER_WRITES = 38
 const WRITES = 45
 const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
@@ -73,7 +74,7 @@ async function makeLog(store: string, root: string, ending: Ending): Promise<Mad
   return log
 }
 
-/** Ends when the writer has closed the store, or was killed after its last write. */
+/** Runs the writer. Resolves when it has closed the store, or has been killed after its last write. */
 async function write(args: readonly string[]): Promise<void> {
   const writer = spawn(process.execPath, [WRITER, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
   const exit = new Promise((resolve) => writer.on('exit', resolve))
@@ -88,7 +89,10 @@ interface Attempt {
   readonly log: MadeLog
 }
 
-/** Null if there is no such file, or if it makes no difference there. */
+/**
+ * Applies one kind of damage to a copy of the log. Returns null if the file doesn't exist or the damage doesn't apply
+ * to it.
+ */
 async function tryDamage(
   { store, root, ending, log }: Attempt,
   target: DamageTarget,
@@ -138,7 +142,7 @@ function whatItSays(verdict: Verdict | string, directory: string): string {
   if (typeof verdict === 'string') return verdict
   const { said, isRefused } = verdict
   if (said === null) return 'it starts'
-  // The advice is the same for all damage, and the directory is this run's.
+  // Strip the advice, which is the same for all damage, and this run's temporary path.
   const short = said
     .replace(/\. Leave this node off.*$/s, '')
     .replaceAll(directory, 'data')

@@ -6,7 +6,7 @@ const ENDINGS: Readonly<Record<DamageRow['ending'], string>> = {
   killed: 'after `kill -9`',
 }
 
-/** One line for each distinct message about a file, ignoring the numbers in it. */
+/** Returns a table with one row for each distinct message per file, ignoring the numbers in the messages. */
 export function damageTable(rows: readonly DamageRow[]): string {
   const lines = new Map<string, { readonly row: DamageRow; readonly damages: Map<string, DamageRow['ending'][]> }>()
   for (const row of rows) {
@@ -31,7 +31,7 @@ export function damageTable(rows: readonly DamageRow[]): string {
   ].join('\n')
 }
 
-/** A message that occurs after only one of the endings is listed with the file's other rows. */
+/** Sort key that groups rows by file, even for a message that occurs after only one of the endings. */
 function filesOf(rows: readonly DamageRow[], { file }: DamageRow): number {
   return rows.findIndex((row) => row.file === file)
 }

@@ -1,19 +1,19 @@
-// Which files of a log `npm run crash -- --damage` damages, by the names of the stores.
+// The log files that `npm run crash -- --damage` targets, by store name.
 
 export interface DamageTarget {
-  /** In the words of the table. */
+  /** The file's label in the table. */
   readonly name: string
-  /** Matches the path in the directory of the storage. */
+  /** Matches the file's path relative to the storage directory. */
   readonly path: RegExp
-  /** Decided by file name: newer files have higher names. */
+  /** Which matching file to pick. Newer files have names that sort later. */
   readonly which: 'newest' | 'oldest'
-  /** A file with no more than that was preallocated, and doesn't count. */
+  /** A file with no more content than this is only preallocated, and is skipped. */
   readonly headerBytes?: number
-  /** What is done to it, by the names in `DAMAGES`. @defaultValue everything that makes a difference there */
+  /** The kinds of damage to apply, by their names in `DAMAGES`. @defaultValue all that apply to the file */
   readonly damages?: readonly string[]
 }
 
-/** For files other than the one where the log ends. */
+/** The reduced set of damages for files that don't contain the end of the log. */
 const SOME = [
   'deleted',
   'emptied',

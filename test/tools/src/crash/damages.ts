@@ -1,4 +1,5 @@
-// What `npm run crash -- --damage` does to one file of a log: a disk, a file system or a person may have done it.
+// The kinds of damage that `npm run crash -- --damage` applies to a log file, as a disk, a file system or a person
+// might cause them.
 import { copyFile, open, readFile, truncate, unlink, writeFile } from 'node:fs/promises'
 
 const SECTOR_BYTES = 512
@@ -6,17 +7,17 @@ const SECTOR_BYTES = 512
 /** A file that is to be damaged. */
 export interface DamagedFile {
   readonly path: string
-  /** The same file as it was some writes ago; null if it wasn't there. */
+  /** A copy of the file from several writes earlier; null if it didn't exist then. */
   readonly olderPath: string | null
   readonly sizeBytes: number
-  /** Up to the last byte that isn't 0. */
+  /** Length up to the last non-zero byte. */
   readonly usedBytes: number
 }
 
 export interface Damage {
-  /** In the words of the table: `cut to 1,000 bytes`. */
+  /** The damage's label in the table, such as `cut to 1,000 bytes`. */
   readonly done: string
-  /** Whether it makes a difference for such a file. */
+  /** Whether this damage applies to the file. */
   readonly fits: (file: DamagedFile) => boolean
   readonly hit: (file: DamagedFile) => Promise<void>
 }
@@ -80,7 +81,7 @@ export async function turnBit(
   await overwrite(path, offset, Buffer.of(byte ^ (1 << bit)))
 }
 
-/** Never makes the file longer. */
+/** Zeroes one sector, without extending the file. */
 async function zeroSector({ path, sizeBytes }: DamagedFile, position: number): Promise<void> {
   await overwrite(path, position, Buffer.alloc(Math.min(SECTOR_BYTES, sizeBytes - position)))
 }

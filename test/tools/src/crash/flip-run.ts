@@ -1,6 +1,6 @@
-// Flips one bit in the files of a closed log, each time in a fresh copy, and judges the store. Either the bit is
-// unused, or the store reports RAFT_CORRUPTION and names the location. It must never return a wrong entry or lose one
-// (H81, H82).
+// Flips one bit in the files of a closed log, each time in a fresh copy, and checks the store. Either the bit is
+// unused, or the store must report RAFT_CORRUPTION and name the location. It must never return a wrong entry or lose
+// one (H81, H82).
 import { cp, mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isRaftError } from '../../../../dist/errors.js'
@@ -14,24 +14,24 @@ interface FlipRunOptions {
   readonly store: string
   readonly flips: number
   readonly seed: bigint
-  /** An existing directory, in which the run makes its own. */
+  /** An existing directory, in which the run creates a temporary one. */
   readonly directory: string
   readonly onProgress: (line: string) => void
 }
 
 interface FlipTotals {
   flips: number
-  /** The store said RAFT_CORRUPTION and named the directory. */
+  /** Flips for which the store reported RAFT_CORRUPTION and named the directory. */
   reported: number
-  /** The log was intact: that bit is unused. */
+  /** Flips of an unused bit, which left the log intact. */
   unused: number
   lost: number
   invented: number
 }
 
 /**
- * The lives of each log, in writes. Between two of them the log is closed and opened again, which makes LevelDB turn its journal
- * into tables. They are short, so that most bits belong to the structure of the files.
+ * The number of writes in each session of each log. The log is closed and reopened between sessions, which makes
+ * LevelDB convert its journal into tables. Sessions are short, so that most bits belong to the files' structure.
  */
 const LIVES: readonly (readonly number[])[] = [[3], [30], [12, 1], [9, 9, 9, 9, 5], [45, 25]]
 const PROGRESS_FLIPS = 100
@@ -97,7 +97,10 @@ interface Bit {
   readonly bit: number
 }
 
-/** Half of the bits anywhere, half in a random file, because small files matter as much. */
+/**
+ * Picks half of the bits uniformly over all bytes, and half from a uniformly chosen file, because small files matter
+ * just as much.
+ */
 function pickBit({ files }: ClosedLog, random: SimulationRandom): Bit {
   let file = random.pick(files)
   if (random.chance(0.5)) {
@@ -107,7 +110,7 @@ function pickBit({ files }: ClosedLog, random: SimulationRandom): Bit {
   return { path: file.path, offset: random.integer(0, file.bytes - 1), bit: random.integer(0, 7) }
 }
 
-/** Counts the outcome; returns what was wrong with it. */
+/** Opens the damaged copy and counts the outcome. Returns a description of the violation, or null. */
 async function judgeFlip(
   make: StorageMaker,
   { copy, number, totals }: { copy: string; number: number; totals: FlipTotals },

@@ -1,6 +1,6 @@
-// Kills a process that writes to a log store, again and again, and judges what is left each time (H1, H79, H80, H84).
-// It also copies the directory while the writer runs. Such a copy isn't a point-in-time copy, so it may lack
-// acknowledged entries, or be refused as damaged. If it opens, it must be the log as it was at some moment.
+// Repeatedly kills a process that is writing to a log store, and checks the log each time (H1, H79, H80, H84). It also
+// copies the directory while the writer runs. Such a copy isn't atomic, so it may lack acknowledged entries or be
+// rejected as corrupt, but if it opens, it must match the log at some point in time.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -17,14 +17,14 @@ interface KillRunOptions {
   readonly store: string
   readonly kills: number
   readonly seed: bigint
-  /** An existing directory, in which the run makes its own. */
+  /** An existing directory, in which the run creates a temporary one. */
   readonly directory: string
   readonly onProgress: (line: string) => void
 }
 
 interface KillTotals {
   kills: number
-  /** Writes that were acknowledged, over all lives. */
+  /** Acknowledged writes, summed over all writer processes. */
   acknowledged: number
   lost: number
   invented: number
@@ -34,19 +34,22 @@ interface KillTotals {
 }
 
 const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
-/** Longest life of a writer after its first acknowledgement, or after its start if it is to die while it opens, ms. */
+/**
+ * Maximum lifetime of a writer, in ms: after its first acknowledgement, or after its start if it is to be killed while
+ * opening.
+ */
 const LIFE_MS = 300
 const OPENING_MS = 250
 /**
- * Fractions of the lives that end while the store opens, whose directory is copied, and after which a new directory
- * begins.
+ * Probabilities that a writer is killed while the store opens, that its directory is copied, and that the next writer
+ * gets a fresh directory.
  */
 const OPENING_CHANCE = 0.2
 const COPY_CHANCE = 0.5
 const FRESH_CHANCE = 0.05
 const PROGRESS_KILLS = 20
 
-/** Reports every violation to `onProgress` and counts it. The run continues with a new directory. */
+/** Runs the kills. Each violation is reported to `onProgress` and counted, and the run continues in a new directory. */
 export async function runKills(options: KillRunOptions): Promise<KillTotals> {
   const run = new KillRun(options, await mkdtemp(join(options.directory, 'helios-crash-')))
   try {
@@ -114,11 +117,11 @@ class KillRun {
     this.#totals.acknowledged += this.#acknowledged - before
     if (complaint !== null) return this.#report({ number: 0, lost: [complaint], invented: [] }, 'the writer')
     if (copy !== null) await this.#judgeCopy(copy)
-    // The write that was under way may be there, but only as a whole.
+    // The in-flight write may be present, but only in full.
     await this.#judge({ least: this.#acknowledged, most: this.#acknowledged + 1 })
   }
 
-  /** Returns the error of the writer, if it ended by itself. */
+  /** Runs a writer and kills it. Returns its error output if it exited on its own. */
   async #writeAndKill(copy: string | null): Promise<string | null> {
     const random = this.#random
     const diesOpening = random.chance(OPENING_CHANCE)
@@ -138,7 +141,7 @@ class KillRun {
       await copying
     }
     let life = diesOpening ? live() : null
-    // Lines that it wrote before it died count as acknowledgements, even if they arrive later.
+    // Lines that the writer printed before it died count as acknowledgements, even if they arrive later.
     for await (const line of createInterface({ input: writer.stdout })) {
       this.#acknowledged = Number(line)
       life ??= live()
@@ -184,7 +187,7 @@ class KillRun {
     for (const text of [...lost, ...invented].slice(0, 5)) {
       onProgress(`kill ${this.#totals.kills} of seed ${seed}, store ${store}: ${what}: ${text}`)
     }
-    // A damaged log stays damaged, so it is counted once.
+    // Switch to a new directory: a damaged log stays damaged, and should be counted only once.
     this.#directory = ''
   }
 }

@@ -1,5 +1,5 @@
-// Compares a restored log with the numbered writes that went into it. A missing entry is lost. An entry that nobody wrote, or that
-// was overwritten, is invented.
+// Compares a restored log with the numbered writes that produced it. A missing entry counts as lost. An entry that was
+// never written, or was later overwritten, counts as invented.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogEntry, LogIndex } from '../../../../dist/core/types.js'
 import type { LogStore, RestoredLog } from '../../../../dist/interfaces/log-store.js'
@@ -7,26 +7,26 @@ import { lastNumber, NumberedLog } from './numbered-log.js'
 
 /** A description of what is wrong with a log. */
 export interface Judgement {
-  /** The last write of which the log has a part. */
+  /** Number of the last write that is at least partly in the log. */
   readonly number: number
   readonly lost: readonly string[]
   readonly invented: readonly string[]
 }
 
-/** The writes that must be in the log, and the last one that may be. */
+/** The last write that must be in the log, and the last that may be. */
 export interface Range {
   readonly least: number
   readonly most: number
 }
 
-/** Reads the whole log of an opened store. Rejects with the error of the store if that reports damage. */
+/** Reads and checks the whole log of an open store. Rejects with the store's error if it reports corruption. */
 export async function judgeLog(store: LogStore, restored: RestoredLog, { least, most }: Range): Promise<Judgement> {
   const number = await lastNumber(store, restored)
   const lost: string[] = []
   const invented: string[] = []
   if (number < least) lost.push(`the log ends with write ${number}, but ${least} was acknowledged`)
   if (number > most) {
-    // The rest can't be judged, because that many writes were never made.
+    // The rest can't be checked, because that write was never made.
     return { number, lost, invented: [`the log has a write ${number}, but only ${most} were begun`] }
   }
   const expected = NumberedLog.after(number)

@@ -1,24 +1,24 @@
-// A log made by numbered writes. The number of a write decides its content, so the last number in a log after a crash tells what the
-// whole log must be. For each entry only the number of its write is kept.
+// A model of a log built from numbered writes. A write's number determines its content, so the last number found after
+// a crash determines what the whole log must contain. For each entry, only the number of its write is kept.
 import type { HardState, LogEntry, LogIndex, Term } from '../../../../dist/core/types.js'
 import type { LogStore, LogWrite, RestoredLog, StoreIdentity } from '../../../../dist/interfaces/log-store.js'
 
-/** Writes between two compactions, and the entries that each leaves. */
+/** Number of writes between two compactions, and of entries that a compaction leaves. */
 const COMPACTION_WRITES = 20
 const TRAILING_ENTRIES = 30
-/** After this many writes the term rises and a suffix is overwritten, as after a change of leader. */
+/** Every this many writes, the term increases and a suffix is overwritten, as after a leader change. */
 const TERM_WRITES = 7
 const RESET_WRITES = 211
 const IDENTITY_WRITES = 31
 const MANY_ENTRIES = 200
 /**
- * This many writes, out of four times as many, have large entries, which make stores begin new files, every 4 MiB in
- * LevelDB.
+ * In each cycle of four times this many writes, this many have large entries. These make the stores roll over to new
+ * files (every 4 MiB in LevelDB).
  */
 const LARGE_WRITES = 50
 const LARGE_BYTES = 40_000
 
-/** The log after `number` writes. It also makes the next write. */
+/** The expected log after `number` writes. Also generates the next write. */
 export class NumberedLog {
   #number = 0
   #baseIndex: LogIndex = 0
@@ -26,10 +26,10 @@ export class NumberedLog {
   #writers: number[] = []
   #hardState: HardState = { currentTerm: 0, votedFor: null }
   #identity: StoreIdentity | null = null
-  /** Indexes at which the log may begin, because a compaction during the writes may be lost. */
+  /** Possible start indexes of the log, since a compaction that runs concurrently with the writes may be lost. */
   #bases: Set<LogIndex> = new Set([0])
 
-  /** The log after write `number`. */
+  /** Returns the log after write `number`. */
   static after(number: number): NumberedLog {
     const log = new NumberedLog()
     while (log.#number < number) log.#advance()
@@ -60,7 +60,7 @@ export class NumberedLog {
     return this.#bases
   }
 
-  /** Returns the next write, which counts as done, and the index to compact to afterwards. */
+  /** Advances by one write, and returns that write and the index to compact to afterwards. */
   next(): { readonly batch: LogWrite; readonly compactTo: LogIndex | null } {
     const { first, count, compactTo } = this.#advance()
     const number = this.#number
@@ -78,7 +78,7 @@ export class NumberedLog {
     return entryOf(index, this.#writers[index - this.#baseIndex - 1] as number)
   }
 
-  /** Counts one more write as done, without its payloads. `first` is the index from which it replaced the log. */
+  /** Advances by one write without building its payloads. `first` is the first index that the write replaced. */
   #advance(): { readonly first: LogIndex; readonly count: number; readonly compactTo: LogIndex | null } {
     const number = ++this.#number
     if (isReset(number)) {
@@ -112,7 +112,7 @@ export async function lastNumber(store: LogStore, restored: RestoredLog): Promis
   return Math.max(hardState.currentTerm, last?.timestamp ?? 0)
 }
 
-/** Each write is identified by its entries, by its hard state, or by both. */
+/** Returns a write's entry count. Every write is identifiable by its entries, its hard state, or both. */
 function entryCountOf(number: number): number {
   if (isReset(number) || number % 5 === 3) return 0
   return number % 40 === 6 ? MANY_ENTRIES : 1 + (number % 9)

@@ -1,7 +1,7 @@
-// A second machine that starts with a copy of the disk of a running process (H19). Its node is a shipped one, and
-// greets shipped ones. No member may let it in: that way its vote never counts in addition to the original's. This
-// works only if somebody can ask the original. So a copy that can't reach its original reaches only members that are
-// connected to the original: see "A cloned machine" in durability.md.
+// A clone: a second machine that starts from a copy of a running process's disk (H19). It runs a production node and
+// handshakes with production nodes. No member may accept it, so that its vote is never counted in addition to the
+// original's. That works only if some node can reach the original, so a clone that can't reach its original connects
+// only to members that can: see "A cloned machine" in durability.md.
 import { findMember } from '../../../../dist/core/configuration.js'
 import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'
@@ -26,7 +26,7 @@ interface CopyOptions {
   readonly random: SimulationRandom
 }
 
-/** It is the transport of its own node. */
+/** The clone also acts as its own node's transport. */
 export class Copy implements Transport {
   readonly maxMessageBytes: number = 16 * 1024 * 1024
   readonly address: string = 'copy.simulated:7000'
@@ -34,7 +34,7 @@ export class Copy implements Transport {
   readonly #options: CopyOptions
   readonly #gate: ProcessGate
   #local: TransportLocal | null = null
-  /** Its disk says where its original is, and that place can be reached. */
+  /** Whether the clone can detect its original: its disk has the original's address, and that address is reachable. */
   #canKnow = false
 
   constructor(fleet: Fleet, options: CopyOptions) {
@@ -43,7 +43,7 @@ export class Copy implements Transport {
     this.#gate = new ProcessGate(fleet.cluster.timeline)
   }
 
-  /** Starts its node, with the options of the original. */
+  /** Starts the clone's node with the original's options. */
   boot(): void {
     const { cluster, settings, internals } = this.#fleet
     const { timeline } = cluster

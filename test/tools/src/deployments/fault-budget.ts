@@ -1,5 +1,5 @@
-// What a careful operator may do now: no more harm than `health()` says that the cluster tolerates, minus the harm that
-// it can't know about yet.
+// Decides which faults a careful operator may cause right now: no more than `health()` reports as tolerable, minus the
+// failures that it can't have noticed yet.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
@@ -14,7 +14,7 @@ export class FaultBudget {
     this.#random = random
   }
 
-  /** Nothing is cut off, paused or on its way out, and every voter is there. */
+  /** Whether no process is partitioned, paused or closing, and every voter is up. */
   get isCalm(): boolean {
     const fleet = this.#fleet
     const isWell = (pod: Pod): boolean =>
@@ -38,7 +38,9 @@ export class FaultBudget {
     return health.bears - unnoticed.length
   }
 
-  /** A spare counts as a voter: it may be given a vote at this very moment. */
+  /**
+   * Returns whether a fault may hit this process. A spare counts as a voter, because it may be promoted at any moment.
+   */
   mayHarm(pod: Pod): boolean {
     if (!mayVote(pod)) return true
     const fleet = this.#fleet
@@ -46,13 +48,13 @@ export class FaultBudget {
       const other = fleet.pods.get(id)
       return other !== undefined && other !== pod && other.state === 'running' && fleet.isSound(other)
     }
-    // While votes move, the old voters and the new ones need a majority each, and `health()` only reports on the new
+    // During joint consensus both the old and the new voters need a quorum, but `health()` reports only on the new
     // ones.
     const inForce = [fleet.configuration, fleet.cluster.leader?.current?.witness.configuration?.configuration]
     return this.bears() >= 1 && inForce.every((each) => each === undefined || isQuorumOf(each, isLeft))
   }
 
-  /** Spares that are ready take the votes of those that close. */
+  /** Returns whether these processes may close. Ready spares take over their votes. */
   mayClose(pods: readonly Pod[]): boolean {
     const fleet = this.#fleet
     if (!pods.every((pod) => pod.cluster !== null && pod.hindrance === null)) return false
@@ -62,7 +64,10 @@ export class FaultBudget {
     return bears >= 0 && pods.filter((pod) => fleet.votes(pod)).length <= bears + this.sparesBeside(pods)
   }
 
-  /** How many votes of these processes others must take if they close now. None while a voter is missing, or a failure may be unnoticed. */
+  /**
+   * Returns how many of these processes' votes spares must take over if they close now. Returns 0 while a voter is
+   * missing or a failure may be undetected.
+   */
   sparesBeside(pods: readonly Pod[]): number {
     const fleet = this.#fleet
     const isKnown = (pod: Pod): boolean => this.#serves(pod) || (!fleet.votes(pod) && !this.#isFresh(pod))
@@ -79,7 +84,7 @@ export class FaultBudget {
     return pod.state === 'running' && pod.heardAtMs !== null && this.#fleet.isSound(pod)
   }
 
-  /** It failed silently, so recently that the leader may still give it a vote. */
+  /** Returns whether the process failed silently, so recently that the leader may still promote it. */
   #isFresh(pod: Pod): boolean {
     const { cluster, settings } = this.#fleet
     return mayVote(pod) && pod.byeIndex === null && cluster.nowMs - pod.changedAtMs < settings.aliveMs

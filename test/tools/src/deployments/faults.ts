@@ -1,15 +1,20 @@
-// What happens to the processes of a deployment. Most of it ends by itself later, while the run continues with
-// something else.
+// The faults injected into a deployment's processes. Most heal on a timer, while the run continues with other
+// operations.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
 import { Copy } from './copy.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
 
-/** In `aliveMs`. */
+/**
+ * How long a fault waits for the fault budget to allow it, and how long a repair may take, as multiples of `aliveMs`.
+ */
 const TURN = 1
 const REPAIRED = 30
-/** Long enough for a copy to campaign, and to come back after a member has given up waiting for the original. */
+/**
+ * How long a clone runs, as a multiple of `aliveMs`: long enough to campaign, and to reconnect after a member has given
+ * up waiting for the original.
+ */
 const COPY_RUNS = 2.5
 
 export class DeploymentFaults {
@@ -24,7 +29,7 @@ export class DeploymentFaults {
     this.#random = random
   }
 
-  /** Every process that is due to come back has done so. */
+  /** Whether every process that is scheduled to recover has done so. */
   get areOver(): boolean {
     return this.#open === 0
   }
@@ -59,7 +64,10 @@ export class DeploymentFaults {
     this.#later(() => this.#fleet.start(pod))
   }
 
-  /** The original is spared meanwhile: a copy that starts while it is away is the member, which has moved. There may be an election. */
+  /**
+   * Starts a clone, and sometimes forces an election. The original is spared meanwhile, because a clone that starts
+   * while the original is down is just the member on a new machine.
+   */
   async startCopy(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await fleet.poll(TURN, () => this.areOver && this.#allowance.isCalm))) return
@@ -82,12 +90,14 @@ export class DeploymentFaults {
     copy.kill()
   }
 
-  /** Each disk is copied as it is now, for `putDiskBack`. */
+  /** Takes a copy of each disk, for a later rollback. */
   copyDisks(): void {
     for (const { id } of this.#fleet.running) this.#fleet.cluster.process(id)?.disk.takeCopy()
   }
 
-  /** Nothing else happens until it is repaired: that would be a second failure. */
+  /**
+   * Rolls a disk back and waits for the repair. Nothing else happens until then, since that would be a second failure.
+   */
   async putDiskBack(): Promise<void> {
     const fleet = this.#fleet
     const { cluster } = fleet
@@ -105,7 +115,9 @@ export class DeploymentFaults {
     cluster.invariants.fail('liveness', `no liveness: the old disk of ${pod.id} has not caught up`)
   }
 
-  /** Often the leader. Null if the cluster can't tolerate harming it. */
+  /**
+   * Picks a process to fail, with a bias towards the leader. Returns null if the cluster can't tolerate its failure.
+   */
   async #victim(isTime: () => boolean = () => true): Promise<Pod | null> {
     const fleet = this.#fleet
     const free = fleet.running.filter(({ hindrance }) => hindrance === null)
@@ -114,7 +126,10 @@ export class DeploymentFaults {
     return (await fleet.poll(TURN, () => isTime() && this.#allowance.mayHarm(pod))) ? pod : null
   }
 
-  /** About when it is noticed, when its vote goes, or when it is forgotten. @param atLeast - in `aliveMs` */
+  /**
+   * Schedules a recovery for about when the failure is noticed, the vote moves, or the member is removed.
+   * @param atLeast - minimum delay, as a multiple of `aliveMs`
+   */
   #later(act: () => Promise<void>, atLeast = 0.5): void {
     const { cluster, settings } = this.#fleet
     const silence = Math.max(atLeast, settings.patience)

@@ -1,5 +1,5 @@
-// What is done to a cluster on purpose: deployments, restarts, scaling, and switching everything off. What isn't
-// allowed soon is skipped.
+// Deliberate operations on a cluster: deployments, restarts, scaling and full shutdowns. An operation that the fault
+// budget doesn't allow soon is skipped.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
 import type { Fleet } from './fleet.js'
@@ -7,7 +7,9 @@ import { isReady, mayVote, type Pod } from './pod.js'
 import { GONE, MAX_PROCESSES } from './settings.js'
 import type { VotesChecker } from './votes-checker.js'
 
-/** In `aliveMs`: how long a step waits for its turn, for a process to be ready, and for one to close. */
+/**
+ * Timeouts as multiples of `aliveMs`: for a step to be allowed, for a process to become ready, and for one to close.
+ */
 const TURN = 1
 const READY = 6
 const CLOSED = 20
@@ -26,8 +28,8 @@ export class Operator {
   }
 
   /**
-   * Replaces each process in turn. A rollout that begins in a healthy cluster only checks whether the new process is
-   * ready.
+   * Replaces each process in turn. A rollout that begins in a healthy cluster relies only on the new process's
+   * readiness.
    */
   async roll(order: 'oneMore' | 'oneLess' | 'restartEach'): Promise<void> {
     const fleet = this.#fleet
@@ -53,7 +55,7 @@ export class Operator {
     cluster.coverage.count('deployments.done')
   }
 
-  /** The new processes are closed again just as they come in. */
+  /** Simulates an aborted rollout: closes the new processes just as they join. */
   async callOff(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await this.#isSound())) return
@@ -66,7 +68,7 @@ export class Operator {
     await this.#close(added, true)
   }
 
-  /** The newest process hangs, and the rollout continues without it. */
+  /** Simulates a rollout in which the newest process hangs and the rollout continues without it. */
   async rollPast(hang: (pod: Pod) => Promise<void>): Promise<void> {
     const fleet = this.#fleet
     const old = this.#random.pick(fleet.running)
@@ -83,7 +85,7 @@ export class Operator {
     if (this.#random.chance(0.7)) await this.#ready(added)
   }
 
-  /** As many at once as it may. */
+  /** Closes a random set of processes concurrently, limited by the fault budget. */
   async scaleDown(): Promise<void> {
     const { running } = this.#fleet
     const some = this.#random.shuffle(running).slice(0, this.#random.integer(1, running.length))
@@ -91,7 +93,7 @@ export class Operator {
     await this.#close(some)
   }
 
-  /** In a calm cluster the process itself has to refuse what is too much. */
+  /** Makes a process leave. In a healthy cluster, the process itself must refuse if leaving isn't safe. */
   async leave(): Promise<void> {
     const fleet = this.#fleet
     const pod = this.#random.pick(fleet.running)
@@ -100,7 +102,7 @@ export class Operator {
     await this.#closed([pod])
   }
 
-  /** All are switched off, one after the other. One machine doesn't come back, and the others have to do without it. */
+  /** Shuts down all processes one by one and restarts all but one. The cluster must recover without that machine. */
   async outage(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await this.#isSound())) return

@@ -1,5 +1,6 @@
-// One run of the profile `deployments`: a cluster is founded, processes come, go and fail, and then it has to settle by itself.
-// The profile `churn` is the same while each process uses locks, roles, jobs, a map and a queue.
+// One run of the `deployments` profile: a cluster is bootstrapped, processes join, leave and fail, and then the cluster
+// must converge on its own. The `churn` profile does the same while each process uses locks, roles, jobs, a map and a
+// queue.
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { Application } from '../cluster-profile/application.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
@@ -16,16 +17,19 @@ import { loseAllFounders } from './total-loss.js'
 import { VotesChecker } from './votes-checker.js'
 import { Writer } from './writer.js'
 
-/** In `aliveMs`, in addition to the silences: for elections, and for the pauses of a process that asks to be added. */
+/**
+ * Time allowed for convergence on top of the silence thresholds, as a multiple of `aliveMs`. Covers elections and the
+ * backoff of a joining process.
+ */
 const SETTLING = 25
-/** The leader looks ten times in `aliveMs`: after this part of it without a change it has none in mind. */
+/** The leader polls ten times per `aliveMs`, so after this fraction of `aliveMs` without a change, none is pending. */
 const AT_REST = 0.25
-/** Share of the runs that rest until a new leader has given everybody the time to answer. */
+/** Fraction of runs that stay idle until a new leader's grace period has passed. */
 const LONG_REST_RATIO = 0.1
-/** Share of the runs that end with the loss of all founders' disks. */
+/** Fraction of runs that end with the loss of all initial members' disks. */
 const TOTAL_LOSS_RATIO = 0.15
 
-/** Runs one seed, and returns the cluster with what the judge found. */
+/** Runs one seed, and returns the cluster with the checkers' findings. */
 export async function runDeployments(seed: bigint, options: LayerRunOptions): Promise<LayerCluster> {
   const random = new SimulationRandom(seed)
   return run(new Fleet(drawDeployments(random.fork('deployments')), random, options), random)
@@ -120,7 +124,10 @@ async function settle(fleet: Fleet): Promise<void> {
   cluster.invariants.fail('votes-settle', `${within} times aliveMs after the last fault: ${problem}`)
 }
 
-/** Another leader, which has seen the same, must want the same. */
+/**
+ * Transfers leadership and expects no membership change: a new leader with the same information must choose the same
+ * voters.
+ */
 async function expectRest(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
   judge.isQuiet = true
   fleet.note('world', 'rest')
@@ -138,7 +145,7 @@ async function expectApplication({ application, running }: Fleet, judge: VotesCh
   await application.expectService(ids, 'the members had settled')
 }
 
-/** Each process writes, and holds all that was acknowledged. */
+/** Checks that each process can write and has all acknowledged writes. */
 async function expectService(fleet: Fleet, writer: Writer): Promise<void> {
   const { cluster, settings } = fleet
   const waiting = new Set(fleet.running)

@@ -1,25 +1,29 @@
-// What a run of the profile `deployments` is like, drawn from its seed. Each sign of life is an entry that every process gets, so a run
-// costs its length in `aliveMs` times the square of its processes: most runs are small and short.
+// The settings of one run of the `deployments` profile, drawn from its seed. Each heartbeat is an entry replicated to
+// every process, so a run's cost is its length in `aliveMs` times the square of its process count. Most runs are
+// therefore small and short.
 import type { MemberTags } from '../../../../dist/node/rules/member-tags.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
 import { CALM_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
 
-/** Most processes that run at once. */
+/** Maximum number of concurrently running processes. */
 export const MAX_PROCESSES = 9
 
-/** The documented silences, in `aliveMs`: after one a spare takes the vote, after the other nobody counts on a return. */
+/**
+ * The documented silence thresholds, as multiples of `aliveMs`. After the first a spare takes over the vote; after the
+ * second the member isn't expected to return.
+ */
 export const GONE = 3
 export const LONG_GONE = 60
 
-/** What many runs together must have come to. */
+/** Coverage buckets that a batch of runs must hit. */
 export const DEPLOYMENT_BUCKETS: readonly string[] = [
   ...['closedAtOnce', 'done', 'forgotten', 'joined', 'joinedAfterWipe', 'outage', 'votersChanged'],
   ...['copy.ended', 'copy.refused', 'damagedAgain', 'setAside', 'totalLoss'],
 ].map((name) => `deployments.${name}`)
 
-/** The same for the profile `churn`. */
+/** Coverage buckets for the `churn` profile. */
 export const CHURN_BUCKETS: readonly string[] = [
   ...['holderClosed', 'holderKilled', 'upgraded'].map((name) => `churn.${name}`),
   ...['done', 'joined', 'joinedAfterWipe', 'outage', 'setAside', 'votersChanged'].map((name) => `deployments.${name}`),
@@ -48,21 +52,21 @@ export type Operation =
   | 'copiedDisk'
 
 export interface DeploymentSettings {
-  /** Its voters are the founders. */
+  /** The cluster's shape. Its voters are the initial members. */
   readonly shape: ClusterShape & { readonly options: { readonly electionTimeoutMs: number } }
   readonly links: LinkFaults
   readonly disk: DiskSpeed
   readonly aliveMs: number
-  /** The option of all processes. */
+  /** The `voters` option of all processes. */
   readonly voters: number | undefined
-  /** What the options of a new process are picked from. */
+  /** The values from which a new process's options are picked. */
   readonly kinds: readonly MemberTags['votes'][]
   readonly zones: readonly (string | undefined)[]
   readonly leads: readonly MemberTags['leads'][]
   /** Processes that join before anything else happens. */
   readonly joiners: number
   readonly operations: readonly Operation[]
-  /** The longest silence that the end of the run waits out, in `aliveMs`. */
+  /** The longest silence threshold that the end of the run waits for, as a multiple of `aliveMs`. */
   readonly patience: 0 | typeof GONE | typeof LONG_GONE
 }
 
@@ -73,7 +77,7 @@ const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copi
 const HARM: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
 const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...HARM]
 
-/** Shares of the runs that wait out the two silences. */
+/** Fractions of runs that wait for the `GONE` and `LONG_GONE` thresholds. */
 const PATIENT_RATIO = 0.25
 const VERY_PATIENT_RATIO = 0.01
 
@@ -100,7 +104,10 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   }
 }
 
-/** Share of the runs of `churn` that have a queue, and of those, the share that begin with a program that doesn't know queues. */
+/**
+ * Fraction of `churn` runs that use a queue and, of those, the fraction that start with a release that doesn't support
+ * queues.
+ */
 const QUEUE_RATIO = 0.6
 const UPGRADE_RATIO = 0.3
 
@@ -108,8 +115,9 @@ export function drawChurn(random: SimulationRandom): DeploymentSettings & { hasQ
   const drawn = drawDeployments(random)
   const hasQueue = random.chance(QUEUE_RATIO)
   const upgrades = hasQueue && random.chance(UPGRADE_RATIO)
-  // An upgrade is a single rollout: an old program that was forgotten while it was away rightly stops when it returns.
+  // An upgrade is a single rollout, because an old release that was removed while offline correctly stops when it
+  // returns.
   const operations = upgrades ? [random.pick(ROLLOUTS)] : [...drawn.operations, random.pick(HARM)]
-  // A minute of silence under this load would take most of the time of a search.
+  // Cap the patience: a minute of silence under this load would dominate the search time.
   return { ...drawn, operations, hasQueue, upgrades, patience: drawn.patience === 0 ? 0 : GONE }
 }

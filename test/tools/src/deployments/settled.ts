@@ -1,12 +1,12 @@
-// The state that a cluster must reach by itself once nothing more happens. It follows the manual, not the rule that the
-// leader applies.
+// The state to which a cluster must converge on its own once the faults stop. It is derived from the documentation, not
+// from the leader's own rule.
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
 import { GONE, LONG_GONE } from './settings.js'
 
 const DEFAULT_VOTERS = 5
 
-/** What is still wrong; null if nothing is. */
+/** Returns what is still wrong, or null if the cluster has converged. */
 export function unsettled(fleet: Fleet): string | null {
   const { configuration, running, cluster } = fleet
   const members = configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? [])
@@ -37,8 +37,8 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
 }
 
 /**
- * Whether the run waits until nobody counts on it. Snapshots don't record goodbyes, so a leader may mistake one for
- * silence.
+ * Returns whether the run waits long enough for the leader to give up on this pod. Snapshots don't record `bye`
+ * commands, so a leader may mistake a clean close for silence.
  */
 function isGivenUp({ settings }: Fleet, { tags, byeIndex }: Pod): boolean {
   const isKnownAsClosed = byeIndex !== null && settings.shape.options.snapshot === undefined

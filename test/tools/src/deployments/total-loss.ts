@@ -1,10 +1,10 @@
-// The last act of some runs: everything is switched off, and the founders come back with disks that are damaged or
-// empty. They must wait for an operator: the first entry of a second cluster would fail `log-matching`. At least one
-// disk is damaged, because founders that are all empty can't be told apart from those of a new cluster.
+// The final phase of some runs: all processes are killed, and the initial members restart with corrupt or empty disks.
+// They must wait for an operator; the first entry of a second cluster would fail `log-matching`. At least one disk is
+// corrupt, because initial members that are all empty are indistinguishable from those of a new cluster.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
 
-/** In `aliveMs`. Bootstrapping takes a few round trips. */
+/** How long to watch for a second bootstrap, as a multiple of `aliveMs`. Bootstrapping takes a few round trips. */
 const WATCHED = 1.5
 
 export async function loseAllFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {

@@ -1,5 +1,5 @@
-// The directories of the simulated machines, as `openCluster` sees them when it sets a damaged folder aside. A rename
-// here replaces whatever has the new name, so that only the shipped code keeps a folder from being lost.
+// The simulated machines' directories, as `openCluster` sees them when it quarantines a damaged folder. A rename here
+// overwrites its target, so only the production code prevents a folder from being lost.
 import type { Folders } from '../../../../dist/cluster/startup/folders.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { LayerCluster } from '../cluster-profile/recovery.js'
@@ -37,7 +37,7 @@ export class VirtualFolders implements Folders {
     coverage.count('deployments.setAside')
   }
 
-  /** What the operator is told to do when a second folder is damaged. */
+  /** Moves the quarantined folder away, as the error tells the operator to do when a second folder is damaged. */
   moveAsideAway(): void {
     this.#aside.clear()
     this.#cluster.coverage.count('deployments.damagedAgain')

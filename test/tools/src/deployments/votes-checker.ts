@@ -1,29 +1,30 @@
-// What must hold for the votes at every moment, by what has really become of the processes. It works out majorities by itself.
+// Checks the invariants on the set of voters at all times, against the processes' true state. It computes quorums
+// independently.
 import type { Configuration, NodeId } from '../../../../dist/core/types.js'
 import type { HeldConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
 import { describe, isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
 
-/** In `aliveMs`: so long the leader may take a failed process for alive, and one that is back for missing. */
+/** How long the leader may consider a failed process alive, or a recovered one missing, as a multiple of `aliveMs`. */
 const UNNOTICED = 1
 
 export class VotesChecker {
-  /** More is switched off than the cluster bears. */
+  /** Set while more processes are down than the cluster tolerates, which suspends the quorum check. */
   isExcused = false
-  /** Nothing happens, so no process that runs may gain or lose its vote or its place. */
+  /** Set while no faults occur, so no running process may gain or lose its vote or its membership. */
   isQuiet = false
   readonly #fleet: Fleet
   #judged: number
   #changes = 0
 
-  /** Make it when the cluster is founded. */
+  /** Create the checker once the cluster is bootstrapped. */
   constructor(fleet: Fleet) {
     this.#fleet = fleet
     this.#judged = fleet.cluster.invariants.committed.configurations.length
   }
 
-  /** After each event. */
+  /** Runs the checks. Call it after each event. */
   look(): void {
     const { cluster, changes } = this.#fleet
     const { configurations } = cluster.invariants.committed
@@ -75,7 +76,10 @@ export class VotesChecker {
     if (!moved.some(({ leaves }) => leaves)) this.#checkChange({ old, next, index }, before)
   }
 
-  /** What the leader can't know yet is taken in its favour. */
+  /**
+   * Checks that a change doesn't reduce fault tolerance. The leader gets the benefit of the doubt for failures that it
+   * can't know about yet.
+   */
   #checkChange(
     { old, next, index }: { old: readonly Pod[]; next: readonly Pod[]; index: number },
     before: Configuration,
@@ -96,7 +100,7 @@ export class VotesChecker {
     return this.#fleet.isSound(pod) || (!hasSaidSo && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
   }
 
-  /** @param before - the change may have removed it, and then only this says which store it had */
+  /** @param before - the previous configuration. If the change removed the pod, only this records which store it had */
   #isSurelyAlive(pod: Pod, before: Configuration): boolean {
     const { cluster, settings } = this.#fleet
     const heardMs = cluster.nowMs - (pod.heardAtMs ?? cluster.nowMs)

@@ -1,5 +1,4 @@
-// A client that writes throughout a run, each time through another process, and the writes that were acknowledged to
-// it.
+// A client that writes throughout a run, each time through a random process, and records the acknowledged writes.
 import { isRaftError, textOf } from '../../../../dist/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Fleet } from './fleet.js'
@@ -33,7 +32,7 @@ export class Writer {
     this.#isOver = true
   }
 
-  /** Resolves with whether it was acknowledged; never, if the process is killed. */
+  /** Resolves with whether the write was acknowledged. Never settles if the process is killed. */
   async write({ id, cluster }: Pod): Promise<boolean> {
     const { coverage, invariants } = this.#fleet.cluster
     if (cluster === null) return false
@@ -50,7 +49,7 @@ export class Writer {
     }
   }
 
-  /** When every process has applied all that is committed. */
+  /** Checks that no acknowledged write is lost. Call it once every process has applied all committed entries. */
   check(): void {
     for (const { id, cluster } of this.#fleet.running) {
       const lost = this.#acknowledged.find((key) => cluster?.map(MAP).has(key) !== true)

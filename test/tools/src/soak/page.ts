@@ -1,5 +1,5 @@
-// The table of the page of years: a line for each part, and their sum. The page is its own record, so lines of other machines stay
-// although their files are not here.
+// The table on the `npm run years` results page: one row per part, and their sum. The page is itself the record, so
+// rows from other machines are kept even though their files aren't present.
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
@@ -16,13 +16,13 @@ const HOURS_PER_YEAR = 8_766
 interface Line {
   readonly number: number
   readonly commit: string
-  /** In the order of the columns, the runs first. */
+  /** The figures in column order, starting with the run count. */
   readonly figures: readonly number[]
 }
 
 /**
- * The page with a line for each of these parts, unless it has one that is further along. @throws UsageError as
- * `checkContinues`
+ * Returns the page with a row for each of these parts, unless the existing row has more runs.
+ * @throws UsageError, the same as `checkContinues`
  */
 export function withParts(page: string, parts: readonly Part[]): string {
   const lines = new Map(linesOf(page).map((line) => [line.number, line]))
@@ -35,7 +35,7 @@ export function withParts(page: string, parts: readonly Part[]): string {
   return `${page.slice(0, page.indexOf(BEGIN) + BEGIN.length)}\n${table}\n${page.slice(page.indexOf(END))}`
 }
 
-/** @throws UsageError if the page has counted this part's next runs already, or can't be read */
+/** @throws UsageError if the page has already counted this part's next runs, or can't be parsed */
 export function checkContinues(page: string, part: Part): void {
   const known = linesOf(page).find(({ number }) => number === part.number)
   checkCommit(known, part)
@@ -46,7 +46,7 @@ export function checkContinues(page: string, part: Part): void {
   )
 }
 
-/** The last line of the command. */
+/** Returns the command's final summary line. */
 export function summaryOf(part: Part): string {
   const { runs, followUps, simulatedMs, faults, operations, violations } = part.sums
   return (
@@ -55,7 +55,10 @@ export function summaryOf(part: Part): string {
   )
 }
 
-/** On two commits the same seeds are mostly the same runs, which must not count twice. */
+/**
+ * Rejects a part that the page lists under another commit. The same seeds give mostly the same runs on two commits, and
+ * must not be counted twice.
+ */
 function checkCommit(known: Line | undefined, { number, commit }: Part): void {
   if (known === undefined || known.commit === commit) return
   throw new UsageError(

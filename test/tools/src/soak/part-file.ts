@@ -1,4 +1,4 @@
-// A part on the disk. A file is replaced as a whole, so a process that is killed leaves the old one or the new one.
+// Stores a part on disk. The file is replaced atomically, so a killed process leaves either the old or the new version.
 import { createHash } from 'node:crypto'
 import {
   existsSync,
@@ -14,7 +14,10 @@ import { join } from 'node:path'
 import { UsageError } from '../base/command-line.js'
 import type { Part } from './part.js'
 
-/** Null if there is no such file. @throws UsageError if it isn't as it was saved */
+/**
+ * Loads a part, or returns null if the file doesn't exist.
+ * @throws UsageError if its checksum doesn't match
+ */
 export function loadPart(file: string): Part | null {
   if (!existsSync(file)) return null
   const [json = '', digest] = readFileSync(file, 'utf8').split(/\r?\n/)
@@ -22,7 +25,7 @@ export function loadPart(file: string): Part | null {
   throw new UsageError(`${file} is damaged or was edited: copy it again, or remove it and take another --part`)
 }
 
-/** With a checksum, because these files travel between machines and their figures are published. */
+/** Saves a part with a checksum, because these files are copied between machines and their figures are published. */
 export function savePart(file: string, part: Part): void {
   const json = JSON.stringify(part)
   replaceFile(file, `${json}\n${digestOf(json)}\n`)
@@ -32,7 +35,7 @@ export function fileOf(directory: string, { number, bug }: Pick<Part, 'number' |
   return join(directory, `part-${number}${bug === null ? '' : `-${bug}`}.ndjson`)
 }
 
-/** Those without a seeded bug. */
+/** Loads the directory's parts that have no seeded bug. */
 export function partsIn(directory: string): readonly Part[] {
   const names = readdirSync(directory).filter((name) => /^part-\d+\.ndjson$/.test(name))
   return names.flatMap((name) => loadPart(join(directory, name)) ?? []).filter(({ bug }) => bug === null)
@@ -51,7 +54,7 @@ export function replaceFile(file: string, text: string): void {
   renameSync(draft, file)
 }
 
-/** As a line of JSON. */
+/** Returns the checksum as a line of JSON. */
 function digestOf(json: string): string {
   return JSON.stringify({ sha256: createHash('sha256').update(json).digest('hex') })
 }

@@ -1,27 +1,33 @@
-// One part of the long search, as plain data: which runs come next, and what their results change. The same commit and the same
-// number always give the same runs in the same order, however often the search is stopped and however many threads it has.
+// One part of the soak search, as plain data: which runs come next, and how their results update it. The same commit
+// and part number always give the same runs in the same order, regardless of interruptions and thread count.
 import { isOfLayer, type Profile, PROFILES } from '../swarm/swarm.js'
 import type { SeedResult } from '../sim/run-seed.js'
 import { flagsOf } from '../sim/script-commands.js'
 import type { SeedOrder } from '../sim/seed-thread.js'
 
-/** Part N has the seeds from N times this on, and each run takes the next one. So no two parts share a run. */
+/** Part N uses consecutive seeds starting at N times this value, so no two parts share a run. */
 export const SEEDS_PER_PART = 1_000_000_000
 
-/** Runs that are planned together and saved together. At most half of them follow leads. */
+/** Number of runs that are planned and saved together. At most half of them follow up on leads. */
 const BATCH_RUNS = 64
-/** Runs that a lead earns: for a bucket that its profile had never hit, and for one that it hit more often than ever. */
+/**
+ * Follow-up runs that a lead earns: for a bucket that its profile had never hit, and for a new record count in a
+ * bucket.
+ */
 const RUNS_FOR_BUCKET = 32
 const RUNS_FOR_RECORD = 8
-/** Beyond this the oldest leads are dropped: the first runs of a part all reach something new, and little of it is rare. */
+/**
+ * Maximum number of leads; the oldest are dropped. The first runs of a part all reach new coverage, and little of that
+ * is rare.
+ */
 export const MAX_LEADS = 64
-/** Further violations are only counted. */
+/** Maximum number of violations recorded in detail. Further ones are only counted. */
 export const MAX_FINDINGS = 100
 
-/** A kind of run that reached something new. */
+/** A run configuration that reached new coverage, and so gets follow-up runs. */
 interface Lead {
   readonly profile: Profile
-  /** The seed that drew its cluster, clients and kinds of faults; null where a profile has no `--like`. */
+  /** The seed that determined the run's cluster, clients and fault kinds; null if the profile has no `--like`. */
   readonly like: string | null
   runsLeft: number
 }
@@ -31,9 +37,12 @@ export interface Part {
   readonly commit: string
   readonly bug: string | null
   readonly sums: Record<'runs' | 'followUps' | 'simulatedMs' | 'faults' | 'operations' | 'violations', number>
-  /** By profile and bucket: the binary digits of the highest count in one run. So a record has to double. */
+  /**
+   * Bit length of the highest count in a single run, by profile and bucket. A new record therefore requires the next
+   * power of two.
+   */
   readonly reached: Record<string, number>
-  /** The newest first. */
+  /** Open leads, newest first. */
   leads: Lead[]
   readonly findings: { readonly violation: string; readonly replay: string }[]
 }
@@ -43,7 +52,10 @@ export function newPart(identity: Pick<Part, 'number' | 'commit' | 'bug'>): Part
   return { ...identity, sums, reached: {}, leads: [], findings: [] }
 }
 
-/** Plans the next runs, and charges their leads. The part must not be saved before all of them are counted. */
+/**
+ * Plans the next batch of runs and deducts them from their leads. The part must not be saved until all of them are
+ * counted.
+ */
 export function takeBatch(part: Part): readonly SeedOrder[] {
   const { sums } = part
   const firstSeed = BigInt(part.number) * BigInt(SEEDS_PER_PART) + BigInt(sums.runs)
@@ -61,7 +73,7 @@ export function takeBatch(part: Part): readonly SeedOrder[] {
   })
 }
 
-/** Counts a run. Returns the buckets in which it got further than all runs of its profile before. */
+/** Counts a run. Returns the buckets in which it set a new coverage record for its profile. */
 export function countRun(part: Part, order: SeedOrder, result: SeedResult): readonly string[] {
   const { sums } = part
   sums.runs += 1
@@ -93,7 +105,7 @@ function noteCoverage(part: Part, { seed, profile, like = seed }: SeedOrder, { c
   return news
 }
 
-/** A lead that pays off again moves to the front. */
+/** Adds a lead. An existing lead that finds new coverage again moves to the front. */
 function addLead(part: Part, lead: Lead): void {
   const known = part.leads.find(({ profile, like }) => profile === lead.profile && like === lead.like)
   const renewed = { ...lead, runsLeft: Math.max(lead.runsLeft, known?.runsLeft ?? 0) }

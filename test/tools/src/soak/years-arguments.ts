@@ -5,7 +5,7 @@ import { bugNames } from '../../../../dist/testing/bugs/index.js'
 import { SEEDS_PER_PART } from './part.js'
 
 export interface YearsArguments {
-  /** Null: only write the page. */
+  /** The part number, or null to only write the page. */
   readonly number: number | null
   readonly forMs: number
   readonly maxRuns: number

@@ -1,5 +1,6 @@
-// `npm run years`: runs one part of the long search until it is stopped, saves it after each batch, and writes its sum to the page.
-// Ends with one line of key=value on stdout. Exit code 0 if the part has no violation, 1 if it has one, 2 if the search can't begin.
+// `npm run years`: runs one part of the soak search until it is stopped, saves it after each batch, and writes its
+// totals to the page. Ends with one key=value line on stdout. Exits with 0 if the part has no violation, 1 if it has
+// one, and 2 if the search can't start.
 import { existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
@@ -13,7 +14,7 @@ import { fileOf, loadPart, partsIn, replaceFile, savePart } from './part-file.js
 import { parseYearsArguments, YEARS_USAGE, type YearsArguments } from './years-arguments.js'
 
 const PROGRESS_MS = 60_000
-/** Of the buckets in which a run got further. */
+/** Maximum number of newly reached buckets named in a progress line. */
 const MAX_NAMED = 3
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -24,7 +25,8 @@ async function main(argv: readonly string[]): Promise<number> {
   }
   const { number, bug, directory } = options
   mkdirSync(directory, { recursive: true })
-  // Also before a search: one that was killed has written nothing, and a fault of the page shouldn't show after hours.
+  // Write the page before searching too: a killed search wrote nothing, and a problem with the page shouldn't surface
+  // only hours later.
   if (bug === null) writePage(options)
   if (number === null) return 0
   const part = openPart(number, options)
