@@ -1,5 +1,5 @@
-// What a long run of the simulator must have done at least once. A rule that no run comes near is a rule that nobody checks.
-// `checkers/coverage.ts` makes most of the names.
+// Coverage buckets that a long simulator run must hit at least once, because a rule that no run exercises is untested.
+// Most bucket names come from `checkers/coverage.ts`.
 
 import { CHURN_BUCKETS, DEPLOYMENT_BUCKETS } from '../deployments/settings.js'
 import { LAYER_BUCKETS } from '../cluster-profile/layer-settings.js'
@@ -7,7 +7,7 @@ import type { Profile } from '../swarm/swarm.js'
 
 /** Buckets that a run of many seeds must hit. */
 export const REQUIRED_BUCKETS: readonly string[] = [
-  // Messages that waited for the disk
+  // Messages held back until a write was durable
   'afterPersist.appendEntriesResponse',
   'afterPersist.heartbeatResponse',
   'afterPersist.preVote',
@@ -17,7 +17,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'afterPersist.readIndexResponse',
   'afterPersist.requestVote',
   'afterPersist.requestVoteResponse',
-  // Changes of role
+  // Role transitions
   'become.candidate.follower',
   'become.candidate.leader',
   'become.candidate.preCandidate',
@@ -25,7 +25,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'become.leader.follower',
   'become.preCandidate.candidate',
   'become.preCandidate.follower',
-  // How calls of clients ended
+  // Outcomes of client calls
   'call.propose.ok',
   'call.propose.rejected.RAFT_LEADERSHIP_LOST',
   'call.propose.rejected.RAFT_NOT_LEADER',
@@ -72,13 +72,13 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'fault.stranger',
   'fault.stranger.otherCluster',
   'fault.stranger.otherVersion',
-  // What the faults of disks hit
+  // Disk faults that took effect
   'hit.damageAtOpen',
   'hit.damageAtRead',
   'hit.failedWrite',
   'hit.hungWrite',
   'hit.noSpace',
-  // Messages by their content
+  // Messages by type and content
   'message.appendEntries.empty',
   'message.appendEntries.entries',
   'message.appendEntriesResponse.busy',
@@ -101,7 +101,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'message.requestVote',
   'message.requestVoteResponse.granted',
   'message.requestVoteResponse.refused',
-  // Named points of the protocol
+  // Named protocol events
   'point.checkQuorum.stepsDown',
   'point.commit.beforeOwnDisk',
   'point.commit.carriesEarlierTerms',
@@ -149,7 +149,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'point.replacedWhilePaused',
   'point.upgradedUnderLoad',
   'point.wireFormat',
-  // How the core answered reads
+  // Outcomes of reads in the core
   'read.ready',
   'read.retry',
   // States of the nodes outside the healed quorum
@@ -171,12 +171,12 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'result.refused.notLeader',
   'result.refused.overloaded',
   'result.refused.reordered',
-  // How a node was cut off while leadership had to stay
+  // Partial partitions under which the leader must not change
   'steady.deaf',
   'steady.leaderUnheard',
   'steady.parted',
   'steady.unheardByLeader',
-  // Steps of a core by role, event and state of the progress
+  // Core steps by role, event and progress state
   'step.candidate.appendEntries.entries',
   'step.candidate.heartbeat',
   'step.candidate.peerStatus.reset',
@@ -281,7 +281,7 @@ export const REQUIRED_BUCKETS: readonly string[] = [
   'step.preCandidate.tick',
 ]
 
-/** Buckets that runs of one profile must hit. */
+/** Required buckets for each profile. */
 const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   lease: [
     'call.read.lease.ok',
@@ -386,10 +386,10 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
   ],
 }
 
-/** Every profile has disks that are put back. */
+/** Disk rollback buckets, required in every profile. */
 const OLD_DISK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
 
-/** Required buckets of a profile; a bias that is also in the mix has none of its own. */
+/** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
   return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...OLD_DISK_BUCKETS]
 }

@@ -1,5 +1,5 @@
-// One run of `npm run sim`. It draws everything from a seed, does harm, heals the cluster, expects it to work, and compares every
-// outcome with the log.
+// One run of `npm run sim`: derives all settings from a seed, injects faults, heals the cluster, checks liveness, and
+// verifies every call's outcome against the log.
 import type { StoredAs } from '../../../../dist/testing/disk/medium.js'
 import { Caller, type CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import { ChainMachine, type ChainPace, type ChainState } from '../swarm/chain-machine.js'
@@ -51,19 +51,19 @@ import { replaceWiped } from '../scenarios/replace-wiped.js'
 import { Workload } from '../swarm/workload.js'
 
 export interface SeedOptions {
-  /** What the run is like. @defaultValue 'default' */
+  /** Profile that the run's settings are drawn from. @defaultValue 'default' */
   readonly profile?: Profile | undefined
-  /** The run has the cluster, clients and kinds of faults that this seed draws. Not in the profiles of the layer. */
+  /** Takes the cluster, clients and fault kinds from this other seed. Not supported by the cluster layer profiles. */
   readonly like?: bigint | undefined
-  /** Whether the result has a `history`. Not in the profiles of the layer. */
+  /** Whether to include `history` in the result. Not supported by the cluster layer profiles. */
   readonly wantsHistory?: boolean | undefined
   /** Name of a seeded bug; see `bugs/`. */
   readonly bug?: string | undefined
-  /** Replaces the internals of the bug, for a test that watches them at work. */
+  /** Overrides the seeded bug's internals, so that a test can observe them. */
   readonly internals?: Internals | undefined
-  /** Takes each record of the trace as a line of JSON. */
+  /** Called with each trace record as a JSON line. */
   readonly onTrace?: ((line: string) => void) | undefined
-  /** Replaces the faults and calls that the seed would draw. */
+  /** Plan to execute instead of the seed's random faults and calls. */
   readonly plan?: SimulationPlan | undefined
   /** Records the run as a plan. */
   readonly recorder?: PlanRecorder | undefined
@@ -76,18 +76,18 @@ export interface SeedResult {
   readonly faults: number
   readonly calls: number
   readonly traceHash: string
-  /** What went wrong first; null if nothing did. */
+  /** Description of the first violation, or null if there was none. */
   readonly violation: string | null
-  /** The check that found it. */
+  /** The check that detected the violation. */
   readonly check: Check | null
   readonly coverage: Readonly<Record<string, number>>
-  /** What the clients saw, if it was asked for and the run threw nothing. */
+  /** The client-observed history. Present if it was requested and the run didn't throw. */
   readonly history?: readonly CountOperation[]
 }
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
 
-/** Acts during the part of a run that has faults. */
+/** A source of faults or calls that is active during the run's fault phase. */
 interface Actor {
   begin(): void
   end(): void
@@ -95,17 +95,17 @@ interface Actor {
 
 const queryState = (machine: ChainMachine): ChainState => machine.state
 
-/** Share of runs whose cluster must also work with disks that are all slower than an election timeout. */
+/** Fraction of runs that also check liveness with every disk slower than an election timeout. */
 const SLOW_DISKS_RATIO = 0.1
 
-/** Share of runs whose cluster is founded while faults go on. */
+/** Fraction of runs that bootstrap the cluster while faults are being injected. */
 const FAULTY_FOUNDING_RATIO = 0.1
 
 function slowerThan(electionTimeoutMs: number): DiskSpeed {
   return { ...CALM_DISK, writeMs: [1.05 * electionTimeoutMs, 1.5 * electionTimeoutMs] }
 }
 
-/** Runs one seed. A mistake of the library doesn't reject; it is in `violation`. */
+/** Runs one seed. A library bug is reported in `violation` rather than as a rejection. */
 export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
   const { plan, recorder, profile, like = seed } = options
   if (isOfLayer(profile)) return runLayerSeed(seed, options)
@@ -140,18 +140,18 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   await expectSteadyLeader(cluster, { electionTimeoutMs, random: random.fork('steady') })
   if (settings.bias === 'staleReads') await expectNoReadByLateCopies(liveness)
   if (settings.bias === 'lease') await expectLease(liveness)
-  // A node that was cut off until now has asked all others for their votes, and is connected with them.
+  // The node that was partitioned until now has requested votes from all others, so it is connected to them.
   if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)
   const takesLong = (limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
   if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLine(liveness, nextCommand)
-  // A profile of its own has it, so that the runs of the others stay what they were.
+  // These scenarios run only in their own profile, so that the other profiles' seeds produce unchanged runs.
   if (settings.bias === 'liveness') {
     const hang = (machine: ChainMachine): (() => void) => machine.hang()
     await expectLeaderThatApplies({ cluster, caller, electionTimeoutMs, nextCommand, hang })
     await expectSnapshotGivenUp({ cluster, electionTimeoutMs, hang })
     await expectWritesPastNarrowPort(liveness, { nextCommand, random: random.fork('narrow port') })
   }
-  // After all nodes have caught up, because to catch up on a slow disk would take longer than any bound.
+  // Runs after all nodes have caught up, because catching up on a slow disk would exceed any deadline.
   if (random.fork('slow disks').chance(SLOW_DISKS_RATIO)) {
     cluster.coverage.count('point.liveOnSlowDisks')
     for (const { disk } of cluster.processes) disk.speed = slowerThan(electionTimeoutMs)
@@ -178,7 +178,10 @@ function drawHarm(
   ]
 }
 
-/** Processes with locks, roles, jobs and maps, processes that come and go, or both. */
+/**
+ * Runs a seed of a cluster layer profile: processes that use locks, roles, jobs and maps, processes that join and
+ * leave, or both.
+ */
 async function runLayerSeed(seed: bigint, options: SeedOptions): Promise<SeedResult> {
   const seeded = options.bug === undefined ? undefined : BUGS[options.bug]
   const { internals = seeded?.internals } = options
@@ -223,7 +226,7 @@ function createCluster(
   const cluster: ChainCluster = new Cluster({
     shape: settings.shape,
     stateMachine: (host) => {
-      // A newer program runs from the second start of each process on.
+      // Each process is upgraded to the newer version on its first restart.
       const version = mixesVersions && host.incarnation > 1 ? 2 : 1
       return new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, tellsDigest })
     },
@@ -247,13 +250,15 @@ function createCluster(
   return { cluster, judge }
 }
 
-/** Each choice has its own stream, so that a new store doesn't change the runs of the others. */
+/**
+ * Picks the log store. Each choice has its own random stream, so adding a store doesn't change the other stores' runs.
+ */
 function drawStore(random: SimulationRandom, { levelRatio, walRatio }: SwarmSettings): StoredAs {
   if (random.fork('store').chance(levelRatio)) return 'level'
   return random.fork('walStore').chance(walRatio) ? 'wal' : 'entries'
 }
 
-/** Half of all runs have a slow state machine: slow enough that other events come in between. */
+/** Gives half of all runs a state machine slow enough for other events to interleave with an apply. */
 function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainPace, 'host'> | null {
   if (random.chance(0.5)) return null
   return { slowRatio: random.pick([0.02, 0.2, 1]), slowMs: [0, unitMs / random.pick([200, 1_000])] }
@@ -298,7 +303,7 @@ async function runFaults(
   if (!isFaulty) await foundCalmly(cluster, settings, staggerMs)
   for (const actor of actors) actor.begin()
   await cluster.run(settings.durationMs, () => cluster.eventCount >= settings.maxEvents)
-  // Runs the other events of the same time too, because a plan knows when a run ended, but not after which event.
+  // Also run the remaining events at this timestamp, because a plan records when a run ended but not after which event.
   await cluster.run(cluster.nowMs)
   for (const actor of actors) actor.end()
   cluster.changes.end()
@@ -306,7 +311,7 @@ async function runFaults(
   if (stateVersion > 1) cluster.coverage.count('point.upgradedUnderLoad')
 }
 
-/** Founds the cluster without faults, so that they hit a cluster that works. */
+/** Bootstraps the cluster without faults, so that the faults hit a working cluster. */
 async function foundCalmly(cluster: ChainCluster, settings: SwarmSettings, staggerMs: number): Promise<void> {
   cluster.setLinks(CALM_LINKS)
   cluster.setDisks(CALM_DISK)

@@ -1,4 +1,4 @@
-// `npm run sim` with scripts: shrinks a failing seed to one (`--shrink`), and runs one (`--script`).
+// The script commands of `npm run sim`: `--shrink` reduces a failing seed to a script, and `--script` runs a script.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { runSeedGuarded } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
@@ -8,10 +8,10 @@ import type { SimulationPlan } from '../plan/plan.js'
 import { parseScript, printScript } from '../plan/script.js'
 import { shrinkPlan, sizeOf } from '../plan/shrink.js'
 
-/** Default limit on the runs of `--shrink`. */
+/** Default maximum number of runs for `--shrink`. */
 export const DEFAULT_SHRINK_RUNS = 400
 
-/** What determines a run, apart from its seed. */
+/** The parameters other than the seed that determine a run. */
 export interface RunKind {
   readonly profile: Profile
   readonly like?: bigint | undefined
@@ -21,20 +21,20 @@ export interface RunKind {
 interface ShrinkRequest extends RunKind {
   readonly seed: bigint
   readonly maxRuns: number
-  /** File for the script. */
+  /** Path to write the script to. */
   readonly file: string
   readonly onProgress: (text: string) => void
 }
 
 interface ShrinkReport {
-  /** The run of the seed itself. */
+  /** Result of the seed's original run. */
   readonly result: SeedResult
-  /** Null if nothing failed, or if the plan of the run fails differently from the run. */
+  /** The shrunk script, or null if the run passed or its recorded plan doesn't reproduce the failure. */
   readonly script: string | null
   readonly line: string
 }
 
-/** Runs the seed. If it fails, writes the smallest script that was found for it. */
+/** Runs the seed and, if it fails, writes the smallest failing script found. */
 export async function shrinkSeed(request: ShrinkRequest): Promise<ShrinkReport> {
   const { seed, profile, like, bug, maxRuns, file, onProgress } = request
   const recorder = new PlanRecorder()
@@ -63,7 +63,7 @@ export async function shrinkSeed(request: ShrinkRequest): Promise<ShrinkReport> 
   return { result, script, line: `shrunk=${file} ${measures} violations=1` }
 }
 
-/** The flags that repeat this run, each after a space. */
+/** Returns the command-line flags that reproduce this run, each preceded by a space. */
 export function flagsOf({ profile, like, bug }: RunKind): string {
   const flags = Object.entries({ profile: profile === 'default' ? undefined : profile, like, bug })
   return flags.map(([name, value]) => (value === undefined ? '' : ` --${name} ${value}`)).join('')
@@ -74,7 +74,7 @@ export function readScript(file: string): SimulationPlan {
   return parseScript(readFileSync(file, 'utf8'))
 }
 
-/** Runs a plan as a seed is run. */
+/** Runs a plan with the same error handling as a seed. */
 export function runPlan(plan: SimulationPlan, bug: string | undefined): Promise<SeedResult> {
   return runSeedGuarded(plan.seed, { bug, plan })
 }

@@ -1,14 +1,14 @@
-// Spreads seeds over threads. A result depends only on its seed, so the number of threads only changes the time. Results are
-// passed on in the order of the seeds.
+// Distributes seeds across worker threads. A result depends only on its seed, so the thread count affects only speed.
+// Results are delivered in seed order.
 import { availableParallelism } from 'node:os'
 import { runSeedGuarded } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
 import { type SeedOrder, SeedThread } from './seed-thread.js'
 
-/** Fewer seeds than this are run in this thread, because another one would cost more than it saves. */
+/** Minimum number of seeds per worker thread. With fewer, starting the thread costs more than it saves. */
 const SEEDS_WORTH_A_THREAD = 16
 
-/** Maximum number of threads, whatever the machine has. */
+/** Maximum number of threads, regardless of core count. */
 const MAX_THREADS = 8
 
 interface SeedRange extends Omit<SeedOrder, 'seed'> {
@@ -16,12 +16,12 @@ interface SeedRange extends Omit<SeedOrder, 'seed'> {
   readonly seedCount: number
 }
 
-/** Number of threads for this many seeds. */
+/** Returns the number of threads to use for `seedCount` seeds. */
 export function threadsFor(seedCount: number): number {
   return Math.max(1, Math.min(MAX_THREADS, availableParallelism(), Math.floor(seedCount / SEEDS_WORTH_A_THREAD)))
 }
 
-/** Runs all seeds; `onResult` is called once for each, in their order. */
+/** Runs all seeds and calls `onResult` once per seed, in seed order. */
 export async function runSeeds(range: SeedRange, onResult: (result: SeedResult) => void): Promise<void> {
   const { firstSeed, seedCount, profile, like, bug, wantsHistory } = range
   const kind = { profile, like, bug, wantsHistory }
@@ -38,7 +38,7 @@ export async function runSeeds(range: SeedRange, onResult: (result: SeedResult) 
   }
 }
 
-/** Gives each order to the next thread that is free; `onResult` is called once for each, in their order. */
+/** Dispatches each run to the next idle thread and calls `onResult` once per run, in the original order. */
 export async function runOn(
   threads: readonly SeedThread[],
   { count, orderAt }: { readonly count: number; readonly orderAt: (at: number) => SeedOrder },
@@ -52,7 +52,7 @@ export async function runOn(
   await Promise.all(threads.map(work))
 }
 
-/** Holds a result back until those of all earlier seeds are there. */
+/** Buffers each result until the results of all earlier seeds have arrived. */
 class InOrder {
   readonly #onResult: (result: SeedResult) => void
   readonly #held = new Map<number, SeedResult>()

@@ -1,18 +1,21 @@
-// A thread that runs one seed at a time. A run that never ends, or that takes its thread down, is a violation of its
-// seed like any other, and the next run gets a new thread: one such seed must not stop a search that runs for days.
+// A worker thread that runs one seed at a time. A run that hangs or crashes the thread is reported as a violation for
+// its seed, and the next run gets a new thread, so one bad seed can't stop a multi-day search.
 import { Worker } from 'node:worker_threads'
 import { textOf } from '../../../../dist/errors.js'
 import { brokenRun } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
 import type { RunKind } from './script-commands.js'
 
-/** One run. */
+/** A request to run one seed. */
 export interface SeedOrder extends RunKind {
   readonly seed: bigint
   readonly wantsHistory?: boolean | undefined
 }
 
-/** Runs take seconds at most. Ticks are counted rather than time, so that a process that was suspended blames no seed. */
+/**
+ * Watchdog limit; normal runs take seconds at most. It counts ticks rather than elapsed time, so suspending the process
+ * doesn't fail a seed.
+ */
 const MAX_TICKS = 600
 const TICK_MS = 1_000
 
@@ -25,7 +28,7 @@ export class SeedThread {
     this.#program = program
   }
 
-  /** Not while another run is under way. Rejects only after `close`. */
+  /** Runs one seed. Must not be called while another run is in progress. Rejects only after `close`. */
   async run(order: SeedOrder): Promise<SeedResult> {
     if (this.#isClosed) throw new Error('the thread is closed')
     const worker = (this.#worker ??= new Worker(this.#program))
@@ -46,7 +49,7 @@ export class SeedThread {
   }
 }
 
-/** The result, or why none will come. */
+/** Resolves with the worker's result, or with an error description if the worker hangs or exits. */
 function answerOf(worker: Worker): Promise<SeedResult | string> {
   return new Promise((resolve) => {
     let ticks = 0

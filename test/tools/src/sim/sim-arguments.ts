@@ -1,4 +1,4 @@
-// The command line of `npm run sim`: its options, and one clear line for any mistake.
+// Parses the command line of `npm run sim`, with a one-line error for invalid input.
 import { oneOf } from '../../../../dist/option-checks.js'
 import { BUGS, bugNames } from '../../../../dist/testing/bugs/index.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
@@ -10,19 +10,19 @@ export interface SimArguments {
   readonly firstSeed: bigint
   readonly seedCount: number
   readonly profile: Profile
-  /** The seed whose cluster, clients and kinds of faults all runs have. */
+  /** Seed that supplies the cluster, clients and fault kinds for all runs. */
   readonly like: bigint | undefined
   readonly bug: string | undefined
-  /** Directory for the history of each run. */
+  /** Directory to write each run's history to. */
   readonly historiesTo: string | undefined
-  /** File for the NDJSON trace of the only seed. */
+  /** Output file for the NDJSON trace. Requires a single seed. */
   readonly traceFile: string | undefined
-  /** File for the seeds that were the first to hit some bucket of the coverage. */
+  /** Output file for the seeds that first hit each coverage bucket. */
   readonly corpusFile: string | undefined
-  /** A script to run in place of seeds. */
+  /** Script to run instead of seeds. */
   readonly scriptFile: string | undefined
   readonly wantsShrink: boolean
-  /** Maximum number of runs of a shrink. */
+  /** Maximum number of runs when shrinking. */
   readonly shrinkRuns: number
   readonly wantsHelp: boolean
 }
@@ -42,10 +42,10 @@ export const SIM_USAGE: string = `usage: npm run sim -- [--seeds N] [--seed S] [
   --shrink-runs N  most runs of a shrink (default ${DEFAULT_SHRINK_RUNS})
   --script FILE  run a script in place of seeds`
 
-/** Maximum number of seeds of one command. */
+/** Maximum number of seeds per invocation. */
 const MAX_SEEDS = 10_000_000
 
-/** @throws UsageError that names the argument and the value */
+/** @throws UsageError naming the invalid argument and its value */
 export function parseSimArguments(argv: readonly string[]): SimArguments {
   const raw = parse(argv)
   const { seed = '1', seeds, profile = 'default', bug, trace: traceFile, help: wantsHelp = false } = raw
@@ -87,7 +87,7 @@ function isShrink(raw: RawArguments): boolean {
   return raw.shrink === true || raw['shrink-runs'] !== undefined
 }
 
-/** Checks options that make sense for one run only, and not together. */
+/** Validates the options that require a single run, and rejects conflicting combinations. */
 function checkOneRun(raw: RawArguments, seedCount: number): void {
   const wantsShrink = isShrink(raw)
   const what = raw.trace !== undefined ? '--trace writes' : wantsShrink ? '--shrink takes' : '--script is'
@@ -110,7 +110,7 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
   }
 }
 
-/** Checks the options that need a run drawn by the swarm. */
+/** Validates the options that only apply to swarm-generated runs. */
 function checkSwarmOnly(raw: RawArguments): void {
   const { like, histories, profile } = raw
   if (like !== undefined && isOfLayer(profile)) {

@@ -1,5 +1,5 @@
-// `npm run sim`: runs seeds, shows progress and violations on stderr, and ends with one line of key=value on stdout.
-// Exit code 0 if nothing was violated, 1 on a violation or if a long run missed a required bucket, 2 on a wrong command line.
+// `npm run sim`: runs seeds, prints progress and violations on stderr, and ends with one key=value line on stdout.
+// Exits with 0 on success, 1 on a violation or if a long run missed a required coverage bucket, and 2 on a usage error.
 import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { textOf } from '../../../../dist/errors.js'
@@ -14,7 +14,7 @@ import { parseSimArguments, SIM_USAGE, type SimArguments } from './sim-arguments
 import { SimTotals } from './sim-totals.js'
 import { isOfLayer } from '../swarm/swarm.js'
 
-/** Violations that are printed in full; the others are counted. */
+/** Maximum number of violations printed in full. Further ones are only counted. */
 const MAX_PRINTED = 20
 
 async function main(argv: readonly string[]): Promise<number> {
@@ -50,7 +50,7 @@ async function main(argv: readonly string[]): Promise<number> {
   return totals.violations === 0 && missing.length === 0 ? 0 : 1
 }
 
-/** Runs that differ get different names. */
+/** Returns a history file name that is unique to the run's seed and flags. */
 function historyName({ seed }: SeedResult, options: SimArguments): string {
   return `sim-${seed}${flagsOf(options).replaceAll(/ -*/g, '-')}.ndjson`
 }
@@ -65,7 +65,7 @@ async function shrink({ firstSeed: seed, profile, like, bug, shrinkRuns: maxRuns
   return result.check === null ? 0 : 1
 }
 
-/** A file that can't be read or written counts as a wrong command line. */
+/** Calls `use` on the file and reports any failure to read or write it as a usage error. */
 function withFile<T>(flag: string, file: string, use: (file: string) => T): T {
   try {
     return use(file)

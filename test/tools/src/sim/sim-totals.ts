@@ -1,4 +1,5 @@
-// Totals of many runs: figures, which seed hit which bucket first, and whether the runs hit all required buckets.
+// Aggregates many runs: summary statistics, the first seed to hit each coverage bucket, and whether all required
+// buckets were hit.
 import { CORPUS_HEADER, formatCorpus } from './corpus.js'
 import { requiredBuckets } from './required-coverage.js'
 import type { SeedResult } from './run-seed.js'
@@ -9,7 +10,7 @@ const SEEDS_FOR_COVERAGE = 1_000
 
 const MS_PER_HOUR = 3_600_000
 
-/** What the last line of the profiles `deployments` and `churn` counts, and in which bucket. */
+/** Extra counters in the summary line of the `deployments` and `churn` profiles, mapped to their coverage buckets. */
 const OF_DEPLOYMENTS = {
   deployments: 'deployments.done',
   voterChanges: 'deployments.votersChanged',
@@ -23,7 +24,7 @@ export class SimTotals {
   #events = 0
   #simulatedMs = 0
   #faults = 0
-  /** Of each bucket, over all runs. */
+  /** Hit count per bucket, summed over all runs. */
   readonly #sums = new Map<string, number>()
   /** Seed → the buckets that no earlier seed hit. */
   readonly #firstHits = new Map<bigint, string[]>()
@@ -49,7 +50,7 @@ export class SimTotals {
     for (const bucket of news) this.#hit.add(bucket)
   }
 
-  /** Required buckets that no run hit; none if there were too few runs. */
+  /** Required buckets that no run hit. Empty if there were too few runs to enforce coverage. */
   get missing(): readonly string[] {
     if (this.seeds < SEEDS_FOR_COVERAGE) return []
     return requiredBuckets(this.#profile).filter((bucket) => !this.#hit.has(bucket))
@@ -61,12 +62,15 @@ export class SimTotals {
     return `coverage: ${this.#hit.size} buckets, ${hit} of ${required.length} required ones; ${this.#sumOf('hit.oldDisk')} disks were put back`
   }
 
-  /** One hash over the hashes of all runs: the same for the same seeds, on every machine and version of Node. */
+  /**
+   * Summary line with a combined hash of all trace hashes. The same seeds give the same hash on every machine and Node
+   * version.
+   */
   get tracesLine(): string {
     return `traces: ${(this.#traces >>> 0).toString(16).padStart(8, '0')} over ${this.seeds} seeds`
   }
 
-  /** Per second of the machine, and per hour of one of its threads. */
+  /** Returns the throughput line: total events per second, and simulated hours per hour per thread. */
   speedLine({ elapsedMs, threads }: { readonly elapsedMs: number; readonly threads: number }): string {
     const perSecond = Math.round(this.#events / (elapsedMs / 1_000))
     const hoursPerHour = Math.round(this.#simulatedMs / elapsedMs / threads)

@@ -1,9 +1,10 @@
-// The inside of a `SeedThread`: takes orders one by one, and answers each with its result.
+// The worker side of `SeedThread`: runs the requested seeds one at a time and posts each result.
 import { parentPort } from 'node:worker_threads'
 import { runSeedGuarded } from './guarded-run.js'
 import type { SeedOrder } from './seed-thread.js'
 
-// A run makes thousands of errors as outcomes of calls, and nobody reads their stacks: a failing seed is run again.
+// Skip stack traces: a run creates thousands of errors as call outcomes, and a failing seed is debugged by rerunning
+// it.
 Error.stackTraceLimit = 0
 
 parentPort?.on('message', (order: SeedOrder) => {

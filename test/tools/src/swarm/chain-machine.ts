@@ -1,19 +1,19 @@
-// The state machine of the simulator's own workload: a hash over every command ever applied, with its place in the log.
-// If two replicas differ in one command, its order or its count, their states differ from then on. It may take a while
-// to apply an entry, and must not be read meanwhile (H130). It overwrites every command that it gets (H96).
+// State machine for the simulator's built-in workload: a hash chain over every applied command and its log index. If
+// two replicas differ in any command, or in the order or number of commands, their states diverge permanently. An apply
+// may be slow, and the state must not be read during it (H130). It overwrites each command buffer it receives (H96).
 import type { MachineHost } from '../../../../dist/testing/world/machine-host.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../../../dist/interfaces/state-machine.js'
 
-/** Result and state: the hash, and how many commands it covers. */
+/** The state, which is also each command's result: the hash and the number of commands it covers. */
 export interface ChainState {
   readonly hash: number
   readonly count: number
 }
 
-/** How slow it is. Without it everything is done at once. */
+/** Simulated latency of the state machine. Without it, every operation completes immediately. */
 export interface ChainPace {
   readonly host: MachineHost
-  /** Fraction of the entries that take time. */
+  /** Fraction of entries that are slow to apply. */
   readonly slowRatio: number
   readonly slowMs: readonly [min: number, max: number]
 }
@@ -21,14 +21,14 @@ export interface ChainPace {
 /** Called with each command before it is applied. */
 type OnApply = (command: Uint8Array, context: ApplyContext) => void
 
-/** Applies bytes; answers with its whole state. */
+/** Applies raw byte commands and returns its whole state as the result. */
 export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   readonly #pace: ChainPace | null
   readonly #onApply: OnApply | undefined
   readonly version: number
   readonly digest?: () => string
   #state: ChainState = { hash: 1, count: 0 }
-  /** Settles when apply and snapshot stop hanging; null if they don't hang. */
+  /** Resolves when `apply` and `snapshot` stop hanging. Null if they aren't hanging. */
   #hung: Promise<void> | null = null
 
   constructor(
@@ -50,13 +50,13 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     this.#onApply?.(command, context)
     const { hash, count } = this.#state
     const place = stir(stir(hash, context.index), context.timestamp % 0x1_0000_0000)
-    // Other rules give another state, so nodes that change at different entries differ from then on.
+    // Mix in the version, so that nodes that switch versions at different entries diverge.
     const { version = 1 } = context
     const half = version === 1 ? place : stir(place, version)
     if (this.#hung !== null) return this.#hung.then(() => this.#finish(half, count, command))
     const pace = this.#pace
     if (pace === null || !pace.host.random.chance(pace.slowRatio)) return this.#finish(half, count, command)
-    // Half done: a read now would see a state that belongs to no index.
+    // Expose a half-applied state, so that a read at this point sees a state that matches no log index.
     this.#state = { hash: half, count }
     return this.#wait(pace).then(() => this.#finish(half, count, command))
   }
@@ -73,14 +73,16 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     return release
   }
 
-  /** A slow query, which compares the state now and a while later: nothing may be applied meanwhile (H130). */
+  /**
+   * A slow query that compares the state before and after a delay, to detect an entry applied during the read (H130).
+   */
   async stateForAWhile(): Promise<ChainState> {
     const before = this.#state
     if (this.#pace !== null) await this.#wait(this.#pace)
     return before === this.#state ? before : { hash: this.#state.hash, count: -1 }
   }
 
-  /** A slow machine takes a while before it gives its state. Nothing may be applied meanwhile. */
+  /** Returns the snapshot, after a delay if the machine is slow. No entry may be applied during the delay. */
   snapshot(): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
     if (this.#hung !== null) return this.#hung.then(() => chunksOf(this.#state))
     const pace = this.#pace
@@ -102,14 +104,14 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   #finish(half: number, count: number, command: Uint8Array): ChainState {
     let hash = half
     for (const byte of command) hash = stir(hash, byte)
-    // The command belongs to the machine now. Any other code that still uses it reads this.
+    // The state machine owns the command buffer now. Overwrite it to expose any other code that still uses it.
     command.fill(0xa5)
     this.#state = { hash, count: count + 1 }
     return this.#state
   }
 }
 
-/** In two chunks, between which entries are applied. */
+/** Yields the state in two chunks, so that entries can be applied between them. */
 async function* chunksOf({ hash, count }: ChainState): AsyncGenerator<Uint8Array> {
   for (const word of [hash, count]) {
     const bytes = new Uint8Array(4)

@@ -1,11 +1,11 @@
-// What a run does to the clocks of its nodes: time services slew them, and wall clocks jump and come back.
+// Clock faults: time services slew the nodes' clocks, and wall clocks jump and are later corrected.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 
 const HOUR_MS = 3_600_000
 
-/** By how much a wall clock may be wrong for a while, in ms. */
+/** Possible temporary wall clock offsets, in ms. */
 const JUMPS_MS = [HOUR_MS, HOUR_MS, 60_000, 3_000, -3_000, -HOUR_MS]
 
 interface Clocked {
@@ -14,7 +14,7 @@ interface Clocked {
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
 }
 
-/** Faults that come together, and what undoes them later; nothing where the clock may stay as it is. */
+/** Faults to inject together, and the faults that later undo them. `ends` is empty if the change may stay. */
 interface ClockHarm {
   readonly faults: readonly FaultKind[]
   readonly ends: readonly FaultKind[]

@@ -1,8 +1,9 @@
-// The profile `descriptors`: the shipped WalLogStore can't open a file now and then, while it starts, fills segments and is read.
+// The `descriptors` profile: the built-in WalLogStore occasionally fails to open a file during startup, segment writes
+// and reads.
 import type { NemesisKind } from './nemesis-kinds.js'
 import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
 
-/** Each list restarts processes, which also brings back those that a failed open has ended. */
+/** Fault mixes to pick from. Each includes restarts, which also revive processes that stopped after a failed open. */
 const HARM: readonly (readonly NemesisKind[])[] = [
   ['crash'],
   ['crash', 'crashAll', 'crashStarting'],

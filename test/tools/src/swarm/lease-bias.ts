@@ -1,5 +1,5 @@
-// The runs of the profile `lease`: clients read by lease while leaders are cut off, paused or suspended, hand over and are replaced,
-// and voters restart and have to keep their promises (H68, H69, H117).
+// The `lease` profile: clients issue lease reads while leaders are partitioned, paused, suspended, transfer leadership
+// or are replaced, and while voters restart and must keep their lease promises (H68, H69, H117).
 import type { NemesisKind } from './nemesis-kinds.js'
 import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
 import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'

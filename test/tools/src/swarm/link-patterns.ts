@@ -1,4 +1,5 @@
-// Which links are cut so that a cluster only just hangs together (H14), as plain lists. The caller draws the order of nodes.
+// Lists the links to cut for topologies that leave a cluster barely connected (H14). The caller randomizes the node
+// order.
 import type { NodeId } from '../../../../dist/core/types.js'
 
 /** A link in one direction. */
@@ -7,7 +8,7 @@ export interface Link {
   readonly to: NodeId
 }
 
-/** The links between two halves that only the first node can see. */
+/** Returns the links to cut so that two halves are connected only through the first node. */
 export function bridgeCuts([, ...rest]: readonly NodeId[]): readonly Link[] {
   const half = rest.length >> 1
   return rest.slice(0, half).flatMap((one) =>
@@ -18,7 +19,7 @@ export function bridgeCuts([, ...rest]: readonly NodeId[]): readonly Link[] {
   )
 }
 
-/** All links except those of a ring, in which each node sees two neighbours. */
+/** Returns the links to cut so that the nodes form a ring, each connected to two neighbours. */
 export function ringCuts(ids: readonly NodeId[]): readonly Link[] {
   return ids.flatMap((from, at) =>
     ids.flatMap((to, place) => {

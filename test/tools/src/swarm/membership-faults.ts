@@ -1,6 +1,5 @@
-// Draws the next membership change for a nemesis, from the current state of the cluster. It may be asked of any node,
-// by a caller that gives up soon or never, and may make no sense, as with a real operator. `cluster/inject.ts` carries
-// it out.
+// Generates the nemesis's next membership change from the current cluster state. As with a real operator, the request
+// may go to any node, have a short timeout or none, and be invalid. `cluster/inject.ts` executes it.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -10,16 +9,16 @@ import type { MembershipHarm } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { currentMembers } from '../../../../dist/testing/cluster/quorum-view.js'
 
-/** Maximum number of nodes that a whole membership is drawn from. Small clusters lose their quorum and get it back. */
+/** Maximum number of voters in a randomly generated configuration. Small clusters lose and regain their quorum. */
 const MAX_REPLACED = 5
 
 interface Draw {
   readonly random: SimulationRandom
-  /** How long reversible harm lasts, in ms. */
+  /** Maximum duration of a reversible fault, in ms. */
   readonly longestMs: number
 }
 
-/** The changes to ask for, in their order; none if there is no node to name. */
+/** Returns the membership changes to request, in order. */
 export function drawChanges<Command, Result, SM extends StateMachine<Command, Result>>(
   kind: MembershipHarm,
   cluster: Cluster<Command, Result, SM>,
@@ -28,7 +27,7 @@ export function drawChanges<Command, Result, SM extends StateMachine<Command, Re
   const members = currentMembers(cluster).members.map(({ id }) => id)
   const all = Array.from({ length: MAX_VOTERS }, (_, at) => `n${at + 1}`)
   const asked = drawAsked(cluster.ids, { random, longestMs })
-  // Mostly a node for which the change makes sense, sometimes any node.
+  // Usually pick a node for which the change is valid, and occasionally any node.
   const pick = (likely: readonly NodeId[]): NodeId =>
     random.pick(likely.length > 0 && random.chance(0.8) ? likely : all)
   const strangers = all.filter((id) => !members.includes(id))
@@ -61,7 +60,7 @@ function drawAsked(ids: readonly NodeId[], { random, longestMs }: Draw): Asked {
   }
 }
 
-/** Some members and some other nodes, so that both halves of the joint configuration often share a few. */
+/** Picks a mix of current members and other nodes, so that the old and new configurations often overlap. */
 function drawMembers(
   all: readonly NodeId[],
   members: readonly NodeId[],

@@ -1,6 +1,6 @@
-// The kinds of harm that a run may draw, and how often they come. `nemesis.ts` does the harm.
+// The kinds of faults that a run can use, and their timing settings. `nemesis.ts` injects them.
 
-/** Every kind of harm that a run may have. */
+/** Fault kinds available to any run. */
 export const NEMESIS_KINDS = [
   'crash',
   'crashLeader',
@@ -33,7 +33,10 @@ export const NEMESIS_KINDS = [
   'stranger',
 ] as const
 
-/** Kinds for profiles of their own. In the mix of all runs they would hide the effects of other kinds. */
+/**
+ * All fault kinds. The extra ones are used only by dedicated profiles, because in the default mix they would mask the
+ * effects of other kinds.
+ */
 export type NemesisKind =
   | (typeof NEMESIS_KINDS)[number]
   | 'transfer'
@@ -43,13 +46,13 @@ export type NemesisKind =
   | 'wipe'
   | 'suspend'
   | 'suspendLeader'
-  /** The leader's clock as slow as allowed, all others as fast as allowed. */
+  /** Sets the leader's clock to the slowest allowed rate and all others to the fastest. */
   | 'slewApart'
   | 'wallClock'
   | 'address'
-  /** A voter is back before what it promised its leader is over, and is asked for its vote. */
+  /** A voter restarts before its lease promise expires, and is asked for its vote. */
   | 'crashPromised'
-  /** A node installs a snapshot and leads at once, or dies in the middle of that. */
+  /** A node installs a snapshot and immediately becomes leader, or crashes during the installation. */
   | 'installLate'
   | MembershipHarm
 
@@ -57,15 +60,15 @@ export type NemesisKind =
 export type MembershipHarm = 'add' | 'remove' | 'promote' | 'demote' | 'replace' | 'removeLeader' | 'readd'
 
 export interface NemesisSettings {
-  /** Kinds of this run. One is picked each time, so a kind that is listed twice is twice as likely. */
+  /** Fault kinds for this run. Each injection picks one at random, so a kind listed twice is twice as likely. */
   readonly kinds: readonly NemesisKind[]
   /** Time between two faults, in ms. */
   readonly intervalMs: readonly [min: number, max: number]
-  /** How long reversible harm lasts, in ms: downtime, partitions, pauses. */
+  /** Duration of reversible faults (downtime, partitions, pauses), in ms. */
   readonly durationMs: readonly [min: number, max: number]
 }
 
-/** Harm to any one node. */
+/** Fault kinds that target one arbitrary node. */
 export type HarmToOne = Extract<
   NemesisKind,
   | 'crashAtEffect'

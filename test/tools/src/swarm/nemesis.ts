@@ -1,6 +1,6 @@
-// Does harm at random. The swarm draws once which kinds of fault a run has and how often. When they come and which node
-// they hit is drawn here, from the current state of the cluster. Several faults follow the leader, because its
-// unfinished work matters most.
+// Injects random faults. The swarm settings fix which kinds a run uses and how often; this file picks when each fault
+// fires and which node it hits, based on the current cluster state. Several faults target the leader, because its
+// in-flight work matters most.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
@@ -13,13 +13,13 @@ import type { HarmToOne, MembershipHarm, NemesisKind, NemesisSettings } from './
 import * as returns from './restart-faults.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
-/** Maximum number of effects of a process that pass before it dies in the middle of one. */
+/** Maximum number of effects that a process completes before it crashes in the middle of one. */
 const MAX_EFFECTS_BEFORE_CRASH = 30
 
-/** Maximum number of effects of a process in a new role before it dies. */
+/** Maximum number of effects that a process completes in a new role before it crashes. */
 const MAX_EFFECTS_IN_ROLE = 8
 
-/** Does harm until `end`. The caller of `end` undoes what lasts. */
+/** Injects faults until `end` is called. The caller must then heal any faults that remain. */
 export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly #cluster: Cluster<Command, Result, SM>
   readonly #settings: NemesisSettings
@@ -138,7 +138,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
         return this.#inject({ type: kind, node })
       default:
         this.#inject({ type: kind, node })
-        // Even if nothing was being written, so that nothing failed.
+        // Restart the node even if no write was in flight and the disk fault had no effect.
         return this.#later(this.#settings.durationMs, () => this.#downFor([node]))
     }
   }
@@ -148,7 +148,10 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'restart', node }))
   }
 
-  /** The next node that takes this role dies soon after, and is back before the answers to it arrive (H6, H118). */
+  /**
+   * Crashes the next node to take this role soon afterwards, and restarts it before the responses to its requests
+   * arrive (H6, H118).
+   */
   #crashNext(role: 'candidate' | 'leader'): void {
     this.#cluster.onNext(role, (node) => {
       this.#inject({ type: 'crash', node, afterEffects: this.#random.integer(0, MAX_EFFECTS_IN_ROLE) })
@@ -168,7 +171,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     for (const node of ids) this.#inject({ type, node, forMs })
   }
 
-  /** Crashes several nodes together. Each comes back in its own time. */
+  /** Crashes several nodes simultaneously and restarts each after its own random delay. */
   #downFor(ids: readonly NodeId[]): void {
     for (const node of ids) {
       this.#inject({ type: 'crash', node })
@@ -176,13 +179,15 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     }
   }
 
-  /** Damages something on the disk of a node that is down. It comes back soon, before a newer snapshot replaces a damaged one. */
+  /**
+   * Corrupts a node's disk and crashes the node. It restarts soon, before a newer snapshot can replace a corrupt one.
+   */
   #crashRotten(node: NodeId): void {
     this.#inject({ type: 'rotDisk', node })
     this.#downFor([node])
   }
 
-  /** Wipes a disk. Usually an operator notices, and removes the node and adds it again (H19). */
+  /** Wipes a node's disk. Usually a simulated operator then removes the node and adds it back (H19). */
   #wipe(node: NodeId): void {
     this.#inject({ type: 'wipe', node })
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'restart', node }))
@@ -200,13 +205,16 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'restart', node }))
   }
 
-  /** Asks the leader to hand over, to a named node or to any. If the named node is down or leads already, nothing happens. */
+  /**
+   * Asks the leader to transfer leadership, to a specific node or to any. A no-op if the target is down or already the
+   * leader.
+   */
   #transfer(to: NodeId): void {
     const isNamed = this.#random.chance(0.6)
     this.#inject({ type: 'transfer', node: 'leader', ...(isNamed ? { to } : {}) })
   }
 
-  /** Asks for changes that belong together soon after each other, so that the first may still be under way. */
+  /** Requests related membership changes in quick succession, so that the first may still be in progress. */
   #changeMembership(kind: MembershipHarm): void {
     const [, longest] = this.#settings.durationMs
     const [first, ...more] = drawChanges(kind, this.#cluster, { random: this.#random, longestMs: longest })
@@ -223,12 +231,12 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'slowDisk', node, writeMs: before }))
   }
 
-  /** Cuts the leader off, alone or with too few others for a majority. */
+  /** Partitions the leader, either alone or with a minority. */
   #isolateWithMinority(leader: readonly NodeId[]): void {
     this.#isolate(leader, this.#random.integer(0, Math.ceil(this.#cluster.ids.length / 2) - 2))
   }
 
-  /** Leaves the leader connected with `reached` others only. */
+  /** Leaves the leader connected to only `reached` other nodes. */
   #isolate(leader: readonly NodeId[], reached: number): void {
     const [node] = leader
     if (node === undefined) return
@@ -241,19 +249,22 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     const connectsAnew = this.#random.chance(0.3)
     this.#later(this.#settings.durationMs, () => {
       this.#inject({ type: 'heal' })
-      // A connection that was silent for long is closed, and the next one starts from nothing.
+      // Simulate an idle timeout: a long-silent connection is closed, and its replacement starts with no state.
       if (connectsAnew) for (const other of others) this.#inject({ type: 'reset', nodes: [node, other] })
     })
   }
 
-  /** The leader still reaches all others, but none of them reaches it (H13). */
+  /** Cuts all links to the leader, while its outgoing messages still get through (H13). */
   #deafen([leader]: readonly NodeId[]): void {
     if (leader === undefined) return
     for (const from of this.#cluster.ids) if (from !== leader) this.#inject({ type: 'cut', from, to: leader })
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'heal' }))
   }
 
-  /** Figure 8: the leader replicates to a few nodes and crashes. It comes back after another node may have led. */
+  /**
+   * Figure 8: the leader replicates to a few nodes and crashes. By the time it restarts, another node may have been
+   * leader.
+   */
   #strand(): void {
     const leader = this.#leader()
     const [node] = leader
@@ -267,8 +278,8 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /**
-   * The leader's writes take longer than its partition. When it is back, another node leads, whose entries replace those that are
-   * still being written (H26). Sometimes it dies in the middle of that (H80).
+   * Makes the leader's writes outlast its partition. When it reconnects, a new leader's entries replace those still
+   * being written (H26). Sometimes it crashes during that replacement (H80).
    */
   #strandWrites(): void {
     const [node] = this.#leader()
@@ -284,8 +295,8 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /**
-   * Pauses the leader until another node asks for votes, and resumes it before the request has left. The candidate is cut off with
-   * its new term, and comes back while the old leader still leads (H10).
+   * Pauses the leader until another node becomes a candidate, and resumes it before the vote requests are sent. The
+   * candidate is partitioned with its new term, and rejoins while the old leader is still leading (H10).
    */
   #strandCandidate(): void {
     const [leader] = this.#leader()
@@ -303,7 +314,10 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     })
   }
 
-  /** Cuts off and pauses the leader and a few others together. When they wake, each takes the others' word that nothing changed. */
+  /**
+   * Partitions and pauses the leader together with a minority. When they resume, they confirm each other's stale view
+   * of the cluster.
+   */
   #sleepingMinority(): void {
     const [leader] = this.#leader()
     if (leader === undefined) return
@@ -324,13 +338,13 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#later(this.#settings.durationMs, () => this.#inject({ type: 'heal' }))
   }
 
-  /** Leaves two halves that only one node in the middle can see (H14). */
+  /** Splits the cluster into two halves connected only through one bridge node (H14). */
   #bridge(): void {
     const ids = this.#random.shuffle(this.#cluster.ids)
     if (ids.length > 2) this.#cutFor(bridgeCuts(ids))
   }
 
-  /** Leaves each node with two neighbours (H14). */
+  /** Cuts links so that the nodes form a ring, each connected to two neighbours (H14). */
   #ring(): void {
     this.#cutFor(ringCuts(this.#random.shuffle(this.#cluster.ids)))
   }

@@ -1,21 +1,21 @@
-// Nodes that come back within a fraction of an election timeout, or with a snapshot from the leader, and soon have a say. What they
-// should have brought back is missed before anybody can tell them again.
+// Faults in which a node returns within a fraction of an election timeout, or from the leader's snapshot, and soon
+// votes or leads. Any state that it failed to restore then matters before a peer can resend it.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
-/** Maximum number of effects of a new process before it dies. The first is the write of its boot count. */
+/** Maximum number of effects that a starting process completes before it crashes. The first is the boot count write. */
 const MAX_EFFECTS_OF_START = 6
 
-/** Maximum number of effects of an installation before the process dies in the middle of it. */
+/** Maximum number of effects of a snapshot installation before the process crashes partway through. */
 const MAX_EFFECTS_OF_INSTALL = 4
 
 type Span = readonly [min: number, max: number]
 
-/** What a nemesis does harm with. */
+/** The nemesis facilities that these faults use. */
 export interface Hands {
   readonly random: SimulationRandom
-  /** How long reversible harm lasts, in ms. */
+  /** Duration of reversible faults, in ms. */
   readonly durationMs: Span
   readonly inject: (fault: FaultKind) => void
   readonly later: (delayMs: Span, act: () => void) => void
@@ -27,11 +27,11 @@ interface Led {
 }
 
 interface Watched extends Led {
-  /** Calls `act` once, right after the next node begins to install a snapshot, or has installed one. */
+  /** Calls `act` once, right after the next node starts or finishes installing a snapshot. */
   onNext(moment: 'installing' | 'installed', act: (id: NodeId) => void): void
 }
 
-/** Crashes a node again and again, so that messages for one incarnation reach the next (H66, H95). */
+/** Crashes and restarts a node repeatedly, so that messages for one incarnation reach the next (H66, H95). */
 export function crashLoop({ random, durationMs: [shortest], inject, later }: Hands, node: NodeId): void {
   const lives = random.integer(2, 5)
   inject({ type: 'crash', node })
@@ -44,7 +44,7 @@ export function crashLoop({ random, durationMs: [shortest], inject, later }: Han
   }
 }
 
-/** Crashes a node while it starts, or soon after, at any effect of the start (H80). */
+/** Crashes a node at a random effect during or just after its startup (H80). */
 export function crashStarting({ random, durationMs, inject, later }: Hands, node: NodeId): void {
   inject({ type: 'crash', node })
   const lives = random.integer(1, 4)
@@ -61,8 +61,9 @@ export function crashStarting({ random, durationMs, inject, later }: Hands, node
 }
 
 /**
- * The leader reaches no more voters than it needs, and the others want another leader. Then as many of its voters as those lack die and
- * come back without it, mostly long before what they promised the leader is over (H69), or only see their connection with it end (H117).
+ * Leaves the leader with a bare quorum, so that the other nodes campaign. Then just enough of its voters to complete
+ * their majority are cut off from the leader. These either crash and restart, usually long before their lease promise
+ * expires (H69), or only have their connection to the leader reset (H117).
  */
 export function crashPromised({ random, durationMs, inject, later }: Hands, { ids, leader }: Led): void {
   if (leader === null) return
@@ -88,13 +89,13 @@ export function crashPromised({ random, durationMs, inject, later }: Hands, { id
   })
 }
 
-/** How far behind the wall clock of a returning node may be, in ms. */
+/** How far a restarted node's wall clock is set back, in ms. */
 const BEHIND_MS = 3_600_000
 
 /**
- * A node is down until it needs a snapshot. As soon as it has installed that, it is told to lead. Its wall clock is wrong meanwhile, so
- * that only the snapshot tells it the log time (H127). Sometimes it dies in the middle of the installation, and begins again with one
- * part of log and state replaced (H55).
+ * Keeps a node down until it needs a snapshot, and transfers leadership to it as soon as the snapshot is installed. Its
+ * wall clock is wrong meanwhile, so the snapshot is its only source of log time (H127). Sometimes it crashes during the
+ * installation and restarts with its log and state only partly replaced (H55).
  */
 export function installLate({ random, durationMs, inject, later }: Hands, cluster: Watched, node: NodeId): void {
   if (cluster.leader?.id === node) return

@@ -1,10 +1,10 @@
-// Some runs of a profile are about what nodes bring back: see `restart-faults.ts`. They have their own random stream, so
-// that the other runs of the profile are unaffected.
+// Biases some runs of a profile towards testing the state that nodes restore; see `restart-faults.ts`. It uses its own
+// random stream, so the profile's other runs are unaffected.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { type Bent, workloadOf } from './swarm-draw.js'
 import type { Bias } from './swarm-settings.js'
 
-/** Fraction of such runs in a profile that has them. */
+/** Fraction of runs with this bias, in the profiles that support it. */
 const RETURNS_RATIO = 0.25
 
 interface Drawn {
@@ -13,7 +13,7 @@ interface Drawn {
   readonly unitMs: number
 }
 
-/** What such a run changes in what was drawn; nothing in most runs. */
+/** Returns overrides for the drawn settings. Empty for most runs. */
 export function drawReturns({ bias, voters, unitMs }: Drawn, random: SimulationRandom): Partial<Bent> {
   if (voters < 3 || !random.chance(RETURNS_RATIO)) return {}
   switch (bias) {
@@ -28,7 +28,7 @@ export function drawReturns({ bias, voters, unitMs }: Drawn, random: SimulationR
   }
 }
 
-/** Hardly anything is written, so that a node that was cut off may still be elected. */
+/** Settings for lease promise runs. Writes are rare, so that a node that was partitioned can still be elected. */
 function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
   const intervalMs = [2.5 * unitMs, 4.5 * unitMs] as const
   return {
@@ -44,7 +44,10 @@ function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
   }
 }
 
-/** Hardly anything is written, so that a node may lead before any entry has arrived after its snapshot. */
+/**
+ * Settings for snapshot install runs. Writes are rare, so that a node can become leader with no entries after its
+ * snapshot.
+ */
 function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
   return {
     snapshot: { everyEntries: 1, trailingEntries: 0 },
@@ -63,7 +66,10 @@ function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
   }
 }
 
-/** The first leader is the founder, which dies before it has added all the other nodes. */
+/**
+ * Settings for bootstrap runs. The bootstrapping node is the first leader, and crashes before it has added all other
+ * nodes.
+ */
 function drawFoundings(unitMs: number): Partial<Bent> {
   const durationMs = [unitMs / 4, unitMs] as const
   return { foundsUnderFaults: true, nemesis: { kinds: ['crashNewLeader'], intervalMs: [0, unitMs], durationMs } }

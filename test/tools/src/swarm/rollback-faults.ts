@@ -1,14 +1,16 @@
-// Disks that go back in time, in some runs of every profile, on top of whatever else the run does (H131). It has its
-// own random stream, so that the other runs are unaffected.
+// Rolls disks back to an earlier state in some runs of every profile, in addition to the run's other faults (H131). It
+// uses its own random stream, so the other runs are unaffected.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { Timeline } from '../../../../dist/testing/world/timeline.js'
 
-/** Fraction of the runs that have old disks. */
+/** Fraction of runs with disk rollbacks. */
 const OLD_DISKS_RATIO = 0.4
 
-/** Fraction of the old disks that come back while the leader is cut off, so that they take part in an election. */
+/**
+ * Fraction of rollbacks during which the leader is partitioned, so that the rolled-back node takes part in an election.
+ */
 const LEADERLESS_RATIO = 0.4
 
 interface Harmed {
@@ -39,7 +41,10 @@ export class RollbackFaults {
     this.#isEnded = true
   }
 
-  /** A copy is of any moment: just before, so that answers of the forgotten time are still under way, or long ago. */
+  /**
+   * Picks a node to roll back. The disk copy may be old, or so recent that responses from the lost period are still in
+   * flight.
+   */
   #choose(): void {
     const node = this.#random.pick(this.#cluster.ids)
     if (this.#random.chance(0.8)) this.#cluster.inject({ type: 'copyDisk', node })
@@ -59,7 +64,7 @@ export class RollbackFaults {
     this.#later(6, () => cluster.inject({ type: 'heal' }))
   }
 
-  /** Within that many election timeouts. */
+  /** Schedules `act` at a random time within `timeouts` election timeouts. */
   #later(timeouts: number, act: () => void): void {
     this.#cluster.timeline.after(this.#random.between(0, timeouts * this.#unitMs), () => {
       if (!this.#isEnded) act()

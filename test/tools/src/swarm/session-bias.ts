@@ -1,4 +1,4 @@
-// The runs of the profile `sessions`: clients repeat each command on other nodes until they know its outcome, while leaders die,
+// The `sessions` profile: clients retry each command on other nodes until they learn its outcome, while leaders crash,
 // disks hang, messages are lost and logs are compacted (H72, H87, H114).
 import type { NemesisKind } from './nemesis-kinds.js'
 import { type Bent, type Draw, workloadOf } from './swarm-draw.js'

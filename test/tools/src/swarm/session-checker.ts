@@ -1,14 +1,14 @@
-// Compares each command of a session with what the state machines did with it (§8). It is applied at most once in the whole
-// log. If its client got an answer, it was applied exactly once with that result. If its client was told that it was rejected, it
-// was never applied.
+// Checks exactly-once semantics for session commands (§8). A command is applied at most once in the whole log. If its
+// client got a result, it was applied exactly once with that result. If its client got a rejection, it was never
+// applied.
 import type { LogIndex } from '../../../../dist/core/types.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { Invariants } from '../../../../dist/testing/checkers/invariants.js'
 
-/** Commands of sessions are numbered from here on, above those of all other clients. */
+/** First number used for session commands, above those of all other clients. */
 export const SESSION_COMMANDS = 0xc000_0000
 
-/** The answer that a client got for one of its commands. */
+/** The response that a client received for one of its commands. */
 interface SessionAnswerHeard {
   readonly number: number
   readonly index: LogIndex
@@ -17,9 +17,9 @@ interface SessionAnswerHeard {
 
 export class SessionChecker {
   readonly #invariants: Invariants
-  /** Where each command was applied, by its number. */
+  /** Log index at which each command was applied, keyed by command number. */
   readonly #applied = new Map<number, LogIndex>()
-  /** Where its client was told that it was applied. */
+  /** Log index reported to the client, keyed by command number. */
   readonly #answered = new Map<number, LogIndex>()
   readonly #rejected = new Set<number>()
 
@@ -27,7 +27,10 @@ export class SessionChecker {
     this.#invariants = invariants
   }
 
-  /** A state machine applies the command, which may be one of a session. Called again at each replay of the entry. */
+  /**
+   * Records that a state machine applied a command, ignoring non-session commands. Called again whenever the entry is
+   * replayed.
+   */
   applies(command: Uint8Array, index: LogIndex): void {
     const number = new DataView(command.buffer, command.byteOffset).getUint32(0)
     if (number < SESSION_COMMANDS) return
@@ -57,17 +60,19 @@ export class SessionChecker {
     }
   }
 
-  /** The client was told that the command wasn't applied and won't be, and never asked again. */
+  /** Records that the client received a definite rejection for the command and never retried it. */
   rejected(number: number): void {
     this.#rejected.add(number)
   }
 
-  /** A session ended although it never expires and its client never repeated a command that it had acknowledged. */
+  /**
+   * Fails the run because a non-expiring session ended, even though its client never retried an acknowledged command.
+   */
   lost(client: string, reason: string): void {
     this.#fail('session-answer', `the session of ${client}, which does not expire, is over: ${reason}`)
   }
 
-  /** A node answered `replicas` with a count of voters that hold the entry durably. */
+  /** Checks that the count returned by `replicas` doesn't exceed the number of disks that hold the entry. */
   counted({
     index,
     count,
@@ -81,7 +86,7 @@ export class SessionChecker {
     this.#fail('replica-count', `${count} voters were said to hold ${index}, and ${holders} disks do`)
   }
 
-  /** Called at the end of a run. */
+  /** Checks that no rejected command was applied. Called at the end of a run. */
   check(): void {
     for (const number of this.#rejected) {
       const index = this.#applied.get(number)

@@ -1,6 +1,6 @@
-// Clients of the simulator that write through sessions (§8). Each has one command at a time, with one number, and
-// repeats that number on any node until it knows the outcome, even when the nodes or the client itself crash. The judge
-// compares.
+// Simulated clients that write through sessions (§8). Each has one outstanding command and retries it with the same
+// sequence number on any node until it learns the outcome, even across node and client crashes. `SessionChecker`
+// verifies the results.
 import { isRaftError } from '../../../../dist/errors.js'
 import type { Proposed } from '../../../../dist/node/options/call-options.js'
 import type { RaftNode } from '../../../../dist/node/raft-node.js'
@@ -15,17 +15,17 @@ export interface SessionSettings {
   readonly clients: number
   readonly thinkMs: readonly [min: number, max: number]
   readonly timeoutMs: readonly [min: number, max: number]
-  /** Lifetime of the sessions that expire. */
+  /** TTL range for the sessions that expire. */
   readonly ttlMs: readonly [min: number, max: number]
   /** Fraction of the clients whose sessions expire. */
   readonly expiringRatio: number
 }
 
-/** Fraction of the answered commands whose copies are counted. */
+/** Fraction of successful commands that are followed by a `replicas` call. */
 const COUNT_RATIO = 0.1
 /** Longer than any run. */
 const FOREVER_MS = 1e12
-/** Maximum number of calls of one run, to limit its length. */
+/** Maximum number of calls per run, to limit its length. */
 const MAX_CALLS = 5_000
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
@@ -34,17 +34,17 @@ type ChainSession = Session<Uint8Array, ChainState>
 interface Client {
   readonly name: string
   readonly ttlMs: number
-  /** How many of its sessions are over. */
+  /** Number of this client's sessions that have ended. */
   lives: number
-  /** `openedAt` of its last session; 0 before the first. */
+  /** `openedAt` of the client's latest session, or 0 if it has none. */
   openedAt: number
-  /** Number of calls that it began. The result of an earlier call is ignored. */
+  /** Number of calls started. Used to ignore the result of a superseded call. */
   turn: number
-  /** The session on the node that it used last. */
+  /** The most recently used node and the session opened on it. */
   held: { readonly node: RaftNode<Uint8Array, ChainState>; readonly session: ChainSession } | null
-  /** Number of the last settled command. */
+  /** Sequence number of the last settled command. */
   settled: number
-  /** The open command: its number in the session and in the run, and whether it was sent before. */
+  /** The outstanding command: its session sequence number, its run-wide number, and whether it was already sent. */
   pending: { readonly sequence: number; readonly number: number; isRepeated: boolean } | null
 }
 
@@ -82,7 +82,7 @@ export class SessionClients {
     }
   }
 
-  /** No further calls. */
+  /** Stops issuing calls. */
   end(): void {
     this.#isEnded = true
   }
@@ -101,7 +101,7 @@ export class SessionClients {
       isOver = true
       this.#think(client)
     }
-    // If the process dies or pauses with the call, the client moves on to another node after its own timeout.
+    // If the process crashes or pauses during the call, the client times out and tries another node.
     const [, longest] = this.#settings.timeoutMs
     this.#cluster.timeline.after(longest * 1.5, goOn)
     if (incarnation === null) return
@@ -111,7 +111,7 @@ export class SessionClients {
     })
   }
 
-  /** Usually the node that it used last, as long as that runs. */
+  /** Picks a running node for the client, preferring the node it used last. */
   #choose(client: Client): Incarnation<Uint8Array, ChainState, ChainMachine> | null {
     const candidates = this.#cluster.processes.filter(({ isUp }) => isUp)
     if (candidates.length === 0) return null
@@ -121,7 +121,7 @@ export class SessionClients {
   }
 
   async #call(client: Client, node: RaftNode<Uint8Array, ChainState>): Promise<void> {
-    // A client that restarts only has its own notes.
+    // Sometimes simulate a client restart, which keeps only the client's own saved state.
     if (client.held?.node !== node || this.#random.chance(0.1)) client.held = null
     const timeoutMs = this.#random.between(...this.#settings.timeoutMs)
     client.turn += 1
@@ -148,7 +148,10 @@ export class SessionClients {
     }
   }
 
-  /** At least as many disks hold the entry as the node says, or held it until they were put back. */
+  /**
+   * Checks that at least as many disks hold the entry as the node reports, counting disks that held it before a
+   * rollback.
+   */
   async #countReplicas(node: RaftNode<Uint8Array, ChainState>, index: number, timeoutMs: number): Promise<void> {
     const { processes, coverage } = this.#cluster
     const wanted = this.#random.integer(1, processes.length)
@@ -165,7 +168,7 @@ export class SessionClients {
     const known = client.openedAt === 0 ? {} : { openedAt: client.openedAt }
     const session = await node.openSession({ id, ttlMs: client.ttlMs, timeoutMs, ...known })
     this.#cluster.coverage.count(session.lastSequence > 0 ? 'session.resumed' : 'session.opened')
-    // A settled command needs no answer any more; the open one does.
+    // Acknowledge only settled commands; the outstanding command still needs its response.
     session.acknowledge(Math.min(session.lastSequence, client.settled))
     return session
   }
@@ -181,7 +184,7 @@ export class SessionClients {
     { sequence, number }: NonNullable<Client['pending']>,
     { index, result }: Proposed<ChainState>,
   ): void {
-    // An abandoned attempt may be answered late, after another one was.
+    // An abandoned attempt may get a late response, after a retry already got one.
     this.#judge.answered({ number, index, result })
     if (client.pending?.number !== number) return
     this.#cluster.coverage.count('session.answered')
@@ -193,19 +196,19 @@ export class SessionClients {
     if (client.pending?.number !== pending.number) return
     const { coverage } = this.#cluster
     coverage.count(`session.${error.outcome}.${error.code}`)
-    // The client relies on it, even after a retry.
+    // The client trusts a `rejected` outcome, even after a retry.
     const isRejected = error.outcome === 'rejected'
     if (error.code === 'RAFT_SESSION_EXPIRED') {
       if (isRejected) this.#judge.rejected(pending.number)
       return this.#lose(client, error.message)
     }
-    // Some clients give up a command that surely didn't run, and send it again with a new number.
+    // Sometimes abandon a command that definitely wasn't applied, and continue with a new sequence number.
     if (!isRejected || !this.#random.chance(0.5)) return
     this.#judge.rejected(pending.number)
     this.#settle(client, pending.sequence)
   }
 
-  /** Its session is over, whatever was open. */
+  /** Resets a client whose session has ended, discarding any outstanding command. */
   #lose(client: Client, reason: string): void {
     this.#cluster.coverage.count('session.lost')
     if (client.ttlMs === FOREVER_MS) this.#judge.lost(client.name, reason)

@@ -1,5 +1,5 @@
-// Biases of the swarm. Each makes a kind of trouble frequent that one family of mistakes needs, and that chance alone hardly
-// brings. It draws what it needs and leaves the rest as it was drawn.
+// Swarm biases. Each one makes frequent the conditions that a family of bugs needs and that uniform randomness rarely
+// produces. A bias overrides only the settings it needs and keeps the rest as drawn.
 import type { NemesisKind } from './nemesis-kinds.js'
 import { drawDescriptors } from './descriptors-bias.js'
 import { drawLease } from './lease-bias.js'
@@ -21,7 +21,7 @@ export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
   membership: { voters: [1, 2, 3, 3, 3, 4, 5], draw: drawMembership },
   storage: { voters: [1, 2, 3, 3, 3, 4, 5, 5, 7], draw: drawStorage },
   sessions: { voters: [1, 2, 3, 3, 3, 4, 5, 5, 7], draw: drawSessions },
-  // A transport has times of its own, for which an election timeout must leave room.
+  // The TCP transport has its own timeouts, so the election timeout must be long enough to allow for them.
   tcp: { voters: [2, 3, 3, 3, 4, 5, 5], electionTimeoutsMs: [1_000, 3_000], draw: drawTcp },
   lease: { voters: [1, 2, 3, 3, 3, 4, 5, 5], draw: drawLease },
   descriptors: { voters: [1, 2, 3, 3, 3, 5], draw: drawDescriptors },

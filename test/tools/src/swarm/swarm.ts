@@ -1,5 +1,5 @@
-// Draws what a run is like before it begins: the size of the cluster, its limits, which kinds of faults it has and how often.
-// A run with every fault at once rarely reaches deep states. A run with a few kinds often does (swarm testing).
+// Draws a run's settings before it starts: cluster size, limits, and the kinds and frequency of faults. Runs with every
+// fault kind enabled rarely reach deep states, while runs with only a few often do (swarm testing).
 import { NEMESIS_KINDS, type NemesisKind, type NemesisSettings } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { drawReturns } from './return-bias.js'
@@ -9,13 +9,13 @@ import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { LinkFaults } from '../../../../dist/testing/world/link-faults.js'
 import type { WorkloadSettings } from './workload.js'
 
-/** Most events of the part with faults. */
+/** Maximum number of events in the fault phase. */
 const MAX_EVENTS = 4_000
 
-/** Runs of nodes with a simple state machine: `default` is a mix of everything, the others are runs of one bias alone. */
+/** Profiles that run nodes with a simple state machine. `default` is a mix; each of the others uses a single bias. */
 export type SwarmProfile = 'default' | Bias
 
-/** Runs of `helios-raft/cluster`, which have no plan: see `layer/` and `deployments/`. */
+/** Profiles that test `helios-raft/cluster`. They don't support plans; see `layer/` and `deployments/`. */
 const LAYER_PROFILES = ['cluster', 'deployments', 'churn'] as const
 
 type LayerProfile = (typeof LAYER_PROFILES)[number]
@@ -28,7 +28,7 @@ export function isOfLayer(profile: string | undefined): profile is LayerProfile 
   return LAYER_PROFILES.some((name) => name === profile)
 }
 
-/** Each is as likely as it is often listed. */
+/** Biases in the default profile, weighted by how often each is listed. */
 const MIX: readonly (Bias | null)[] = [
   null,
   null,
@@ -41,19 +41,19 @@ const MIX: readonly (Bias | null)[] = [
   'shortLives',
 ]
 
-/** Most runs keep plain entries on their disks, which is faster. */
+/** Fraction of runs that use LevelLogStore. Most runs store plain entries instead, which is faster. */
 export const LEVEL_RATIO = 0.25
 const WAL_RATIO = 0.3
 
-/** Harm by which a node may join that was never started again. */
+/** Fault kinds that can add a node that has never restarted, and so still runs the old version. */
 const ADDING: readonly NemesisKind[] = ['add', 'readd', 'replace']
 
-/** Sizes of a cluster without a bias. */
+/** Voter counts for runs without a bias. */
 const VOTERS = [1, 2, 3, 3, 3, 3, 4, 5, 5, 5, 6, 7] as const
 
 const ELECTION_TIMEOUTS_MS = [150, 500, 1_000, 3_000, 10_000] as const
 
-/** Draws a run. */
+/** Draws the settings for one run. */
 export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'default'): SwarmSettings {
   const name = profile === 'default' ? random.pick(MIX) : profile
   const bias = name === null ? null : BIASES[name]
@@ -67,7 +67,8 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
     links: drawLinks(random, unitMs),
     disk: drawDisk(random, unitMs),
     levelRatio: LEVEL_RATIO,
-    // Runs of one bias don't use this store, so that their seeds stay what they were. Only `storage` and `descriptors` set it.
+    // Single-bias profiles skip the WAL store, so that their seeds produce unchanged runs. Only `storage` and
+    // `descriptors` enable it.
     walRatio: profile === 'default' ? WAL_RATIO : 0,
     workload: drawWorkload(random, unitMs),
     nemesis: drawNemesis(random, unitMs),
@@ -79,7 +80,8 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
   const stallTimeouts = random.fork('storage stall').pick([1, 2])
   const timings = { electionTimeoutMs, heartbeatIntervalMs, storageStallMs: stallTimeouts * electionTimeoutMs }
   const shape = { voters, ...more, options: { ...timings, limits, ...policy } }
-  // Not where nodes are added: one with the old program rightly stops in a cluster that has changed.
+  // Don't mix versions in runs that add nodes: a node on the old version correctly stops when it joins an upgraded
+  // cluster.
   const mayMix = !bent.nemesis.kinds.some((kind) => ADDING.includes(kind))
   const mixesVersions = mayMix && random.fork('versions').chance(0.25)
   return { bias: name, shape, ...bent, mixesVersions, durationMs, maxEvents: MAX_EVENTS }

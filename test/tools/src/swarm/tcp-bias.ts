@@ -1,4 +1,4 @@
-// The bias for the shipped TCP transport: connections end, and what should replace them hangs, fails or leads to another node.
+// Bias for the built-in TCP transport: connections drop, and reconnection attempts hang, fail or reach the wrong node.
 import type { NodeId } from '../../../../dist/core/types.js'
 import { DEFAULT_LIMITS } from '../../../../dist/node/options/limits.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
@@ -25,7 +25,7 @@ export function drawTcp({ random, unitMs, drawn }: Draw): Partial<Bent> {
     ['address', 'stop', 'transfer', 'pauseLeader', 'clog'],
     ['address', 'crashAll', 'crashAtEffect', 'pause'],
   ])
-  // Runs that allow a long command send one over a slow line at their end.
+  // Runs that allow large commands end by sending one over a slow link.
   const { commandBytes } = DEFAULT_LIMITS
   return {
     limits: drawn.limits.uncommittedBytes > commandBytes ? { ...drawn.limits, commandBytes } : drawn.limits,
@@ -43,7 +43,10 @@ export function drawTcp({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-/** New connections to the node fail for a while. Usually some connection ends too, so that a new one is needed. */
+/**
+ * Returns faults that make new connections to the node fail for a while. Usually also resets a connection, to force a
+ * reconnect.
+ */
 export function drawBadAddress(
   node: NodeId,
   { ids }: { readonly ids: readonly NodeId[] },

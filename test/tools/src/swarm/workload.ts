@@ -1,5 +1,5 @@
-// The clients of the simulator's own runs. Each makes calls with deadlines, one after the other or several at once, on any node,
-// and remembers how far it has seen the log. Every command is unique.
+// The simulator's built-in clients. Each makes calls with deadlines, sequentially or concurrently, on any node, and
+// tracks the highest log index it has seen. Every command is unique.
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { Caller, CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import type { ChainMachine, ChainState } from './chain-machine.js'
@@ -9,25 +9,25 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
 export interface WorkloadSettings {
   readonly clients: number
-  /** Pause of a client between two calls, in ms. */
+  /** A client's think time between calls, in ms. */
   readonly thinkMs: readonly [min: number, max: number]
   readonly timeoutMs: readonly [min: number, max: number]
   /** Maximum staleness that a local read allows, in ms. */
   readonly longestStalenessMs: number
   /** Fraction of calls that are reads. */
   readonly readRatio: number
-  /** Fraction of the reads that go by lease. @defaultValue 0 */
+  /** Fraction of reads that are lease reads. @defaultValue 0 */
   readonly leaseRatio?: number | undefined
-  /** Maximum number of calls that a client begins at once. */
+  /** Maximum number of concurrent calls per client. */
   readonly burst: number
-  /** Extra bytes of a command. */
+  /** Number of padding bytes per command. */
   readonly paddingBytes: readonly [min: number, max: number]
 }
 
-/** Maximum number of calls of one run, to limit the history. */
+/** Maximum number of calls per run, to limit the size of the history. */
 const MAX_CALLS = 20_000
 
-/** Name of the input of a read whose query takes its time. */
+/** The `input` label of a read with a slow query. */
 export const SLOW_READ = 'state for a while'
 
 type ChainCluster = Cluster<Uint8Array, ChainState, ChainMachine>
@@ -58,12 +58,12 @@ export class Workload {
     for (let client = 1; client <= this.#settings.clients; client++) this.#think(client, 0)
   }
 
-  /** No further calls. */
+  /** Stops issuing calls. */
   end(): void {
     this.#isEnded = true
   }
 
-  /** A command that was never proposed before. */
+  /** Returns a command that has not been proposed before. */
   #nextCommand(): Uint8Array {
     this.#commandCount += 1
     const command = new Uint8Array(4 + this.#random.integer(...this.#settings.paddingBytes))
@@ -92,7 +92,7 @@ export class Workload {
         if (open === 0) this.#think(client, highest)
       })
     }
-    // If the process dies or pauses with the calls, the client moves on to another node after its own timeout.
+    // If the process crashes or pauses during the calls, the client times out and tries another node.
     const [shortest, longest] = this.#settings.timeoutMs
     this.#cluster.timeline.after(this.#random.between(shortest, shortest + longest / 3), () => {
       if (open > 0 || calls === 0) this.#think(client, highest)
@@ -100,7 +100,10 @@ export class Workload {
     })
   }
 
-  /** Clients mostly stay with their node, so that a node that just woke up has some. */
+  /**
+   * Picks a node for the client. Clients usually stay on the same node, so that a node that just resumed still receives
+   * calls.
+   */
   #choose(client: number, candidates: ChainCluster['processes']): ChainCluster['processes'][number] {
     const held = candidates.find(({ id }) => id === this.#nodes.get(client))
     const process = held !== undefined && this.#random.chance(0.6) ? held : this.#random.pick(candidates)
@@ -128,7 +131,9 @@ export class Workload {
     return { ...local, minIndex: seen }
   }
 
-  /** Mostly short, because a leader without a quorum leads for only one election timeout. */
+  /**
+   * Draws a staleness bound. Usually short, because a leader without a quorum steps down after one election timeout.
+   */
   #staleness(): number {
     const longestMs = Math.ceil(this.#settings.longestStalenessMs / this.#random.pick([2, 8, 40]))
     return this.#random.integer(1, longestMs)
