@@ -150,7 +150,7 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
   { what, boundMs, actions }: Expectation<Command, SM>,
 ): Promise<void> {
   const { cluster, nodes = cluster.soundIds } = options
-  // A link that was clogged when it was healed stays blocked until `clearAtMs`.
+  // Messages held by a clog still arrive late after a heal, so start the deadline once they have been delivered.
   const untilMs = cluster.network.clearAtMs + boundMs
   const waiting = new Set(nodes)
   let isOver = false

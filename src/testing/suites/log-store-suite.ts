@@ -1,4 +1,4 @@
-// testLogStore: the contract of LogStore as a published conformance suite. Runs a store through the cases of
+// testLogStore: the published conformance suite for the LogStore contract. Runs a store through the cases in
 // log-store-cases.ts and log-store-random.ts. Needs no test library, and uses only the interface.
 import type { LogStore } from '../../interfaces/log-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
@@ -12,7 +12,8 @@ import { randomLogCase } from './log-store-random.js'
  * of calls that is compared with a model.
  *
  * @param factory - creates the factory for one case; nothing is shared between cases
- * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
+ * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
+ * promise rejects on the first failure, naming the case
  * @param options.seed - seed of the random case; a failure prints it. @defaultValue random
  * @example
  * import { MemoryLogStore } from 'helios-raft'

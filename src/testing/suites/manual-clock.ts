@@ -1,12 +1,12 @@
-// A clock for nodes that a test controls: time advances only when the test says so. Together with a fast-check
-// scheduler, which decides the order in which stores and transports answer, it makes a run of real nodes repeatable.
+// A clock that a test controls: time advances only on request. Together with a fast-check scheduler, which decides the
+// order in which stores and transports respond, it makes a run of real nodes repeatable.
 import { checkMs } from '../../option-checks.js'
 import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** `fc.scheduler()` provides one. */
+/** A scheduler of pending tasks, such as the one that `fc.scheduler()` generates. */
 export interface TaskScheduler {
-  /** The number of pending tasks. */
+  /** Returns the number of pending tasks. */
   count(): number
   /** Runs one of the pending tasks. */
   waitOne(): Promise<unknown>
@@ -23,7 +23,7 @@ interface Scheduled {
   readonly fire: () => void
 }
 
-/** `now()` begins at 0, `wallTime()` at the given time. */
+/** A clock that advances only on request. `now()` starts at 0, and `wallTime()` at the given time. */
 export class ManualClock implements Clock {
   readonly #timers = new Set<Scheduled>()
   readonly #wallTimeAtStart: number
@@ -49,11 +49,11 @@ export class ManualClock implements Clock {
     return { cancel: () => void this.#timers.delete(timer) }
   }
 
-  /** Advances time. Timers fire in the order of their times, and each sees the time at which it is due. */
+  /** Advances time. Due timers fire in deadline order, and each sees the time at which it was due. */
   advance(ms: number): void {
     if (!(ms >= 0)) throw new RaftError('RAFT_INVALID_OPTION', `advance(${ms}): use a number of ms from 0 on`)
     const untilMs = this.#now + ms
-    // A timer that another one sets for the same moment waits for the next call.
+    // A timer scheduled by another timer's callback waits for the next call, even if it is already due.
     const due = [...this.#timers].filter(({ atMs }) => atMs <= untilMs).sort((one, other) => one.atMs - other.atMs)
     for (const timer of due) {
       if (!this.#timers.delete(timer)) continue
@@ -64,11 +64,10 @@ export class ManualClock implements Clock {
   }
 
   /**
-   * Runs until the promise settles, and settles in the same way. It runs the scheduler's tasks one at a time, and
-   * advances to the next timer when no task is pending. Between two steps other promises get a turn of the real event
-   * loop.
-   * @throws RaftError RAFT_TIMEOUT: it is still pending after 60,000 ms of this clock, or nothing is left that could
-   * settle it
+   * Runs until the promise settles, and adopts its result. Runs the scheduler's tasks one at a time, and advances to
+   * the next timer when no task is pending. Between two steps, other promises get a turn of the real event loop.
+   * @throws RaftError RAFT_TIMEOUT if the promise is still pending after 60,000 ms on this clock, or if nothing is left
+   * that could settle it
    */
   async settle<T>(promise: Promise<T>, scheduler?: TaskScheduler): Promise<T> {
     let isSettled = false
@@ -95,7 +94,7 @@ export class ManualClock implements Clock {
   }
 }
 
-/** Two turns, so that messages sent in the first are received in the second. */
+/** Waits for two event loop turns, so that messages sent in the first are received in the second. */
 async function turn(): Promise<void> {
   for (let count = 0; count < 2; count++) await new Promise<void>((resolve) => setImmediate(resolve))
 }

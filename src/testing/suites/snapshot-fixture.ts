@@ -1,5 +1,5 @@
-// Tools for the cases of the snapshot store suite: a store under test that can be restarted or crashed, and metas and content to
-// fill it. Closes every store that it opened.
+// Helpers for the snapshot store suite: a store under test that can be restarted or crashed, and factories for metadata
+// and content. The fixture closes every store that it opened.
 import { sha256 } from '../../codec/sha256.js'
 import type { LogIndex } from '../../core/types.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -15,7 +15,7 @@ export class SnapshotFixture {
     this.#factory = factory
   }
 
-  /** The store that is in use now. */
+  /** The store currently in use. */
   get store(): SnapshotStore {
     if (this.#store === null) throw new Error('the case has no store: call open() or restart() first')
     return this.#store
@@ -32,7 +32,7 @@ export class SnapshotFixture {
     return await this.#reopen()
   }
 
-  /** A power cut if the factory has one, else a restart. */
+  /** Simulates a power loss if the factory supports it, and otherwise restarts the store. */
   async crash(): Promise<SnapshotStore> {
     if (this.#factory.crash === undefined) return await this.restart()
     await this.#factory.crash()
@@ -46,7 +46,7 @@ export class SnapshotFixture {
     return await sink.commit()
   }
 
-  /** Checks that the latest snapshot is this one, and complete. */
+  /** Checks that the latest snapshot has this index and the complete content. */
   async expectLatest(index: LogIndex, content: Uint8Array, what: string): Promise<StoredSnapshot> {
     const latest = await this.store.latest()
     if (latest === null) throw new Error(`${what}: expected the snapshot of index ${index}, latest() is null`)
@@ -69,7 +69,7 @@ export class SnapshotFixture {
   }
 }
 
-/** Checks the meta, size and digest of a stored snapshot, and all of its bytes. */
+/** Checks the metadata, size, digest and full content of a stored snapshot. */
 export async function expectSnapshot(
   snapshot: StoredSnapshot,
   expected: { readonly index: LogIndex; readonly content: Uint8Array; readonly what: string },
@@ -81,7 +81,7 @@ export async function expectSnapshot(
   expectSame(await collect(snapshot.read()), content, what)
 }
 
-/** Compares content by its bytes. The error names the first difference. */
+/** Compares content byte by byte. The error reports the first difference. */
 export function expectSame(found: Uint8Array, wanted: Uint8Array, what: string): void {
   const { byteLength } = found
   expectThat(byteLength === wanted.byteLength, `${what}: expected ${wanted.byteLength} bytes, read ${byteLength}`)
@@ -89,7 +89,7 @@ export function expectSame(found: Uint8Array, wanted: Uint8Array, what: string):
   expectThat(at === -1, `${what}: byte ${at} is ${found[at]}, expected ${wanted[at]}`)
 }
 
-/** Everything that a read yields. */
+/** Concatenates all chunks of a read. */
 export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const found: Uint8Array[] = []
   for await (const chunk of chunks) found.push(chunk)
@@ -102,7 +102,10 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
   return whole
 }
 
-/** Writes content from `from` on in chunks of 1, 2, 4 … 64 KiB bytes, from memory that is reused at once (H96). */
+/**
+ * Writes the content from offset `from` in chunks that double from 1 byte to 64 KiB, from a buffer that is reused
+ * immediately (H96).
+ */
 export async function writeAll(sink: SnapshotSink, content: Uint8Array, from: number = 0): Promise<void> {
   const slab = new Uint8Array(64 * 1024)
   let size = 1
@@ -116,14 +119,14 @@ export async function writeAll(sink: SnapshotSink, content: Uint8Array, from: nu
   }
 }
 
-/** Content whose bytes depend on their position and on `salt`. */
+/** Returns content whose bytes depend on their position and on `salt`. */
 export function contentOf(sizeBytes: number, salt: number): Uint8Array {
   const content = new Uint8Array(sizeBytes)
   for (let at = 0; at < sizeBytes; at++) content[at] = (at ^ (at >>> 8) ^ (at >>> 16) ^ salt) & 0xff
   return content
 }
 
-/** A meta with every possible field, in joint consensus. */
+/** Returns snapshot metadata with every possible field set, in joint consensus. */
 export function metaAt(index: LogIndex): SnapshotMeta {
   return {
     lastIncludedIndex: index,

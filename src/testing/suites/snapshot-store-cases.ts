@@ -1,5 +1,5 @@
-// The rules of SnapshotStore, one case each, in the words of its contract. Sources: interfaces/snapshot-store.ts, hazards H53,
-// H56, H60, H96, H119.
+// Conformance cases for SnapshotStore, one per rule of its contract. Sources: interfaces/snapshot-store.ts, hazards
+// H53, H56, H60, H96, H119.
 import { sha256 } from '../../codec/sha256.js'
 import { type ConformanceCase, expectEqual, expectRejection, expectThat } from './conformance.js'
 import {
@@ -297,5 +297,5 @@ async function* chunksOf(...chunks: readonly Uint8Array[]): AsyncGenerator<Uint8
   yield* chunks
 }
 
-/** Every rule. */
+/** All SnapshotStore conformance cases. */
 export const SNAPSHOT_STORE_CASES: readonly Case[] = [...committing, ...choosing, ...receiving]

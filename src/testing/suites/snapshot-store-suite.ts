@@ -1,4 +1,4 @@
-// testSnapshotStore: the contract of SnapshotStore as a published conformance suite. The rules are in
+// testSnapshotStore: the published conformance suite for the SnapshotStore contract. The cases are in
 // snapshot-store-cases.ts. Needs no test library, and uses only the interface.
 import type { SnapshotStore } from '../../interfaces/snapshot-store.js'
 import { type Run, runCases, checkSuite, type StoreFactory } from './conformance.js'
@@ -9,7 +9,8 @@ import { SNAPSHOT_STORE_CASES } from './snapshot-store-cases.js'
  * Tests your own SnapshotStore against the contract that RaftNode relies on: one test for each rule.
  *
  * @param factory - creates the factory for one case; nothing is shared between cases
- * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
+ * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
+ * promise rejects on the first failure, naming the case
  * @example
  * import { MemorySnapshotStore } from 'helios-raft'
  * import { testSnapshotStore } from 'helios-raft/testing'

@@ -1,5 +1,5 @@
-// The rules of StateMachine, one case each, in the words of its contract in interfaces/state-machine.ts: two instances and one log
-// give the same bytes, snapshots and restores are complete, and apply keeps nothing of its input.
+// Conformance cases for StateMachine, one per rule of its contract in interfaces/state-machine.ts: two instances that
+// apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
 import { findFault } from '../states/find-fault.js'
 import { tell } from '../states/tell.js'
@@ -11,7 +11,7 @@ const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, n
 const KEEPS_NOTHING = 'apply keeps and changes nothing of its input'
 
 const applying: readonly StateMachineCase[] = [
-  // Comes first, because it describes the fault with names from the user's program.
+  // This case runs first, because it describes a bug using names from the user's program.
   rule({
     name: 'all nodes hold the same state',
     contract: 'what apply does is decided by its commands, and a snapshot holds the whole state',
@@ -96,10 +96,10 @@ const applying: readonly StateMachineCase[] = [
   }),
 ]
 
-/** Every rule. */
+/** All StateMachine conformance cases. */
 export const STATE_MACHINE_CASES: readonly StateMachineCase[] = [...applying, ...SNAPSHOT_CASES]
 
-/** Overwrites all bytes in a value, however deep. */
+/** Recursively overwrites all byte arrays in a value. */
 function scribble(value: unknown, seen: Set<object> = new Set()): void {
   if (typeof value !== 'object' || value === null || seen.has(value)) return
   seen.add(value)

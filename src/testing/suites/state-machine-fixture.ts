@@ -1,5 +1,5 @@
-// Tools for testStateMachine: replicas of the user's state machine, used as a node uses them, and properties over them. A failure
-// says what the contract is, what was seen, and the smallest input that shows it.
+// Helpers for testStateMachine: replicas of the user's state machine, driven as a node drives them, and property checks
+// over them. A failure reports the contract, the observed behaviour, and the smallest input that reproduces it.
 import { isDeepStrictEqual } from 'node:util'
 import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
@@ -10,12 +10,12 @@ import { watchImpurity, whileWatched } from '../states/impurity-watch.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import { isBytes, kindOf } from '../../values.js'
 
-/** Ms since 1970 of the first entry of each log. */
+/** Timestamp of the first entry of each log, in ms since the Unix epoch. */
 const FIRST_TIMESTAMP = 1_700_000_000_000
 
 /**
- * Index of the first command for `findFault`. No state machine counts this high, so an index can't be mistaken for one
- * of its own numbers.
+ * Index of the first command passed to `findFault`. It is high enough that an index can't be mistaken for one of the
+ * state machine's own counters.
  */
 const FIRST_INDEX = 1_001
 
@@ -26,14 +26,14 @@ export interface BenchOptions<Command, SM extends StateMachine<Command, unknown>
   readonly fc: FastCheck
   readonly create: () => SM
   readonly command: Arbitrary<Command>
-  /** Null to compare the bytes of snapshots. */
+  /** Returns the value to compare; null to compare the bytes of snapshots. */
   readonly digest: ((stateMachine: SM) => unknown) | null
   readonly codec: Codec<Command> | null
   readonly seed: number
   readonly numRuns: number
 }
 
-/** Makes replicas and checks properties of them. Each case has its own. */
+/** Creates replicas and checks properties over them. Each case has its own fixture. */
 export class StateMachineFixture<Command, SM extends StateMachine<Command, unknown> = StateMachine<Command, unknown>> {
   readonly fc: FastCheck
   readonly #options: BenchOptions<Command, SM>
@@ -43,12 +43,12 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     this.fc = options.fc
   }
 
-  /** A log of up to `maxLength` commands. */
+  /** Returns an arbitrary for logs of up to `maxLength` commands. */
   log(maxLength = 12): Arbitrary<Command[]> {
     return this.fc.array(this.#options.command, { maxLength })
   }
 
-  /** The same commands for `findFault`. */
+  /** Converts a log into the input of `findFault`. */
   tried(log: readonly Command[]): TriedMachine {
     const { create, digest } = this.#options
     const logged = log.map((command, at) => ({
@@ -58,7 +58,7 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     return { create, log: logged, digest: digest as TriedMachine['digest'] }
   }
 
-  /** A copy of the command, as if decoded from the log. */
+  /** Returns a copy of the command, as if decoded from the log. */
   decode(command: Command): Command {
     const { codec } = this.#options
     try {
@@ -73,7 +73,7 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     return new Replica(this, this.#options)
   }
 
-  /** A new replica that has applied these. */
+  /** Returns a new replica that has applied `log`. */
   async applied(log: readonly Command[]): Promise<Replica<Command, SM>> {
     const replica = this.create()
     await replica.applyAll(log)
@@ -97,7 +97,7 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     throw new Error(lines.join('\n'), { cause: errorInstance })
   }
 
-  /** Throws unless both have the same state and answer further commands in the same way. */
+  /** Throws unless both replicas have the same state and return the same results for further commands. */
   async expectSame(
     what: string,
     actual: Replica<Command, SM>,
@@ -118,14 +118,14 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
     throw new Error(`${what} is ${this.print(actual)}, it must be ${this.print(expected)}`)
   }
 
-  /** Bytes as text if they are text. */
+  /** Formats a value, showing bytes as text if they are printable. */
   print(value: unknown): string {
     const text = isBytes(value) ? printBytes(value) : this.fc.stringify(value)
     return text.length <= MAX_PRINTED ? text : `${text.slice(0, MAX_PRINTED)}… (${text.length} characters)`
   }
 }
 
-/** One instance of the state machine, and how far it has applied. */
+/** One instance of the state machine, with its last applied index. */
 export class Replica<Command, SM extends StateMachine<Command, unknown>> {
   readonly stateMachine: SM
   /** Clocks and sources of randomness that `apply` has read. */
@@ -144,7 +144,7 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
     return this.applyDecoded(this.#bench.decode(command))
   }
 
-  /** Applies the same object. */
+  /** Applies the command object itself, without copying it. */
   async applyDecoded(command: Command): Promise<unknown> {
     this.#lastApplied += 1
     const context = contextOf(this.#lastApplied)
@@ -163,8 +163,8 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
   }
 
   /**
-   * Takes a snapshot as a node does: it asks for the first chunk in the same turn in which it gets the iterable.
-   * @param signal - tells the state machine that the snapshot is abandoned
+   * Starts a snapshot as a node does: the first chunk is requested in the same turn in which the iterable is obtained.
+   * @param signal - notifies the state machine that the snapshot was aborted
    */
   async beginSnapshot(signal: AbortSignal = new AbortController().signal): Promise<RunningSnapshot> {
     const had = this.stateMachine.snapshot({ index: this.#lastApplied, term: 1, signal })
@@ -173,7 +173,7 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
     return { iterator, first: iterator.next() }
   }
 
-  /** Takes a whole snapshot at once. */
+  /** Takes a snapshot and returns all of its chunks. */
   async snapshot(): Promise<Uint8Array[]> {
     const { iterator, first } = await this.beginSnapshot()
     const chunks: Uint8Array[] = []
@@ -200,7 +200,7 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
     return this.#lastApplied
   }
 
-  /** What must be equal on all replicas. */
+  /** Returns the value that must be equal on all replicas. */
   async digest(): Promise<unknown> {
     const { digest } = this.#options
     return digest === null ? concat(await this.snapshot()) : await digest(this.stateMachine)
@@ -213,11 +213,11 @@ function contextOf(index: LogIndex): ApplyContext {
 
 interface RunningSnapshot {
   readonly iterator: AsyncIterator<Uint8Array>
-  /** The first pull, in progress. */
+  /** The pending request for the first chunk. */
   readonly first: Promise<IteratorResult<Uint8Array>>
 }
 
-/** Throws unless it is a valid chunk of a snapshot. */
+/** Throws unless the value is a valid snapshot chunk. */
 export function expectChunk(chunk: unknown): asserts chunk is Uint8Array {
   if (isBytes(chunk)) return
   throw new Error(`snapshot gave a chunk that is ${kindOf(chunk)}, not a Uint8Array`)

@@ -1,4 +1,5 @@
-// The shape of a StateMachine rule: a name, the contract in words, and a property that fast-check tries to break.
+// Defines a StateMachine conformance rule: a name, a description of the contract, and a property that fast-check tries
+// to falsify.
 import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
 import type { StateMachineFixture } from './state-machine-fixture.js'
@@ -6,13 +7,13 @@ import type { StateMachineFixture } from './state-machine-fixture.js'
 export type Bench = StateMachineFixture<unknown>
 export type StateMachineCase = ConformanceCase<Bench>
 
-/** A case that is one property. */
+/** Creates a conformance case from one property. */
 export function rule<Input>(options: {
   readonly name: string
-  /** What the interface promises, in words. */
+  /** A description of what the interface guarantees. */
   readonly contract: string
   readonly input: (bench: Bench) => Arbitrary<Input>
-  /** Rejects if the input shows that the rule is broken. */
+  /** Rejects if the rule is violated for this input. */
   readonly body: (bench: Bench, input: Input) => Promise<void>
 }): StateMachineCase {
   const { name, contract, input, body } = options

@@ -1,5 +1,6 @@
-// The rules of StateMachine about snapshot and restore, one case each. A snapshot is the state at the time of the call, whatever is
-// applied while its chunks are pulled. A restore replaces everything or nothing.
+// Conformance cases for the `snapshot` and `restore` methods of StateMachine. A snapshot captures the state at the time
+// of the call, regardless of what is applied while its chunks are pulled. A restore replaces either the whole state or
+// nothing.
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
 import { type Replica, concat, expectChunk } from './state-machine-fixture.js'
@@ -67,7 +68,8 @@ const snapshots: readonly StateMachineCase[] = [
       for (let count = 0; count < pulls && pulled.done !== true; count++) pulled = await iterator.next()
       controller.abort()
       await iterator.return?.()
-      // Before anything reads the state: that may take a snapshot, which would end the other one.
+      // Apply commands before reading the state, because reading it may take a new snapshot, which would end the
+      // aborted one.
       const twin = await bench.applied(log)
       const results = [await replica.applyAll(next), await twin.applyAll(next)] as const
       bench.expectEqual('after a snapshot was given up: the list of results of what followed', ...results)
@@ -123,7 +125,7 @@ const restores: readonly StateMachineCase[] = [
       const source = await bench.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), new Error('the stream broke'))
       const error = await rejectionOf(replica.restore(stream.chunks(), log.length))
-      // A restore that has all it needs may end without reading the rest.
+      // A restore that has all the data it needs may resolve without reading the rest.
       if (error === null && !stream.hasThrown) return
       if (error === null) throw new Error('restore resolved although its chunks failed')
       await bench.expectSame('after a restore that rejected', replica, { replica: await bench.applied(old), next })
@@ -137,7 +139,7 @@ const restores: readonly StateMachineCase[] = [
       const replica = await bench.applied(old)
       const source = await bench.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), null)
-      // Truncated bytes may be a valid state. The state machine can't know; the stores check the length.
+      // Truncated bytes may form a valid state. The state machine can't detect that, so the stores check the length.
       if ((await rejectionOf(replica.restore(stream.chunks(), log.length))) === null) return
       await bench.expectSame('after a restore that rejected', replica, { replica: await bench.applied(old), next })
     },
@@ -153,7 +155,9 @@ const restores: readonly StateMachineCase[] = [
   }),
 ]
 
-/** Every rule about snapshots, the plain ones first, because a machine that breaks them often breaks the others too. */
+/**
+ * All snapshot cases. The basic ones come first, because a state machine that fails them often fails the others too.
+ */
 export const SNAPSHOT_CASES: readonly StateMachineCase[] = [...restores, ...snapshots]
 
 interface BrokenRestore {
@@ -177,7 +181,10 @@ async function restoredFrom(bench: Bench, log: readonly unknown[], target?: AnyR
   return restored
 }
 
-/** Applies one command after each pull has begun and before it is awaited, and the remaining commands at the end. */
+/**
+ * Takes a snapshot while applying commands: one between starting and awaiting each pull, one after each chunk, and the
+ * rest at the end.
+ */
 async function snapshotWhileApplying(
   replica: AnyReplica,
   commands: readonly unknown[],
@@ -206,7 +213,7 @@ async function* streamOf(chunks: readonly Uint8Array[]): AsyncGenerator<Uint8Arr
   for (const chunk of chunks) yield chunk.slice()
 }
 
-/** Bytes in small chunks, and then an error or the end. */
+/** A stream that yields bytes in small chunks, and then throws or ends. */
 class BrokenStream {
   hasThrown = false
   readonly #bytes: Uint8Array
@@ -229,7 +236,7 @@ function part(bytes: Uint8Array, share: number): Uint8Array {
   return bytes.slice(0, Math.floor((bytes.length * share) / 100))
 }
 
-/** Repeats the sizes in turn. */
+/** Splits the bytes into chunks, cycling through `sizes`. */
 function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   const chunks: Uint8Array[] = []
   for (let offset = 0; offset < bytes.length; ) {
@@ -240,7 +247,7 @@ function cut(bytes: Uint8Array, sizes: readonly number[]): Uint8Array[] {
   return chunks
 }
 
-/** The error of a promise; null if it resolves. */
+/** Resolves with the promise's error message, or null if the promise resolves. */
 async function rejectionOf(promise: Promise<unknown>): Promise<string | null> {
   return promise.then(() => null, textOf)
 }

@@ -1,5 +1,6 @@
-// testStateMachine: the contract of StateMachine as a published conformance suite. Each case is a property that fast-check tries to
-// break. The rules are in state-machine-cases.ts. It never runs a node; `simulate` does that.
+// testStateMachine: the published conformance suite for the StateMachine contract. Each case is a property that
+// fast-check tries to falsify. The cases are in state-machine-cases.ts. The suite never runs a node; use `simulate` for
+// that.
 import { checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -10,33 +11,37 @@ import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-
 import { type BenchOptions, StateMachineFixture } from './state-machine-fixture.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
-/** What `testStateMachine` needs to know about a state machine. */
+/** Options of `testStateMachine`. */
 export interface StateMachineTest<SM extends AnyStateMachine> {
   /** Generates the commands. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
-  /** Returns what must be equal on all replicas, compared structurally. @defaultValue the fields of the state machine, and the bytes of a snapshot */
+  /**
+   * Returns a value that must be structurally equal on all replicas. @defaultValue the fields of the state machine, and
+   * the bytes of a snapshot
+   */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
-  /** Copies commands, as the log does. @defaultValue structuredClone */
+  /** Codec used to copy commands, as the log does. @defaultValue structuredClone */
   codec?: Codec<CommandOf<NoInfer<SM>>> | undefined
-  /** Reproduces a failure. @defaultValue random; each failure prints it */
+  /** Seed for reproducing a failure. @defaultValue random; each failure prints it */
   seed?: number | undefined
   /** Number of inputs for each case. @defaultValue 100 */
   numRuns?: number | undefined
 }
 
-/** Seeds that fast-check takes. */
+/** Upper bound for a randomly chosen fast-check seed. */
 const MAX_SEED = 0x7fff_ffff
 
 /** Default of `numRuns`. */
 const DEFAULT_RUNS = 100
 
 /**
- * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure names the
- * rule, what was seen, the smallest log that shows it, and the seed.
+ * Tests your own StateMachine against the contract that RaftNode relies on: one test for each rule. A failure reports
+ * the rule, the observed behaviour, the smallest log that reproduces it, and the seed.
  *
  * @param factory - creates a new, empty state machine; instances must share nothing
- * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
- * @throws RaftError RAFT_INVALID_OPTION: fast-check is not installed
+ * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
+ * promise rejects on the first failure, naming the case
+ * @throws RaftError RAFT_INVALID_OPTION if fast-check is not installed
  * @example
  * import fc from 'fast-check'
  * import { testStateMachine } from 'helios-raft/testing'

@@ -1,5 +1,5 @@
-// The cases of testTransport about messages: which arrive, unchanged, and in which order. Each is a rule of the Transport
-// interface. The cases about connections are in transport-life-cases.ts.
+// Conformance cases for message delivery in a Transport: which messages arrive, that they are unchanged, and their
+// order. Each is a rule of the Transport interface. The connection cases are in transport-lifecycle-cases.ts.
 import { encodedSize } from '../../codec/message-codec.js'
 import type { Message, ProposeRequest } from '../../core/messages.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
@@ -14,7 +14,7 @@ const session = { term: 7, addedAt: 2 }
 const previous = { prevLogIndex: 9, prevLogTerm: 5, leaderCommit: 8 }
 const forward = { term: 7, boot: 3, number: 17 }
 
-/** One of each type. */
+/** One sample message of each type. */
 const EVERY_TYPE: readonly Message[] = [
   { type: 'preVote', term: 7, round: 3, lastLogIndex: 2 ** 40, lastLogTerm: 6 },
   { type: 'preVoteResponse', term: 7, round: 3, voteGranted: true },
@@ -227,7 +227,7 @@ async function expectArrival(
   expectEqual(arrived(), message, `the ${message.type}`)
 }
 
-/** Interval for messages that are too large to be repeated often, in ms. */
+/** Throttles `act` to every 100th call, for messages that are too large to resend often. */
 function once(act: () => void): () => void {
   let calls = 0
   return () => {

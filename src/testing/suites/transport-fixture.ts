@@ -1,5 +1,5 @@
-// Tools for testTransport: nodes that consist of a transport and a record of what it told them, and waiting for a
-// condition without a sleep. It uses only the Transport interface.
+// Helpers for testTransport: stub nodes that record what their transport reports, and a way to wait for a condition
+// without sleeping. Uses only the Transport interface.
 import { decodeHello, encodeHello } from '../../codec/hello.js'
 import type { Message, ProposeRequest, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -8,20 +8,23 @@ import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 
 /** Creates a transport for a node, not yet started, and the address at which the others reach it. */
 export interface TransportFactory {
-  /** A second call for the same id is for the next run of that node. Its first transport has been stopped. */
+  /**
+   * A second call with the same id creates the transport for that node's next run, after the first transport has been
+   * stopped.
+   */
   transport(id: NodeId): Promise<{ readonly transport: Transport; readonly address: string }>
-  /** Called after the case, even if it failed, when every transport is stopped. */
+  /** Called after the case, even if it failed, once every transport has been stopped. */
   destroy?(): Promise<void>
 }
 
 type PeerState = 'up' | 'closed' | 'reset'
 
-/** How long the suite waits for something that must happen, in ms. */
+/** How long the suite waits for an expected event, in ms. */
 const PATIENCE_MS = 15_000
-/** Interval at which a message is sent again until it arrives, in ms. A transport may lose messages. */
+/** Interval at which a message is resent until it arrives, in ms, because a transport may lose messages. */
 const REPEAT_MS = 20
 
-/** One run of a node that only listens. */
+/** One run of a stub node, which only records what it receives. */
 class BenchNode implements TransportLocal {
   readonly id: NodeId
   readonly clusterId = 'conformance'
@@ -34,7 +37,7 @@ class BenchNode implements TransportLocal {
   readonly bootsSeen: number[] = []
   /** `bootCount` of the next hello. */
   bootCount = 1
-  /** Refuses every hello. */
+  /** Whether to reject every hello. */
   isRefusing = false
   refusals = 0
   /** Called with each message, within `receive`. */
@@ -86,12 +89,12 @@ class BenchNode implements TransportLocal {
     this.#onChange()
   }
 
-  /** With the address. */
+  /** Sends a message to the peer, passing its address to the transport. */
   sendTo(peer: BenchNode, message: Message): void {
     this.transport.send({ id: peer.id, address: peer.address }, message)
   }
 
-  /** The numbers of the numbered messages from `id`, in the order of their arrival. */
+  /** Returns the sequence numbers of the messages received from `id`, in arrival order. */
   numbersFrom(id: NodeId): readonly number[] {
     return this.received.flatMap(({ from, message }) => (from === id && 'number' in message ? [message.number] : []))
   }
@@ -109,11 +112,11 @@ export class TransportFixture {
 
   constructor(factory: Promise<TransportFactory>) {
     this.#factory = factory
-    // If a case fails before it awaits this, the error here must not hide its own.
+    // If a case fails before it awaits the factory, a factory error must not hide that failure.
     factory.catch(() => undefined)
   }
 
-  /** A node whose transport is not started. */
+  /** Creates a node without starting its transport. */
   async node(id: NodeId): Promise<BenchNode> {
     const factory = await this.#factory
     const node = new BenchNode(id, await factory.transport(id), () => {
@@ -129,7 +132,7 @@ export class TransportFixture {
     return node
   }
 
-  /** Two started nodes that have exchanged a message on each lane, in both directions. */
+  /** Returns two started nodes that have exchanged a message on each lane, in both directions. */
   async pair(): Promise<readonly [BenchNode, BenchNode]> {
     const [a, b] = [await this.started('a'), await this.started('b')]
     await this.connect(a, b)
@@ -137,7 +140,7 @@ export class TransportFixture {
     return [a, b]
   }
 
-  /** Sends on both lanes until both have arrived. */
+  /** Sends on both lanes until a message has arrived on each. */
   async connect(from: BenchNode, to: BenchNode): Promise<void> {
     const before = to.received.length
     await this.until(
@@ -153,7 +156,7 @@ export class TransportFixture {
     )
   }
 
-  /** Resolves when `condition` holds, which is checked whenever a node hears something. `repeat` runs at intervals until then. */
+  /** Resolves when `condition` holds, checking it on every node event. Calls `repeat` periodically until then. */
   until(condition: () => boolean, what: string, repeat: () => void = () => undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const end = (error: Error | null): void => {
@@ -191,12 +194,12 @@ export class TransportFixture {
   }
 }
 
-/** A small numbered message of the control lane. */
+/** Returns a small numbered message for the control lane. */
 export function control(number: number): ReadIndexRequest {
   return { type: 'readIndexRequest', term: 1, boot: 1, number, byLease: false }
 }
 
-/** A message of the bulk lane with `sizeBytes` of payload. */
+/** Returns a message for the bulk lane with `sizeBytes` of payload. */
 export function bulk(number: number, sizeBytes: number): ProposeRequest {
   return {
     type: 'proposeRequest',

@@ -1,5 +1,5 @@
-// The cases of testTransport about connections: hellos, peers that come and go, start and stop. Each is a rule of the Transport
-// interface.
+// Conformance cases for the connection lifecycle of a Transport: hellos, peers that connect and disconnect, start and
+// stop. Each is a rule of the Transport interface.
 import { isError } from '../../values.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { bulk, control, type TransportFixture } from './transport-fixture.js'

@@ -1,5 +1,5 @@
-// testTransport: the contract of Transport as a published conformance suite. Needs no test library, and uses only the
-// interface. Losing a message is not a fault: it is sent again.
+// testTransport: the published conformance suite for the Transport contract. Needs no test library, and uses only the
+// interface. Losing a message is not a failure, because the suite resends it.
 import { type Run, runCases, checkSuite } from './conformance.js'
 import { TransportFixture, type TransportFactory } from './transport-fixture.js'
 import { TRANSPORT_MESSAGE_CASES } from './transport-cases.js'
@@ -9,7 +9,8 @@ import { TRANSPORT_LIFE_CASES } from './transport-life-cases.js'
  * Tests your own Transport against the contract that RaftNode relies on: one test for each rule.
  *
  * @param factory - called once for each case; nothing is shared between cases
- * @param run - `test` of vitest or node:test; without it all cases run at once and the promise rejects on the first failure, which names the case
+ * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
+ * promise rejects on the first failure, naming the case
  * @example
  * import { MemoryNetwork } from 'helios-raft'
  * import { testTransport } from 'helios-raft/testing'

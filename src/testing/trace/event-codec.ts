@@ -1,5 +1,5 @@
-// An event of a core as JSON for a line of a trace, and back. Bytes are base64, and Infinity is a word. An event that no
-// core could have been given is refused, so that a damaged line doesn't look like a divergence.
+// Encodes core events as JSON for trace lines, and decodes them. Bytes become base64, and Infinity becomes a string. An
+// impossible event is rejected, so that a corrupt line isn't mistaken for a divergence.
 import type { CoreEvent, LogEntry, Message, RestoredState } from '../../core/index.js'
 import type { CoreStart } from '../../node/rules/internals.js'
 import type { StepBody } from './format.js'
@@ -8,7 +8,7 @@ type Fields = Readonly<Record<string, unknown>>
 
 const PIECE_BYTES = 8_192
 
-/** The event with its fields in their order, as plain JSON. */
+/** Returns the event as plain JSON, preserving field order. */
 export function encodeEvent(event: CoreEvent): unknown {
   if (event.type === 'propose') return { ...event, commands: event.commands.map(encodeBytes) }
   if (event.type !== 'receive') return event
@@ -30,7 +30,7 @@ export function encodeEntry(entry: LogEntry): unknown {
   return { ...entry, data: encodeBytes(entry.data) }
 }
 
-/** Browsers have no Buffer. The pieces are short enough to be arguments of one call. */
+/** Encodes base64 without Buffer, which browsers lack. The chunks are small enough to spread into a function call. */
 function encodeBytes(bytes: Uint8Array): string {
   let characters = ''
   for (let from = 0; from < bytes.length; from += PIECE_BYTES) {
@@ -39,7 +39,7 @@ function encodeBytes(bytes: Uint8Array): string {
   return btoa(characters)
 }
 
-/** What a core was created from, as plain JSON. */
+/** Returns a core's restored state as plain JSON. */
 export function encodeRestored(restored: RestoredState): unknown {
   return { ...restored, configurationEntries: restored.configurationEntries?.map(encodeEntry) }
 }

@@ -1,5 +1,5 @@
-// The lines of a trace (docs/reference/trace-format.md): the header, which says who wrote it, and the shape of the others.
-// Any change here, or of what a step says, needs a new version.
+// The line format of a trace (docs/reference/trace-format.md): the header, which identifies the writer, and the shape
+// of the other lines. Any change here, or to the content of a step, requires a new version.
 import type { LogIndex, NodeId, Role, Term } from '../../core/types.js'
 import { LIBRARY_VERSION } from './library-version.js'
 
@@ -10,20 +10,23 @@ export const TRACE_VERSION = 1
 /** Longest line that a reader accepts: the largest message in base64, with some margin. */
 export const MAX_LINE_BYTES: number = 64 * 1024 * 1024
 
-/** The first line. */
+/** The first line of a trace. */
 export interface TraceHeader {
   readonly format: typeof TRACE_FORMAT
   readonly version: number
-  /** Version of the library that wrote it. Another version may take other steps. */
+  /** Version of the library that wrote the trace. Another version may take different steps. */
   readonly library: string
-  /** `sim`: a seed of `npm run sim`; `simulate`: a run of the user's own; `playground`: made by hand on that page. */
+  /**
+   * Origin of the trace: a seed of `npm run sim` (`sim`), a user's own run (`simulate`), or the playground page
+   * (`playground`).
+   */
   readonly source: 'sim' | 'simulate' | 'playground'
-  /** Decimal. */
+  /** The seed, in decimal. */
   readonly seed: string
-  /** The seeded bug that the run had, or null. */
+  /** The seeded bug enabled in the run, or null. */
   readonly bug: string | null
   readonly cluster: unknown
-  /** Wall clock of the simulation at 0 ms, in ms since 1970. Each node's clock is off by its own error. */
+  /** Wall time at simulated time 0, in ms since the Unix epoch. Each node's clock adds its own skew. */
   readonly epochMs: number
 }
 
@@ -37,15 +40,15 @@ export interface StateView {
   readonly lastApplied: LogIndex
   readonly lastIndex: LogIndex
   readonly lastTerm: Term
-  /** What the core knows to be durable. */
+  /** The term, vote and last index that the core knows to be durable. */
   readonly persisted: { readonly currentTerm: Term; readonly votedFor: NodeId | null; readonly index: LogIndex }
-  /** Of the configuration in force. `votersOutgoing` is empty except in joint consensus. */
+  /** Voters of the effective configuration. `votersOutgoing` is empty except in joint consensus. */
   readonly voters: readonly NodeId[]
   readonly votersOutgoing: readonly NodeId[]
-  /** The nodes that voted for it in `currentTerm`, and those that granted its pre-vote. */
+  /** The nodes that voted for this node in `currentTerm`, and those that granted its pre-vote. */
   readonly grants: readonly NodeId[]
   readonly preVotes: readonly NodeId[]
-  /** On a leader. */
+  /** Replication progress of each peer. Only a leader has any. */
   readonly peers: Readonly<Record<NodeId, { readonly nextIndex: LogIndex; readonly matchIndex: LogIndex }>>
 }
 
@@ -58,10 +61,10 @@ export interface StepBody {
 /** Main fields of a record: plain values, always in the same order. */
 export type TraceFields = Readonly<Record<string, number | string | boolean | null>>
 
-/** The `node` of lines that aren't about a node. */
+/** The value of `node` in lines that aren't about a specific node. */
 export const WORLD = 'world'
 
-/** The header of a trace that this library writes. */
+/** Returns the header for a trace written by this library. */
 export function traceHeader(run: Pick<TraceHeader, 'source' | 'seed' | 'bug' | 'cluster' | 'epochMs'>): TraceHeader {
   return { format: TRACE_FORMAT, version: TRACE_VERSION, library: LIBRARY_VERSION, ...run }
 }

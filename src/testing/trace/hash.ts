@@ -1,8 +1,8 @@
-// A running hash of 64 bits over numbers and texts. It compares two runs; it isn't cryptographic. Numbers are hashed by
-// their bits, so that neither formatting nor locale nor the version of Node can change it.
+// A running 64-bit hash over numbers and strings, for comparing two runs. It isn't cryptographic. Numbers are hashed by
+// their bits, so the hash doesn't depend on formatting, locale or the Node version.
 import { isBytes, isMap, isSet } from '../../values.js'
 
-/** Hashes of words that recur, such as names of nodes and messages. */
+/** Limits of the hash cache for recurring strings, such as node names and message types. */
 const MAX_KNOWN_TEXTS = 1_024
 const MAX_KNOWN_LENGTH = 32
 const knownTexts = new Map<string, number>()
@@ -13,20 +13,22 @@ export class RunningHash {
   #low = 0x811c9dc5
   #high = 0x9dc5811c
 
-  /** 16 hexadecimal digits; the same for the same input in the same order. */
+  /** The hash as 16 hexadecimal digits. The same input in the same order gives the same hash. */
   get hex(): string {
     const hex = (word: number): string => (word >>> 0).toString(16).padStart(8, '0')
     return hex(this.#high) + hex(this.#low)
   }
 
   number(value: number): void {
-    // -0 and 0 are the same number with different bits.
+    // Normalize -0, which equals 0 but has different bits.
     this.#float[0] = value + 0
     this.#word(this.#words[0] as number)
     this.#word(this.#words[1] as number)
   }
 
-  /** Any plain value of the core, with maps, sets and bytes, by its fields in their order. Fields that are `undefined` are left out. */
+  /**
+   * Hashes any plain value of the core, including maps, sets and bytes, in field order. `undefined` fields are skipped.
+   */
   value(value: unknown): void {
     if (typeof value === 'number') return this.number(value)
     if (typeof value !== 'object' || value === null) return this.text(String(value))
@@ -72,7 +74,7 @@ function wordOf(text: string): number {
   return word
 }
 
-/** The hash of some values. */
+/** Returns the combined hash of the values. */
 export function hashOf(...values: readonly unknown[]): string {
   const hash = new RunningHash()
   for (const value of values) hash.value(value)

@@ -1,4 +1,4 @@
-// Reads files of the package, so it has its own module, which the playground's build replaces with the version itself.
+// This module reads package.json, so it is kept separate: the playground's build replaces it with the literal version.
 import { readFileSync } from 'node:fs'
 
 /** Version of this library, from its package.json. */

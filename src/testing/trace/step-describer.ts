@@ -1,6 +1,6 @@
-// Describes in lines what one core does: each event, then what followed from it in the words of the paper, each with the
-// state after it. The writer of a trace and its replay both use it, so that they can be compared line by line. It only reads
-// the core.
+// Turns the steps of one core into trace lines: each event, then its consequences in the paper's terms, each with the
+// resulting state. Both the trace writer and the replay use it, so that they can be compared line by line. It never
+// modifies the core.
 import { lastTerm } from '../../core/log-trail.js'
 import type { CoreEvent, CoreView, LogIndex, Output, RoleChange, Term } from '../../core/index.js'
 import type { CoreStart } from '../../node/rules/internals.js'
@@ -18,7 +18,7 @@ interface Before {
   readonly configuration: unknown
 }
 
-/** Names of the lines that an event of the core begins with. */
+/** The name of the first trace line for each type of core event. */
 const EVENT_STEPS: Readonly<Record<Exclude<CoreEvent['type'], 'tick'>, string>> = Object.freeze({
   receive: 'receive',
   propose: 'propose',
@@ -42,7 +42,7 @@ const EVENT_STEPS: Readonly<Record<Exclude<CoreEvent['type'], 'tick'>, string>> 
   reconfigure: 'reconfigure',
 })
 
-/** One incarnation of one core. */
+/** Describes the steps of one incarnation of a core. */
 export class StepDescriber {
   #before: Before | null = null
   #output: Output | null = null
@@ -50,17 +50,17 @@ export class StepDescriber {
   #roleCount = 0
   #state: StateView | null = null
 
-  /** After the last step; null before the first. */
+  /** The state after the last step; null before the first. */
   get state(): StateView | null {
     return this.#state
   }
 
-  /** Whether the last event was stepped with this Output. */
+  /** Returns whether the last event used this Output. */
   hasLast(output: Output): boolean {
     return this.#output === output
   }
 
-  /** The core was created. */
+  /** Returns the lines for the creation of the core. */
   init(start: CoreStart, state: CoreView): readonly StepBody[] {
     const view = this.#view(state)
     const { options, restored, now } = start
@@ -71,7 +71,10 @@ export class StepDescriber {
     return bodies
   }
 
-  /** @param output - that `event` was stepped with; the same object as last time if the event was added to it */
+  /**
+   * Returns the lines for one step.
+   * @param output - the event's Output; the same object as last time if the event was merged into it
+   */
   step(event: CoreEvent, output: Output, state: CoreView): readonly StepBody[] {
     const joins = this.hasLast(output)
     if (!joins) {
@@ -138,7 +141,10 @@ export class StepDescriber {
   }
 }
 
-/** The changes of role in one step, also those that the driver isn't told of because the role ends as it was. */
+/**
+ * Returns the role changes of one step, including those that aren't reported to the driver because the role stays the
+ * same.
+ */
 function rolesOf(
   before: Before,
   told: readonly RoleChange[],

@@ -1,10 +1,10 @@
-// The trace of one run in memory, for a SimulationFailure. It keeps the beginning, up to a bound, because a replay has to
-// begin at the first line.
+// Buffers the trace of one run in memory, for a SimulationFailure. It keeps the start of the trace, up to a limit,
+// because a replay has to begin at the first line.
 import { SIMULATION_EPOCH_MS } from '../world/virtual-clock.js'
 import { traceHeader } from './format.js'
 import { TraceWriter } from './trace-writer.js'
 
-/** Maximum number of lines of a trace in a failure. Later lines are left out. */
+/** Maximum number of trace lines kept for a failure. Later lines are dropped. */
 const MAX_TRACE_LINES = 100_000
 
 export class TraceBuffer {
@@ -19,7 +19,7 @@ export class TraceBuffer {
     this.writer = new TraceWriter(sink, traceHeader({ ...described, epochMs: SIMULATION_EPOCH_MS }))
   }
 
-  /** NDJSON. */
+  /** The trace as NDJSON. */
   get text(): string {
     return this.#lines.join('\n')
   }

@@ -1,5 +1,5 @@
-// Reads a trace line by line, from a text or from chunks of bytes, and refuses a trace that is damaged or of another version.
-// The replay decides what a line means.
+// Reads a trace line by line, from a string or from byte chunks, and rejects a trace that is corrupt or from another
+// version. Lines are interpreted by the replay.
 import { refuse, show } from '../../option-checks.js'
 import { RaftError } from '../../errors.js'
 import { MAX_LINE_BYTES, type StepBody, TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from './format.js'
@@ -20,8 +20,9 @@ interface OpenedTrace {
 }
 
 /**
- * @throws RaftError RAFT_VERSION for a trace of another format or library; RAFT_CORRUPTION, which names the line, for anything
- * else that isn't a whole trace, also while `lines` are read
+ * Parses the header of a trace, and returns it with an iterator over the remaining lines.
+ * @throws RaftError RAFT_VERSION for a trace from another format or library version; RAFT_CORRUPTION, with the line
+ * number, for any other invalid or incomplete trace, also while iterating `lines`
  */
 export async function openTrace(trace: string | AsyncIterable<Uint8Array>): Promise<OpenedTrace> {
   if (
@@ -36,7 +37,7 @@ export async function openTrace(trace: string | AsyncIterable<Uint8Array>): Prom
   return { header, lines: parseLines(texts) }
 }
 
-/** The error for a line that a replay can't use. */
+/** Returns the error for a line that can't be replayed. */
 export function damaged(number: number, problem: string, cause?: unknown): RaftError {
   return new RaftError('RAFT_CORRUPTION', `line ${number} of the trace ${problem}`, { cause })
 }

@@ -1,12 +1,15 @@
-// Writes the full trace of a simulation: a header, then a line for each step of each core, each message that leaves, and
-// each thing that happens to a process, in their order. Only made when a trace is wanted.
+// Writes the full trace of a simulation: a header, then one line for each core step, each sent message and each process
+// event, in order. Created only when a trace is requested.
 import type { CoreEvent, CoreView, Message, NodeId, Output } from '../../core/index.js'
 import type { CoreStart } from '../../node/rules/internals.js'
 import { encodeEvent, encodeMessage } from './event-codec.js'
 import { StepDescriber } from './step-describer.js'
 import { type StepBody, type TraceFields, type TraceHeader, WORLD } from './format.js'
 
-/** Records that the trace has in more detail, or that say nothing, such as each turn of a process. */
+/**
+ * Record kinds that are omitted, because the trace has a more detailed line for them or they carry no information, such
+ * as process wake-ups.
+ */
 const LEFT_OUT: ReadonlySet<string> = new Set([
   'step',
   'send',
@@ -20,41 +23,41 @@ const LEFT_OUT: ReadonlySet<string> = new Set([
 
 export class TraceWriter {
   readonly #sink: (line: string) => void
-  /** For each core that runs. */
+  /** The describer of each running core. */
   readonly #cores = new Map<NodeId, StepDescriber>()
   #number = 1
 
-  /** @param sink - takes each line, without the line feed */
+  /** @param sink - receives each line, without the line feed */
   constructor(sink: (line: string) => void, header: TraceHeader) {
     this.#sink = sink
     sink(JSON.stringify(header))
   }
 
-  /** A core was created. */
+  /** Records the creation of a core. */
   init(atMs: number, node: NodeId, start: CoreStart, state: CoreView): void {
     const core = new StepDescriber()
     this.#cores.set(node, core)
     for (const body of core.init(start, state)) this.#write(atMs, node, body)
   }
 
-  /** A core took an event. */
+  /** Records a step of a core. */
   step(atMs: number, node: NodeId, event: CoreEvent, output: Output, state: CoreView): void {
     const bodies = this.#cores.get(node)?.step(event, output, state) ?? []
     for (const body of bodies) this.#write(atMs, node, body)
   }
 
-  /** An assertion of a core failed at an event, so its state after it can't be relied on. */
+  /** Records an event on which a core assertion failed. The core's state afterwards is unreliable. */
   failed(atMs: number, node: NodeId, event: CoreEvent, output: Output): void {
     const joins = this.#cores.get(node)?.hasLast(output) ?? false
     this.#write(atMs, node, { step: 'failed', event: encodeEvent(event), joins, state: this.#stateOf(node) })
   }
 
-  /** A message leaves. */
+  /** Records a sent message. */
   send(atMs: number, node: NodeId, to: NodeId, message: Message): void {
     this.#write(atMs, node, { step: 'send', to, message: encodeMessage(message), state: this.#stateOf(node) })
   }
 
-  /** Anything else that happened. */
+  /** Records any other event. */
   record(atMs: number, node: string, kind: string, fields: TraceFields): void {
     if (LEFT_OUT.has(kind)) return
     if (kind === 'crash' || kind === 'start') this.#cores.delete(node)
@@ -62,7 +65,7 @@ export class TraceWriter {
     else this.#write(atMs, node, { step: nameOf(kind, fields), ...fields, state: this.#stateOf(node) })
   }
 
-  /** Writes the last line. A trace without it was cut off. */
+  /** Writes the last line. A trace without it is truncated. */
   end(atMs: number, end: { readonly violation: string | null; readonly traceHash: string }): void {
     this.#write(atMs, WORLD, { step: 'end', ...end })
   }

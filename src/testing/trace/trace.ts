@@ -1,6 +1,6 @@
-// The records of a simulation, one after the other. They are always hashed, so that two runs can be compared by one string.
-// With a writer the full lines of `trace-writer.ts` are written too, and the hash stays the same. No clock of the machine and
-// no crypto is used.
+// The sequence of records of a simulation. Records are always hashed, so that two runs can be compared by a single
+// string. With a writer, the full lines of `trace-writer.ts` are written too, without affecting the hash. Uses neither
+// the system clock nor crypto.
 import type { Message } from '../../core/messages.js'
 import type { TraceFields } from './format.js'
 import { RunningHash } from './hash.js'
@@ -10,7 +10,7 @@ const NOTHING: TraceFields = {}
 
 export class Trace {
   records = 0
-  /** Gets the details that a record leaves out; null when no trace is wanted. */
+  /** Receives the details that a record omits; null when no trace is requested. */
   readonly writer: TraceWriter | null
   readonly #hash = new RunningHash()
 
@@ -32,13 +32,13 @@ export class Trace {
     this.writer?.record(atMs, node, kind, fields)
   }
 
-  /** 16 hexadecimal digits; the same for the same records in the same order. */
+  /** The hash as 16 hexadecimal digits. The same records in the same order give the same hash. */
   get hash(): string {
     return this.#hash.hex
   }
 }
 
-/** A message for a record: its plain fields, and the lengths of its lists. */
+/** Summarizes a message for a record: its plain fields, and the lengths of its arrays. */
 export function messageFields(message: Message): TraceFields {
   const fields: Record<string, number | string | boolean | null> = {}
   for (const name in message) {

@@ -1,7 +1,7 @@
-// How a message crosses between simulated processes when it isn't encoded.
+// Copies a message between simulated processes when it isn't serialized.
 import type { Message } from '../../core/messages.js'
 
-/** A copy that shares nothing mutable with the original. */
+/** Returns a copy that shares nothing mutable with the original. */
 export function copyMessage(message: Message): Message {
   if (message.type === 'appendEntries') {
     return { ...message, entries: message.entries.map((entry) => ({ ...entry, data: entry.data.slice() })) }

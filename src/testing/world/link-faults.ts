@@ -1,24 +1,29 @@
-// What the links of a simulated network do to messages.
+// The fault settings of the links in a simulated network.
 
-/** What every link does to messages. */
+/** Loss, duplication and delay settings, applied to every link. */
 export interface LinkFaults {
   /** Fraction of messages that are lost. */
   readonly lossRatio: number
   /**
-   * Fraction of messages with entries that are lost in addition: leaders come to power but replicate to few (figure 8).
+   * Additional loss ratio for messages with entries, so that leaders get elected but replicate to few peers (figure 8).
    */
   readonly bulkLossRatio: number
   /** Fraction of messages that arrive twice. */
   readonly duplicateRatio: number
   readonly latencyMs: readonly [min: number, max: number]
-  /** Fraction of messages that take up to `straggleMs` longer: old packets that come back. */
+  /** Fraction of messages delayed by up to `straggleMs` more, simulating stale packets that resurface. */
   readonly straggleRatio: number
   readonly straggleMs: number
-  /** Fraction of ANSWERS that straggle in addition, so that they meet a later term (H4, H24, H115). @defaultValue 0 */
+  /**
+   * Straggle ratio for responses, used if it is higher, so that they arrive in a later term (H4, H24, H115).
+   * @defaultValue 0
+   */
   readonly answerStraggleRatio?: number
-  /** As with TCP, messages on one link don't overtake each other. Stragglers and second copies still do. */
+  /** Whether a link preserves message order, as TCP does. Stragglers and duplicates are still reordered. */
   readonly keepsOrder: boolean
-  /** Fraction of messages that arrive damaged: the receiver can't read the frame, and ends the connection (H91). */
+  /**
+   * Fraction of messages that arrive corrupted. The receiver can't decode the frame, and closes the connection (H91).
+   */
   readonly damageRatio?: number
 }
 
@@ -34,7 +39,7 @@ export const CALM_LINKS: LinkFaults = Object.freeze({
 })
 
 /**
- * What became of the address of a node, for nodes that dial it: nobody answers there (`silent`), its name doesn't
- * resolve (`unknown`), or another node answers there (`taken`).
+ * A fault of a node's address, as seen by nodes that dial it: nothing answers (`silent`), the name doesn't resolve
+ * (`unknown`), or another node answers (`taken`).
  */
 export type AddressTrouble = 'silent' | 'unknown' | 'taken'

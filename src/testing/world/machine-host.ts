@@ -1,5 +1,5 @@
-// What a simulated process gives its state machine: delays, drawn from the seed. An asynchronous state machine waits for
-// nothing else, so a crash or a pause stops it like everything in its process.
+// The services that a simulated process offers its state machine: seeded delays. An asynchronous state machine waits on
+// nothing else, so a crash or a pause stops it along with the rest of its process.
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from './timeline.js'
@@ -18,7 +18,7 @@ export class MachineHost {
     this.incarnation = incarnation
   }
 
-  /** Resolves after `delayMs` of the simulation, or never if the process died meanwhile. */
+  /** Resolves after `delayMs` of simulated time, or never if the process dies first. */
   wait(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
       this.#timeline.after(delayMs, () => this.#gate.enter('work', resolve))

@@ -1,11 +1,11 @@
-// Machines whose port passes small packets only, in both directions, as with a wrong MTU (H132).
+// Simulates machines that can send and receive only small packets, as with an MTU mismatch (H132).
 import { encodedSize } from '../../codec/message-codec.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 
-/** For each such machine, the most bytes that pass at once. */
+/** Maps each affected machine to its maximum packet size, in bytes. */
 export class NarrowPorts extends Map<NodeId, number> {
-  /** Whether a message, or so many bytes of a connection, can't get from one to the other. */
+  /** Returns whether a message, or a socket write of that many bytes, is too large to pass between the two nodes. */
   blocks(from: NodeId, to: NodeId, sent: Message | number): boolean {
     if (!this.has(from) && !this.has(to)) return false
     const sizeBytes = typeof sent === 'number' ? sent : encodedSize(sent)

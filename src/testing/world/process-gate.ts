@@ -1,16 +1,17 @@
-// Decides what reaches a simulated process: everything while it runs, nothing once it is dead. While it is paused, what
-// arrives waits, as under SIGSTOP. When it wakes, late timers and messages in the sockets come in a burst (H105).
+// Controls which events reach a simulated process: all of them while it runs, and none once it is dead. While it is
+// paused, events queue up, as under SIGSTOP. When it resumes, overdue timers and buffered messages arrive in a burst
+// (H105).
 import type { Timeline } from './timeline.js'
 
 type GateEntry = 'timer' | 'message' | 'disk' | 'call' | 'work'
 
-/** Maximum number of entries that wait at a paused process. A pause that collects more has no bound. */
+/** Maximum number of events queued for a paused process. Exceeding it indicates unbounded growth. */
 export const MAX_HELD = 100_000
 
-/** The door of one incarnation of a process. */
+/** The event gate of one incarnation of a process. */
 export class ProcessGate {
   readonly #timeline: Timeline
-  /** Called before each entry runs. */
+  /** Called before each event runs. */
   readonly #onEnter: (kind: GateEntry) => void
   #state: 'running' | 'paused' | 'dead' = 'running'
   #held: { readonly kind: GateEntry; readonly run: () => void }[] = []
@@ -30,7 +31,10 @@ export class ProcessGate {
     return this.#state === 'paused'
   }
 
-  /** Runs `run` now, later or never. */
+  /**
+   * Runs `run` immediately if the process is running, queues it if the process is paused, and drops it if the process
+   * is dead.
+   */
   enter(kind: GateEntry, run: () => void): void {
     if (this.#state === 'dead') return
     if (this.#state === 'running') {
@@ -42,17 +46,17 @@ export class ProcessGate {
     this.#held.push({ kind, run })
   }
 
-  /** For a paused process: `run` is the first thing that it does when it wakes, as the rest of a turn that took long. */
+  /** Queues `run` to execute first when a paused process resumes, like the remainder of a long-running turn. */
   enterFirst(run: () => void): void {
     this.#held.unshift({ kind: 'timer', run })
   }
 
-  /** Effects of the process so far: messages sent and writes begun. */
+  /** Number of effects so far: messages sent and writes started. */
   get effectCount(): number {
     return this.#effectCount
   }
 
-  /** The network and the disk call it before each message leaves and each write begins. */
+  /** Counts an effect. The network and the disk call this before each send and each write. */
   effect(): void {
     if (this.#state === 'dead') return
     if (this.#limit !== null && this.#effectCount >= this.#limit.effectCount) return this.#limit.reach()
@@ -60,8 +64,8 @@ export class ProcessGate {
   }
 
   /**
-   * Calls `reach` in place of the effect that follows the next `effectCount` ones. This can kill the process in the
-   * middle of its work. Infinity means never.
+   * Lets the next `effectCount` effects happen, and calls `reach` instead of the one after them. This can kill the
+   * process mid-event. Infinity means never.
    */
   stopAfter(effectCount: number, reach: () => void): void {
     this.#limit = { effectCount: this.#effectCount + effectCount, reach }
@@ -71,7 +75,10 @@ export class ProcessGate {
     if (this.#state === 'running') this.#state = 'paused'
   }
 
-  /** Everything held arrives at once, each as an event of its own: the timers first when `timersFirst`, as Node does it. */
+  /**
+   * Delivers all queued events in a burst, each as a separate timeline event. With `timersFirst`, timers go first, as
+   * in Node.
+   */
   resume(timersFirst: boolean): void {
     if (this.#state !== 'paused') return
     this.#state = 'running'
@@ -82,7 +89,7 @@ export class ProcessGate {
     for (const { kind, run } of [...timers, ...rest]) this.#timeline.after(0, () => this.enter(kind, run))
   }
 
-  /** Permanent. Nothing reaches the process any more, and its effects reach nobody. */
+  /** Kills the process permanently. It receives no more events, and its effects are discarded. */
   kill(): void {
     this.#state = 'dead'
     this.#held = []

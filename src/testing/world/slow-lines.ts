@@ -1,6 +1,5 @@
-// Machines whose line carries only so many bits per second, in each direction. Entries and snapshots wait for each
-// other on it. Control messages have a connection of their own and pass: the queue of a router, which would delay them
-// too, is not simulated.
+// Simulates machines with limited bandwidth in each direction. Entries and snapshots queue behind each other. Control
+// messages use a separate connection and are not delayed, because router queueing is not simulated.
 import { encodedSize, messageLane } from '../../codec/message-codec.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -9,7 +8,7 @@ import type { Timeline } from './timeline.js'
 export class SlowLines {
   readonly #timeline: Timeline
   readonly #lines = new Map<NodeId, { readonly kbitPerSecond: number; readonly untilMs: number }>()
-  /** For each directed link, when its last message has left. */
+  /** For each directed link, the time at which its last message finishes transmitting. */
   readonly #busyUntilMs = new Map<string, number>()
 
   constructor(timeline: Timeline) {
@@ -20,18 +19,18 @@ export class SlowLines {
     this.#lines.set(node, { kbitPerSecond, untilMs: this.#timeline.nowMs + forMs })
   }
 
-  /** Messages in flight keep their speed. */
+  /** Removes all bandwidth limits. Messages already in flight keep their arrival time. */
   heal(): void {
     this.#lines.clear()
     this.#busyUntilMs.clear()
   }
 
-  /** How long one byte between the two takes now, in ms; 0 unless one of them has a slow line. */
+  /** Returns the current transmission time per byte between two nodes, in ms; 0 unless one of them is limited. */
   msPerByte(one: NodeId, other: NodeId): number {
     return this.#lines.size === 0 ? 0 : 8 / Math.min(this.#rateOf(one), this.#rateOf(other))
   }
 
-  /** Puts a message on the line. Returns how much later it arrives for that, ms. */
+  /** Queues a message on the link, and returns the extra delay in ms. */
   carry(from: NodeId, to: NodeId, message: Message): number {
     const msPerByte = this.msPerByte(from, to)
     if (msPerByte === 0 || messageLane(message) === 'control') return 0

@@ -1,5 +1,5 @@
-// The network of a simulation on which nodes speak through the shipped TcpTransport, over virtual sockets. Cuts, clogs and bad
-// addresses are those of every virtual network; here they hit bytes and dials instead of messages.
+// A simulated network on which nodes communicate through the built-in TcpTransport, over virtual sockets. It supports
+// the same cuts, clogs and address faults as the base network, applied to bytes and dials instead of messages.
 import { decodeHello } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -109,7 +109,7 @@ interface SocketTransportOptions {
   readonly watch: NetworkWatch
 }
 
-/** The shipped transport in one incarnation of a process. */
+/** The built-in TCP transport of one incarnation of a process. */
 class SocketTransport extends VirtualTransport {
   override readonly maxMessageBytes: number
   readonly #options: SocketTransportOptions
@@ -172,14 +172,14 @@ class SocketTransport extends VirtualTransport {
     }
   }
 
-  /** Reports the outcome of a hello, if the process that sent it is still there. */
+  /** Reports the outcome of a hello, if the process that sent it is still running. */
   #judged(bytes: Uint8Array, accept: () => NodeId): NodeId {
     const { network, watch } = this.#options
     const hello = decodeHello(bytes)
     const other = network.listenerAt(hello.nodeId)
     const present = other?.local === null || other === null ? null : decodeHello(other.local.hello)
     const isSame = present?.storeId === hello.storeId && present.bootCount === hello.bootCount
-    // An address that leads back to this node is refused too, and rightly.
+    // A connection that loops back to this node is correctly rejected, so don't report it.
     const isPresent = isSame && other !== this
     try {
       const id = accept()
@@ -192,7 +192,7 @@ class SocketTransport extends VirtualTransport {
   }
 }
 
-/** The node that has that name; null if no node can have it. */
+/** Returns the node id for a host name, or null if it is not a valid simulated host. */
 function nodeAt(name: string): NodeId | null {
   return /^(n[1-7])\.simulated$/.exec(name)?.[1] ?? null
 }

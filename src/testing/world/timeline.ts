@@ -1,10 +1,10 @@
-// Virtual time: a heap of events by time and number. Everything that happens in a simulation comes from it. It has no
-// relation to the clock of the machine. Between two events all promises run until none is ready.
+// Virtual time: a heap of events, ordered by time and sequence number. It drives everything in a simulation, and is
+// independent of the system clock. Between two events, all ready promise callbacks run to completion.
 
-/** Maximum number of events that may wait at once. A simulation with more has a leak. */
+/** Maximum number of pending events. Exceeding it indicates a leak in the simulation. */
 export const MAX_SCHEDULED = 1_000_000
 
-/** Something that will happen. */
+/** A scheduled event. */
 interface Scheduled {
   readonly atMs: number
   readonly sequence: number
@@ -12,24 +12,27 @@ interface Scheduled {
   cancel(): void
 }
 
-/** Orders all events: by time, and events of the same time by the order of the calls. */
+/** Orders all events by time, and events with the same time in scheduling order. */
 export class Timeline {
   #nowMs = 0
   #sequence = 0
   readonly #heap: Scheduled[] = []
 
-  /** Ms since the beginning of the simulation, with fractions. */
+  /** Time since the start of the simulation, in fractional ms. */
   get nowMs(): number {
     return this.#nowMs
   }
 
-  /** When the next event happens; Infinity when none waits. */
+  /** Time of the next event; Infinity if none is pending. */
   get nextAtMs(): number {
     this.#dropCancelled()
     return this.#heap[0]?.atMs ?? Number.POSITIVE_INFINITY
   }
 
-  /** Calls `fire` once, at `atMs` or now if that has passed, and never within this call. Infinity means never. */
+  /**
+   * Schedules `fire` for `atMs`, or for the current time if that has passed. It never runs synchronously. Infinity
+   * means never.
+   */
   schedule(atMs: number, fire: () => void): Scheduled {
     if (Number.isNaN(atMs)) throw new RangeError('an event needs a time, and NaN is none')
     const scheduled: Scheduled = { atMs: Math.max(atMs, this.#nowMs), sequence: this.#sequence++, fire, cancel }
@@ -43,7 +46,10 @@ export class Timeline {
     return this.schedule(this.#nowMs + delayMs, fire)
   }
 
-  /** Runs the next event, unless it happens after `limitMs`. Returns whether one ran; without one the time becomes `limitMs`. */
+  /**
+   * Runs the next event unless it is due after `limitMs`, and returns whether one ran. If none did, time advances to
+   * `limitMs`.
+   */
   step(limitMs: number): boolean {
     this.#dropCancelled()
     const next = this.#heap[0]
@@ -94,15 +100,17 @@ export class Timeline {
   }
 }
 
-/** Number of turns between two turns of the real event loop, where unhandled rejections surface and other tasks run. */
+/**
+ * Number of turns between yields to the real event loop, which let unhandled rejections surface and other tasks run.
+ */
 const TURNS_PER_YIELD = 128
 
-/** Cheaper than queueMicrotask, which makes an asynchronous resource of each callback. */
+/** Cheaper than queueMicrotask, which creates an async resource for each callback. */
 const SETTLED = Promise.resolve()
 
 /**
- * Calls `turn` again and again until it returns false; between two calls every promise that can settle has settled. A
- * tick that a microtask asks for runs when no microtask is left, which costs a small part of a turn of the event loop.
+ * Calls `turn` repeatedly until it returns false, draining the microtask queue between calls. A `process.nextTick`
+ * requested from a microtask runs once that queue is empty, and is much cheaper than a turn of the event loop.
  */
 export function runTurns(turn: () => boolean): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -1,33 +1,33 @@
-// The clock of one simulated process: its own origin, rate and wall clock, all driven by the timeline. Timers go through the
-// gate of the process, so that a dead process has none and a paused process gets them late.
+// The clock of one simulated process, with its own origin, rate and wall time, all driven by the timeline. Timers pass
+// through the process gate, so they never fire in a dead process and fire late in a paused one.
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import type { ProcessGate } from './process-gate.js'
 import type { Timeline } from './timeline.js'
 
-/** Wall clock of a process without skew at the beginning of a simulation, in ms since 1970. */
+/** Wall time of a process without skew at the start of a simulation, in ms since the Unix epoch. */
 export const SIMULATION_EPOCH_MS = 1_700_000_000_000
 
-/** Shortest wait before a timer that woke too early looks at its clock again, in ms. */
+/** Minimum delay before a timer that woke too early rechecks its clock, in ms. */
 const SHORTEST_WAIT_MS = 0.001
 
 interface VirtualClockOptions {
   readonly timeline: Timeline
   readonly gate: ProcessGate
-  /** What `now()` is when the process starts: a monotonic clock starts at an arbitrary value. */
+  /** Value of `now()` when the process starts. A monotonic clock starts at an arbitrary value. */
   readonly startsAtMs: number
-  /** Local ms in one ms of the simulation. */
+  /** Clock rate, in local ms per simulated ms. */
   readonly rate: number
-  /** How far the wall clock is off, in ms. */
+  /** Wall clock skew, in ms. */
   readonly skewMs: number
 }
 
 /** Monotonic and wall time of one incarnation of a process. */
 export class VirtualClock implements Clock {
   readonly #options: VirtualClockOptions
-  /** When the rate last changed, and what both clocks read then. Both follow one oscillator. */
+  /** The time of the last rate change, and both clock readings at that time. Both clocks run at the same rate. */
   #anchor: { readonly globalMs: number; readonly localMs: number; readonly wallMs: number; readonly rate: number }
 
-  /** For each timer that waits, the function that sets it again. */
+  /** A rescheduling callback for each pending timer. */
   readonly #waiting = new Set<() => void>()
 
   constructor(options: VirtualClockOptions) {
@@ -45,17 +45,20 @@ export class VirtualClock implements Clock {
     return Math.floor(this.#wallMs())
   }
 
-  /** The clock runs faster or slower from now on, and with it every timer that waits. */
+  /** Changes the clock rate from now on, and reschedules all pending timers. */
   setRate(rate: number): void {
     this.#setAnchor({ localMs: this.now(), rate })
   }
 
-  /** Somebody sets the wall clock forward, or back. */
+  /** Steps the wall clock forward or backward. */
   jumpWall(ms: number): void {
     this.#anchor = { ...this.#anchor, wallMs: this.#anchor.wallMs + ms }
   }
 
-  /** The machine was suspended for the last `ms` of the simulation. The wall clock counted them, the monotonic clock didn't. */
+  /**
+   * Accounts for a suspend during the last `ms` of simulated time, which the wall clock counted but the monotonic clock
+   * didn't.
+   */
   wasSuspended(ms: number): void {
     const { rate } = this.#anchor
     this.#setAnchor({ localMs: this.now() - ms * rate, rate })
@@ -104,7 +107,7 @@ export class VirtualClock implements Clock {
     for (const retime of [...this.#waiting]) retime()
   }
 
-  /** Rounding in the conversion must not delay a timer that is due now until after other events. */
+  /** Converts a local deadline to simulated time. Rounding must not push an already due timer past other events. */
   #dueMs(atMs: number): number {
     const { globalMs, localMs, rate } = this.#anchor
     return atMs <= this.now() ? this.#options.timeline.nowMs : globalMs + (atMs - localMs) / rate

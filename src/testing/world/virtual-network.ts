@@ -1,5 +1,6 @@
-// The network of a simulation. Each directed link loses, duplicates, delays and reorders messages. Links can be cut one way
-// or between groups, and connections can be reset, which loses part of what is under way. No message is altered or invented.
+// The simulated network. Each directed link loses, duplicates, delays and reorders messages. Links can be cut in one
+// direction or between groups, and connections can be reset, which drops some in-flight messages. Messages are never
+// altered or fabricated.
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
@@ -12,45 +13,51 @@ import type { SimulationRandom } from '../base/prng.js'
 import { SlowLines } from './slow-lines.js'
 import type { Timeline } from './timeline.js'
 
-/** Answers. A node must not mistake a late one for the answer to something else. */
+/** Response types. A node must not mistake a late response for the response to a different request. */
 const ANSWERS: readonly Message['type'][] = ['requestVoteResponse', 'appendEntriesResponse', 'proposeResponse']
 
-/** Maximum number of messages under way at once. Further ones are lost, as in a full queue. */
+/** Maximum number of in-flight messages. Further ones are dropped, as by a full queue. */
 const MAX_IN_FLIGHT = 100_000
 
-/** Largest message that a simulated link takes, bytes. Links don't measure, but the node must respect it. */
+/** Maximum message size of a simulated link, in bytes. Links don't enforce it, but the node must respect it. */
 const MAX_MESSAGE_BYTES = 16 * 1024 * 1024
 
 export interface VirtualNetworkOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
-  /** How a message crosses from one process to another: by value, never by reference. @defaultValue a copy */
+  /** Copies a message from one process to another, so that it is never shared by reference. @defaultValue a copy */
   readonly carry?: ((message: Message) => Message) | undefined
-  /** Notified of everything before it happens. */
+  /** Listener that is notified before each network event. */
   readonly watch?: NetworkWatch | undefined
 }
 
 export interface NetworkWatch {
   onSend?(from: VirtualTransport, to: NodeId, message: Message): void
-  /** Whether a message that is about to arrive is lost after all. */
+  /** Returns whether to drop a message that is about to be delivered. */
   loses?(from: NodeId, to: NodeId, message: Message): boolean
   onReceive?(from: VirtualTransport, to: VirtualTransport, message: Message): void
   onPeerStatus?(at: VirtualTransport, peer: NodeId, status: 'up' | 'closed' | 'reset'): void
-  /** `by` heard the hello of `other`, and refused it with `error`, which is null if it accepted. */
+  /**
+   * Called when `by` has processed the hello of `other`. `error` is the reason for a rejection, or null if it was
+   * accepted.
+   */
   onHello?(by: VirtualTransport, other: VirtualTransport, error: unknown): void
   onFault?(name: string): void
 }
 
-/** A message under way. */
+/** An in-flight message. */
 interface Packet {
   readonly from: VirtualTransport
   readonly to: NodeId
   readonly message: Message
-  /** The connection that it was sent on, or null if none was open. It may arrive after the connection, and the sender, are gone. */
+  /**
+   * The connection that the message was sent on, or null if none was open. The message may outlive both the connection
+   * and the sender.
+   */
   readonly connection: Connection | null
 }
 
-/** Both ends said hello to each other. */
+/** A connection whose ends have exchanged hellos. */
 interface Connection {
   readonly ends: readonly [VirtualTransport, VirtualTransport]
   isOpen: boolean
@@ -64,12 +71,12 @@ export class VirtualNetwork {
   readonly #current = new Map<NodeId, VirtualTransport>()
   readonly #cuts = new Set<string>()
   readonly #lastArrivalMs = new Map<string, number>()
-  /** For each clogged link, when it opens again. Messages sent until then arrive together at that moment. */
+  /** The time at which each clogged link reopens. Messages sent before then arrive together at that time. */
   readonly #clogs = new Map<string, number>()
-  /** Addresses that lead astray, and until when. */
+  /** Active address faults and their expiry times. */
   readonly #astray = new Map<NodeId, { readonly trouble: AddressTrouble; readonly untilMs: number }>()
   readonly narrowPorts: NarrowPorts = new NarrowPorts()
-  /** After this time a peer learns that a machine has lost its power, as by the probes of TCP. Null for never. */
+  /** Delay after which a peer detects that a machine has lost power, as with TCP keepalive probes. Null for never. */
   keepAliveMs: number | null = null
   #links: LinkFaults = CALM_LINKS
   #inFlight = 0
@@ -80,14 +87,14 @@ export class VirtualNetwork {
     this.#carry = options.carry ?? copyMessage
   }
 
-  /** The `address` of a member in a simulation, where peers find the node. */
+  /** Returns the simulated `address` of a member. */
   static addressOf(id: NodeId): string {
     return `${id}.simulated:7000`
   }
 
   /**
-   * The transport of a new incarnation of that node. `platform`: wraps the platform under a shipped transport, if there
-   * is one.
+   * Creates the transport for a new incarnation of the node. `_platform` wraps the platform layer of the built-in
+   * transport, in networks that use it.
    */
   transport(id: NodeId, gate: ProcessGate, _platform?: (right: TcpPlatform) => TcpPlatform): VirtualTransport {
     return new VirtualTransport(this, id, gate)
@@ -97,7 +104,9 @@ export class VirtualNetwork {
     this.#links = links
   }
 
-  /** Only nodes of the same group reach each other; a node in no group reaches nobody. */
+  /**
+   * Partitions the network so that only nodes in the same group can reach each other. A node in no group is isolated.
+   */
   partition(groups: readonly (readonly NodeId[])[]): void {
     const groupOf = new Map<NodeId, number>()
     groups.forEach((group, at) => {
@@ -111,39 +120,42 @@ export class VirtualNetwork {
     }
   }
 
-  /** Messages from one node to the other are lost from now on. Those under way still arrive. */
+  /** Drops all further messages from one node to the other. In-flight messages still arrive. */
   cut(from: NodeId, to: NodeId): void {
     this.#cuts.add(linkOf(from, to))
   }
 
-  /** Messages from one node to the other wait, and all arrive when the time is over. */
+  /** Holds messages from one node to the other for `forMs`, and then delivers them all. */
   clog(from: NodeId, to: NodeId, forMs: number): void {
     this.#clogs.set(linkOf(from, to), this.#options.timeline.nowMs + forMs)
   }
 
-  /** New connections to the node fail for a while. Open ones stay open. */
+  /** Makes new connections to the node fail for `forMs`. Open connections are unaffected. */
   misleadTo(node: NodeId, trouble: AddressTrouble, forMs: number): void {
     this.#astray.set(node, { trouble, untilMs: this.#options.timeline.nowMs + forMs })
   }
 
-  /** What is wrong with the address of the node now; null for nothing. */
+  /** Returns the active fault of the node's address, or null. */
   troubleAt(node: NodeId): AddressTrouble | null {
     const astray = this.#astray.get(node)
     return astray !== undefined && astray.untilMs > this.#options.timeline.nowMs ? astray.trouble : null
   }
 
-  /** When what is sent now from one node to the other can travel: now, unless the link is clogged. */
+  /** Returns the time at which data sent now can start travelling: immediately, unless the link is clogged. */
   opensAtMs(from: NodeId, to: NodeId): number {
     return Math.max(this.#options.timeline.nowMs, this.#clogs.get(linkOf(from, to)) ?? 0)
   }
 
-  /** Whether both ends have said hello to each other, and neither has ended the connection. */
+  /** Returns whether the two nodes have exchanged hellos on a connection that is still open. */
   areConnected(one: NodeId, other: NodeId): boolean {
     const from = this.#current.get(one)
     return from !== undefined && this.#isConnected(from, other)
   }
 
-  /** Ends all cuts and partitions, and all address faults. Clogged links stay clogged until their time is over. */
+  /**
+   * Clears all cuts, partitions, clogs, size and bandwidth limits, and address faults. Messages already held by a clog
+   * keep their arrival time.
+   */
   heal(): void {
     this.narrowPorts.clear()
     this.#cuts.clear()
@@ -152,7 +164,10 @@ export class VirtualNetwork {
     this.lines.heal()
   }
 
-  /** For each link that keeps its order, when the last message on it arrives. Later messages must not overtake it. */
+  /**
+   * The time by which every in-flight message on an order-preserving link has arrived. Later messages can't overtake
+   * them.
+   */
   get clearAtMs(): number {
     return Math.max(this.#options.timeline.nowMs, ...this.#lastArrivalMs.values())
   }
@@ -161,7 +176,7 @@ export class VirtualNetwork {
     return this.#cuts.has(linkOf(from, to)) || this.narrowPorts.blocks(from, to, sent)
   }
 
-  /** Both ends see a RST, and half of the messages under way between them are lost. */
+  /** Resets a connection. Both ends see a RST, and half of the in-flight messages between them are lost. */
   reset(one: NodeId, other: NodeId): void {
     const [a, b] = [this.#current.get(one), this.#current.get(other)]
     if (a === undefined || b === undefined || !a.connections.has(b)) return
@@ -169,7 +184,10 @@ export class VirtualNetwork {
     this.#disconnect(a, b, { tells: [a, b] })
   }
 
-  /** Its process died. Peers that its machine can still reach see a RST. Half of its last messages are lost. */
+  /**
+   * Handles a process crash. Peers that the machine can still reach see a RST, and half of its in-flight messages are
+   * lost.
+   */
   crash(transport: VirtualTransport): void {
     const isPowerLoss = this.#options.random.chance(0.3)
     for (const peer of [...transport.connections.keys()]) {
@@ -182,12 +200,14 @@ export class VirtualNetwork {
     this.#leave(transport)
   }
 
-  /** The transport that listens at that node's address now. */
+  /** Returns the transport currently listening at the node's address. */
   listenerAt(id: NodeId): VirtualTransport | null {
     return this.#current.get(id) ?? null
   }
 
-  /** @internal Who answers `from` at that address now; null for nobody. @throws if one of the two refuses the other */
+  /**
+   * @internal Returns the node that `from` reaches at this address, or null. @throws if either node rejects the other
+   */
   reachedAt(from: VirtualTransport, address: string): NodeId | null {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)
     if (target === undefined || from.local === null || target.local === null) return null
@@ -197,12 +217,12 @@ export class VirtualNetwork {
     throw new Error('one of the two nodes refuses the other (RAFT_IDENTITY)')
   }
 
-  /** @internal A transport listens from now on. */
+  /** @internal Registers a transport as listening. */
   join(transport: VirtualTransport): void {
     this.#current.set(transport.id, transport)
   }
 
-  /** @internal A transport ended by itself: its peers see a FIN. */
+  /** @internal Handles a graceful stop of a transport. Its peers see a FIN. */
   stop(transport: VirtualTransport): void {
     for (const peer of [...transport.connections.keys()]) this.#disconnect(transport, peer, { tells: [peer] })
     this.#leave(transport)
@@ -275,14 +295,14 @@ export class VirtualNetwork {
     if (from.connections.has(target)) this.#disconnect(from, target, { tells: [from] })
   }
 
-  /** A message opens the connection that it travels on: both ends check each other's hello first. */
+  /** Opens a connection on demand for a message. Both ends check each other's hello first. */
   #connect(from: VirtualTransport, target: VirtualTransport): boolean {
     if (from.connections.has(target)) return true
     if (this.troubleAt(target.id) !== null) {
       this.#fault('badAddress')
       return false
     }
-    // A process that is dead or paused answers no hello.
+    // A dead or paused process can't respond to a hello.
     if (from.local === null || target.local === null || from.gate.isDead || from.gate.isPaused) return false
     if (!this.#accepts(target, from) || !this.#accepts(from, target)) return false
     const connection: Connection = { ends: [from, target], isOpen: true }
@@ -346,9 +366,9 @@ export class VirtualTransport implements Transport {
   readonly maxMessageBytes: number = MAX_MESSAGE_BYTES
   readonly id: NodeId
   readonly gate: ProcessGate
-  /** Connections whose ends both said hello, at most one for each node. */
+  /** Established connections, at most one per node. */
   readonly connections: Map<VirtualTransport, Connection> = new Map()
-  /** Peers with a live connection, as the node was told. */
+  /** The peers that were reported to the node as connected. */
   readonly reached: Set<NodeId> = new Set()
   readonly #network: VirtualNetwork
   #local: TransportLocal | null = null
@@ -359,7 +379,7 @@ export class VirtualTransport implements Transport {
     this.gate = gate
   }
 
-  /** What the node passed to `start`; null before that and after `stop`. */
+  /** The object that the node passed to `start`; null before `start` and after `stop`. */
   get local(): TransportLocal | null {
     return this.gate.isDead ? null : this.#local
   }

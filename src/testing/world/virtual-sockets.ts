@@ -1,6 +1,6 @@
-// TCP between simulated machines. A connection carries bytes in order, and what is lost is sent again, so most trouble
-// shows as delay. A dial that nobody answers continues until its owner gives up. A machine without power tells nobody
-// that it is gone.
+// Simulates TCP between machines. A connection delivers bytes in order and retransmits lost data, so most faults appear
+// as delay. An unanswered dial keeps retrying until its owner gives up. A machine that loses power doesn't notify its
+// peers.
 import { EventEmitter } from 'node:events'
 import type { NodeId } from '../../core/types.js'
 import type { TcpServer, TcpSocket } from '../../transports/tcp/platform.js'
@@ -10,16 +10,16 @@ import type { Timeline } from './timeline.js'
 import type { LinkFaults } from './link-faults.js'
 import type { VirtualNetwork } from './virtual-network.js'
 
-/** What was lost is sent again after this time, in ms; so is the first packet of a dial. */
+/** Retransmission timeout for lost data and for the first packet of a dial, in ms. */
 const RESEND_MS = 200
 
-/** Bytes that the kernel takes before a writer has to wait. */
+/** Size of the kernel send buffer, beyond which a writer sees backpressure. */
 const KERNEL_BYTES = 64 * 1024
 
-/** On a slow line a long write arrives in pieces of this size, bytes. */
+/** On a slow link, a long write arrives in chunks of this many bytes. */
 const PIECE_BYTES = 8 * 1024
 
-/** The process that holds one end. */
+/** The process that owns one end of a connection. */
 interface Host {
   readonly id: NodeId
   readonly gate: ProcessGate
@@ -45,7 +45,7 @@ export class SocketWorld {
   readonly #sockets = new Set<VirtualSocket>()
   /** Machines without power. */
   readonly #dark = new Set<NodeId>()
-  /** When the last byte that is under way arrives. */
+  /** Arrival time of the last in-flight byte. */
   #lastDueMs = 0
 
   constructor(options: SocketWorldOptions) {
@@ -67,7 +67,7 @@ export class SocketWorld {
     return { port, close }
   }
 
-  /** Dials a node; `to` is null when there is no such name. */
+  /** Dials a node. `to` is null if the host name doesn't resolve. */
   connect(host: Host, to: NodeId | null): TcpSocket {
     const socket = new VirtualSocket(this, host, to ?? 'unknown')
     this.#sockets.add(socket)
@@ -75,14 +75,17 @@ export class SocketWorld {
     return socket
   }
 
-  /** The process died. Unless its machine did too, the other ends see a RST. Half of what it sent last is lost. */
+  /**
+   * Handles a process crash. Unless the machine lost power, the other ends see a RST. In-flight data is lost half of
+   * the time.
+   */
   crash(gate: ProcessGate, id: NodeId, isPowerLoss: boolean): void {
     if (this.#listening.get(id)?.host.gate === gate) this.#listening.delete(id)
     if (isPowerLoss) this.#dark.add(id)
     for (const socket of [...this.#sockets]) if (socket.host.gate === gate) socket.vanish(!isPowerLoss)
   }
 
-  /** Both ends of every connection between two nodes see a RST. Returns whether there was one. */
+  /** Resets every connection between two nodes, so that both ends see a RST. Returns whether any existed. */
   reset(one: NodeId, other: NodeId): boolean {
     const ends = [...this.#sockets].filter(({ host, peer }) => host.id === one && peer?.host.id === other)
     for (const end of ends) {
@@ -92,12 +95,12 @@ export class SocketWorld {
     return ends.length > 0
   }
 
-  /** @internal A socket is closed. */
+  /** @internal Removes a closed socket. */
   forget(socket: VirtualSocket): void {
     this.#sockets.delete(socket)
   }
 
-  /** @internal Whether somebody answers for a connection that the node has forgotten. */
+  /** @internal Returns whether the node is listening, and so would reset a connection that it doesn't know. */
   isAwake(id: NodeId): boolean {
     return this.#listening.has(id)
   }
@@ -106,7 +109,7 @@ export class SocketWorld {
     return this.options.random.between(...this.options.links().latencyMs)
   }
 
-  /** @internal When bytes sent now arrive. Those before them arrive at `afterMs`. */
+  /** @internal Returns the arrival time of bytes sent now. `afterMs` is the arrival time of the preceding bytes. */
   arrivalMs(from: NodeId, to: NodeId, { afterMs, sizeBytes }: { afterMs: number; sizeBytes: number }): number {
     const { random, network, links, onFault } = this.options
     const { lossRatio, straggleRatio, straggleMs } = links()
@@ -155,14 +158,14 @@ export class SocketWorld {
     accepted.confirm()
   }
 
-  /** Who answers at an address that was given to another node. */
+  /** Returns the node that answers at an address that was reassigned. */
   #neighbourOf(id: NodeId): NodeId {
     const others = [...this.#listening.keys()].filter((each) => each !== id).sort()
     return others.find((each) => each > id) ?? others[0] ?? id
   }
 }
 
-/** Something under way to the other end. */
+/** Data or a control signal in flight to the other end. */
 interface Segment {
   readonly dueMs: number
   readonly sizeBytes: number
@@ -174,12 +177,12 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   readonly host: Host
   readonly remoteAddress: string
   readonly remotePort: number = 7000
-  /** Null until somebody has answered. */
+  /** The other end; null until the dial is accepted. */
   peer: VirtualSocket | null = null
   closed = false
   isDestroyed = false
   readonly #world: SocketWorld
-  /** The machine lost its power: nothing that comes for this end is answered, until the machine is back. */
+  /** Whether the machine lost power. Incoming data gets no response until the machine is back. */
   #hasVanished = false
   #underWay: Segment[] = []
   #corked: Uint8Array[] | null = null
@@ -203,8 +206,8 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     const copy = new Uint8Array(bytes)
     if (random.chance(links().damageRatio ?? 0)) {
       onFault('damagedFrame')
-      // Never in a length, because a frame that seems longer than it is shows its damage only once that many bytes have
-      // arrived.
+      // Never corrupt a length field, because a frame that seems longer than it is would reveal the corruption only
+      // once that many bytes have arrived.
       const at = random.pick([0, copy.length - 1])
       copy[at] = (copy[at] ?? 0) ^ 1
     }
@@ -226,7 +229,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     if (corked.length > 0) this.write(Buffer.concat(corked))
   }
 
-  /** What was written still arrives. */
+  /** Closes the socket. Data that was already written is still delivered. */
   destroy(): void {
     if (this.isDestroyed) return
     this.isDestroyed = true
@@ -238,12 +241,12 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     this.destroy()
   }
 
-  /** The other end has accepted the dial of this one's peer. */
+  /** Notifies the dialling end that its connection was accepted. */
   confirm(): void {
     this.#send(0, (to) => to.emit('connect'))
   }
 
-  /** Ends it with an error. */
+  /** Closes the socket with an error. */
   fail(code: string): void {
     this.#underWay = []
     this.host.gate.enter('message', () => {
@@ -254,7 +257,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     })
   }
 
-  /** Its process is gone. */
+  /** Abandons the socket when its process dies. */
   vanish(isTold: boolean): void {
     const { random, onFault } = this.#world.options
     this.isDestroyed = true
@@ -277,7 +280,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     if (this.#underWay.length === 1) this.#deliverAt(dueMs, segment)
   }
 
-  /** `first`: what is delivered then, unless it was lost with its sender. */
+  /** Schedules the delivery of `first`, which is skipped if the segment was lost with its sender. */
   #deliverAt(atMs: number, first: Segment): void {
     this.#world.options.timeline.schedule(atMs, () => {
       const { peer } = this
@@ -295,7 +298,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   }
 
   #arrive(peer: VirtualSocket, { arrive }: Segment): void {
-    // A machine that is back knows nothing of the connection, and says so.
+    // A rebooted machine doesn't know the connection, and responds with a RST.
     if (peer.#hasVanished) return this.#world.isAwake(peer.host.id) ? this.fail('ECONNRESET') : undefined
     peer.host.gate.enter('message', () => {
       if (!peer.isDestroyed) arrive(peer)
