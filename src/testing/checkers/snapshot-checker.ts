@@ -88,7 +88,10 @@ export class SnapshotChecker {
     this.#fail('log-is-bounded', `${problem}, and at most ${trailingBytes} may stay (H86)`)
   }
 
-  /** Called after each step of a core: snapshot ≤ applied ≤ commit ≤ last, and a snapshot that the core relies on is durable. */
+  /**
+   * Called after each step of a core. Checks that snapshot ≤ applied ≤ commit ≤ last, and that any snapshot that the
+   * core relies on is durable.
+   */
   observe(id: NodeId, state: CoreView, snapshotIndex: LogIndex): void {
     const { log, lastApplied, commitIndex } = state
     const places = [log.baseIndex, state.snapshotIndex, lastApplied, commitIndex, log.lastIndex]

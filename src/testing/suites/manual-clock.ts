@@ -29,7 +29,7 @@ export class ManualClock implements Clock {
   readonly #wallTimeAtStart: number
   #now = 0
 
-  /** @param options.wallTime - ms since 1970. @defaultValue 1,700,000_000_000 */
+  /** @param options.wallTime - initial wall time, in ms since the Unix epoch. @defaultValue 1,700,000,000,000 */
   constructor(options: { readonly wallTime?: number | undefined } = {}) {
     if (options.wallTime !== undefined) checkMs('wallTime', options.wallTime)
     this.#wallTimeAtStart = options.wallTime ?? 1_700_000_000_000
