@@ -9,7 +9,8 @@ export type TtlKvInput = (
   | {
       readonly op: 'set'
       readonly key: string
-      readonly value: string /** Time to live, in ms; null for no expiry. */
+      readonly value: string
+      /** Time to live, in ms; null for no expiry. */
       readonly ttlMs: number | null
     }
 ) & {
