@@ -26,7 +26,10 @@ export interface LinearizabilityModel<State, Input, Output> {
    * one object
    */
   key?(input: Input): string
-  /** Whether two states are equal. @defaultValue structural equality, for plain data; it ignores private fields of classes */
+  /**
+   * Returns whether two states are equal.
+   * @defaultValue structural equality, for plain data; it ignores private fields of classes
+   */
   equal?(a: State, b: State): boolean
   /** Formats an operation for a failure message. @defaultValue the input and the output as they are */
   describe?(input: Input, output: Output | undefined): string

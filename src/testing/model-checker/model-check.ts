@@ -46,7 +46,10 @@ export interface ModelCheckOptions {
    * @defaultValue none
    */
   features?: readonly ModelCheckFeature[] | undefined
-  /** A guard to remove, by its name in `npm run modelcheck -- --help`, or a seeded bug that replaces a rule of the core. */
+  /**
+   * The name of a guard to remove (see `npm run modelcheck -- --help`), or of a seeded bug that replaces a rule of the
+   * core.
+   */
   bug?: string | undefined
   /** Maximum number of states to visit. @defaultValue 5,000,000 */
   maxStates?: number | undefined

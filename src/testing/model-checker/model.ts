@@ -1,5 +1,5 @@
-// The bounds of one search. Everything else is unbounded: messages are reordered, duplicated and lost without limit, timers fire at
-// any moment, writes take any time.
+// The bounds of one search. Everything else is unbounded: messages are reordered, duplicated and lost without limit,
+// timers fire at any moment, and writes take any amount of time.
 import type { HardState, LogIndex, NodeId, Term } from '../../core/types.js'
 
 /** An initial disk, as an earlier run may have left it. It must not contain committed entries. */

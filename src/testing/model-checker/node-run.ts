@@ -228,10 +228,7 @@ export class NodeRun {
     return { from: this.#before.node, to: nodeNumber(to), message: forgetTimes(message) }
   }
 
-  /**
-   * Takes a snapshot, which is durable immediately. No peer counts as recently active, so the compaction waits for
-   * none.
-   */
+  /** Takes a snapshot, which is durable immediately. No peer counts as active, so the compaction waits for none. */
   #takeSnapshot(): void {
     const snapshot = snapshotOf(this.#state, this.#disk)
     this.#disk = { ...this.#disk, snapshot }

@@ -33,7 +33,10 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
   faults?: readonly Fault['type'][] | undefined
   /** Nodes that faults, proposals and reads may target besides `leader`. @defaultValue n1, n2, n3 */
   nodes?: readonly NodeId[] | undefined
-  /** Returns a copy that shares nothing with the model. @defaultValue structuredClone, which keeps Maps and Sets, but no private fields */
+  /**
+   * Returns a copy that shares nothing with the model.
+   * @defaultValue structuredClone, which keeps Maps and Sets, but no private fields
+   */
   clone?: ((model: Model) => Model) | undefined
 }
 

@@ -21,7 +21,7 @@ type Value = string | undefined
  * | `set` | none | ignored |
  * | `del` | true or a number above 0: the key existed; false or 0: it did not | ignored |
  * | `cas` | true or 1: the value was `from` (null: no such key) and is now `to`; false or 0: it differed | ignored |
- * | `add` | the sum, as a number or string (a missing key is 0); null or false: not an integer, unchanged | impossible |
+ * | `add` | the sum, as a number or string (missing key: 0); null or false: not an integer, unchanged | impossible |
  *
  * An operation with an unknown outcome or an ignored output had its normal effect on the value that it found. A `cas`
  * may have found another value, and an `add` a non-integer; in those cases nothing changed.
