@@ -244,7 +244,10 @@ export class NodeRun {
     if (this.#state.installing !== null) this.#disk = { ...this.#disk, installing: receivedSnapshot(message) }
   }
 
-  /** Commits the snapshot, then resets the log to it. Nothing visible happens between that and the end of the install. */
+  /**
+   * Commits the snapshot on the first call. The second resets the log to it and ends the install, since nothing
+   * observable happens between those two.
+   */
   #install(): void {
     const { installing, snapshot } = this.#disk
     if (installing === null) return
