@@ -5,7 +5,10 @@
 type Globals = typeof globalThis
 type Name = 'setTimeout' | 'clearTimeout' | 'setImmediate' | 'queueMicrotask'
 
-/** All three use @sinonjs/fake-timers, which gives each fake its clock. That keeps the originals, as `_setTimeout` and so on. */
+/**
+ * A faked global. Jest, Vitest and Sinon all use @sinonjs/fake-timers, which attaches a `clock` that keeps the
+ * originals as `_setTimeout` and so on.
+ */
 interface Fake {
   readonly clock?: { readonly [N in Name as `_${N}`]?: Globals[N] }
 }
@@ -16,14 +19,15 @@ const realSetImmediate = original('setImmediate')
 const realQueueMicrotask = original('queueMicrotask')
 
 /**
- * Offset that joins the readings of fake and real clocks into one monotonic time, ms. It stays 0 without fake timers. It is a whole number,
- * so that sums of fake times are exact: a rounding error would make a wait outlast a test that advances by just that long.
+ * Offset in ms that joins the readings of fake and real clocks into one monotonic time; 0 without fake timers. It is an
+ * integer so that sums of fake times are exact. A rounding error would keep a timer pending after a test advances by
+ * exactly its delay.
  */
 let offsetMs = 0
 let lastSource = performance
 let lastReadMs = performance.now()
 
-/** `performance.now`, which continues from its last value when a test replaces it. */
+/** Returns `performance.now()`, adjusted to stay monotonic when a test replaces the clock. */
 export function monotonicNow(): number {
   const source = performance
   const readMs = source.now()
@@ -34,9 +38,9 @@ export function monotonicNow(): number {
 }
 
 /**
- * `setTimeout`. Returns a function that cancels it.
- * @param isByClock - the caller waits again unless `monotonicNow` has moved. A fake timer combined with a real clock is of no use to it,
- *   and a test that advances its timers by a month would fire it millions of times
+ * Like `setTimeout`, but returns a function that cancels the timer.
+ * @param isByClock - true if the caller sets a new timer unless `monotonicNow` has advanced. A fake timer with a real
+ * clock is then useless, and a test that advances its timers by a month would fire it millions of times
  */
 export function after(delayMs: number, fire: () => void, isByClock = false): () => void {
   if (!isFake(setTimeout) || (isByClock && !isFake(performance))) {
@@ -55,7 +59,7 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   }
   const fake = setTimeout(end, delayMs)
   const real = realSetTimeout(() => {
-    // The time has passed, even if a frozen clock says otherwise.
+    // The delay has really elapsed, so advance the offset if the fake clock is frozen.
     const lackingMs = dueMs - monotonicNow()
     if (lackingMs > 0 && isFake(performance)) offsetMs += Math.ceil(lackingMs)
     end()
@@ -63,19 +67,19 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   return cancel
 }
 
-/** `setTimeout` for housekeeping: it doesn't keep the process alive, and a test that replaces the global timers never sees it. */
+/** Like `setTimeout`, for housekeeping. The timer doesn't keep the process alive and is invisible to fake timers. */
 export function inBackground(delayMs: number, fire: () => void): () => void {
   const timer = realSetTimeout(fire, delayMs)
-  // A browser's timers are numbers, and so are jsdom's.
+  // Timers are plain numbers in browsers and in jsdom.
   if (typeof timer === 'object') timer.unref()
   return () => realClearTimeout(timer)
 }
 
-/** `setImmediate`; null in a browser, which has none. */
+/** A `setImmediate` that also works under fake timers; null in a browser, which has none. */
 export const immediately: ((run: () => void) => void) | null =
   typeof realSetImmediate === 'function' ? (run) => onBoth(realSetImmediate, globalThis.setImmediate, run) : null
 
-/** `queueMicrotask`, which Jest fakes too. */
+/** Calls the real `queueMicrotask`, which Jest also fakes. */
 export function microtask(run: () => void): void {
   realQueueMicrotask(run)
 }
@@ -92,7 +96,7 @@ function onBoth(real: (run: () => void) => unknown, present: typeof real, run: (
   real(runOnce)
 }
 
-/** The library may be loaded while the timers are fake. */
+/** Returns the real implementation of a global, even if the library is loaded while timers are faked. */
 function original<N extends Name>(name: N): Globals[N] {
   const present = globalThis[name]
   return ((present as Fake | undefined)?.clock?.[`_${name}`] as Globals[N] | undefined) ?? present

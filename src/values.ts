@@ -2,7 +2,7 @@
 // file system errors, and an object that was cloned outside has a different `Object.prototype`. So checks for built-in types live here, and
 // lint forbids `instanceof` on them elsewhere.
 
-/** The type name from the internal slot of a typed array of any realm; undefined for everything else. */
+/** Getter for the type name of a typed array from any realm. Returns undefined for any other value. */
 const typedArrayName = Object.getOwnPropertyDescriptor(Object.getPrototypeOf(Uint8Array.prototype), Symbol.toStringTag)
   ?.get as () => string | undefined
 
@@ -10,7 +10,10 @@ export function isBytes(value: unknown): value is Uint8Array {
   return value instanceof Uint8Array || (ArrayBuffer.isView(value) && typedArrayName.call(value) === 'Uint8Array')
 }
 
-/** Whether another realm made these bytes: libraries that check `instanceof Uint8Array` don't recognise them. */
+/**
+ * Returns whether the bytes come from another realm, so that libraries that check `instanceof Uint8Array` don't
+ * recognise them.
+ */
 export function isForeign(bytes: Uint8Array): boolean {
   return !(bytes instanceof Uint8Array)
 }
@@ -23,12 +26,12 @@ export function isError(value: unknown): value is Error {
   return value instanceof Error || isTagged(value, 'Error') || isTagged(value, 'DOMException')
 }
 
-/** Whether it is the error thrown by a read past the end of a buffer, in our code or in Node's. */
+/** Returns whether `value` is a RangeError, as thrown by a read past the end of a buffer in our code or Node's. */
 export function isRangeError(value: unknown): value is RangeError {
   return isError(value) && value.name === 'RangeError'
 }
 
-/** Whether it is a system error, or any other error, with one of these codes. */
+/** Returns whether `error` is an Error, such as a system error, with one of these codes. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return isError(error) && codes.includes((error as { code?: unknown }).code as string)
 }
@@ -45,12 +48,15 @@ export function isDate(value: unknown): value is Date {
   return value instanceof Date || isTagged(value, 'Date')
 }
 
-/** Not just any thenable: some begin their work when `then` is called. */
+/**
+ * Returns whether `value` is a real Promise. Other thenables don't count, because some start their work when `then` is
+ * called.
+ */
 export function isPromise(value: unknown): value is Promise<unknown> {
   return value instanceof Promise || isTagged(value, 'Promise')
 }
 
-/** An object literal, or one without a prototype: not an array or a class instance. */
+/** Returns whether `value` is an object literal or has no prototype, as opposed to an array or a class instance. */
 export function isPlainObject(value: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === Object.prototype || prototype === null) return true
@@ -58,7 +64,7 @@ export function isPlainObject(value: object): boolean {
 }
 
 function isTagged(value: unknown, tag: string): boolean {
-  // Most values are not plain objects, so the fast comparison comes first.
+  // Check the cheap cases first: most values are primitives or plain objects.
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) === Object.prototype) return false
   return Object.prototype.toString.call(value) === `[object ${tag}]`
 }
@@ -77,7 +83,10 @@ export function oneLine(text: string): string {
   })
 }
 
-/** What sort of value it is, for messages that must not show the value itself: `a string`, `an object`, `undefined`. */
+/**
+ * Describes the type of a value, for messages that must not show the value itself: `a string`, `an object`,
+ * `undefined`.
+ */
 export function kindOf(value: unknown): string {
   if (value === undefined || value === null) return String(value)
   if (Array.isArray(value)) return 'an array'
@@ -85,8 +94,8 @@ export function kindOf(value: unknown): string {
   return withArticle(typeof value)
 }
 
-/** `a Map`, `an object`. */
+/** Prefixes a noun with its indefinite article: `a Map`, `an object`. */
 export function withArticle(noun: string): string {
-  // These begin with a vowel, and with the sound of "you".
+  // Words such as "uint", "unique", "URL" and "user" start with a "you" sound and take "a".
   return /^(?:[aeio]|u(?!int|ni|rl|ser))/i.test(noun) ? `an ${noun}` : `a ${noun}`
 }

@@ -1,6 +1,6 @@
-// An append-only LogStore: each write is one batch in a segment file, durable by one write into blocks that exist
-// already (H79, H80). Keeps the state of the log in memory, never its entries. After a failed write it refuses
-// everything (H78). Writes one batch at a time: a compaction waits for the write under way and is a small write itself.
+// An append-only LogStore. Each write is one batch in a segment file, made durable by a single write into preallocated
+// blocks (H79, H80). Keeps the log's state in memory, but never its entries. Rejects all calls after a failed write
+// (H78). Batches are written one at a time: a compaction waits for the write in progress and is itself a small write.
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog, StorePlace } from '../../interfaces/log-store.js'
@@ -16,20 +16,22 @@ import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, state
 import { encodeNote } from './batch-metadata.js'
 import { recover } from './recovery.js'
 
-/**
- * Size of a segment file unless `segmentBytes` says otherwise. The file is filled once in advance, then reused.
- */
+/** Default for `segmentBytes`. A segment file is preallocated once and then recycled. */
 const SEGMENT_BYTES: number = 16 * 1024 * 1024
 const LEAST_SEGMENT_BYTES = 4096
 const MOST_SEGMENT_BYTES = 1024 * 1024 * 1024
 
 /** Options of `WalLogStore`. */
 export interface WalLogStoreOptions {
-  /** Created with mode 0700 when the store is opened if it doesn't exist. It belongs to this log alone. */
+  /**
+   * Directory for the exclusive use of this log. Created with mode 0700 when the store is opened, if it doesn't exist.
+   */
   readonly directory: string
-  /** Size of one file of the log, 4 KiB to 1 GiB. There are usually two or more. @defaultValue 16 MiB */
+  /** Size of each segment file, 4 KiB to 1 GiB. A log usually has two or more. @defaultValue 16 MiB */
   readonly segmentBytes?: number | undefined
-  /** A file system to use instead of the machine's, as a simulator does. @defaultValue the files in `directory` */
+  /**
+   * A file system to use instead of the real one, for example in a simulator. @defaultValue the files in `directory`
+   */
   readonly files?: LogFiles | undefined
 }
 
@@ -42,10 +44,10 @@ export class WalLogStore implements LogStore {
   #state: LogState = NEW_STATE
   #committed: LogPosition | undefined
   #failure: RaftError | null = null
-  /** Whether the end of the log will be noted by itself. */
+  /** Whether a high-water mark update is already scheduled. */
   #willNoteEnd = false
 
-  /** Touches nothing. Throws RAFT_INVALID_OPTION. */
+  /** Does no I/O. Throws RAFT_INVALID_OPTION. */
   constructor({ directory, segmentBytes = SEGMENT_BYTES, files }: WalLogStoreOptions) {
     const location = directoryOption(directory)
     const isSize = Number.isInteger(segmentBytes)
@@ -57,7 +59,7 @@ export class WalLogStore implements LogStore {
     this.#segmentBytes = segmentBytes
   }
 
-  /** Size of all files, including those that wait for reuse, bytes. */
+  /** Total size of all files in bytes, including spare files kept for recycling. */
   get sizeBytes(): number | undefined {
     return this.#journal?.sizeBytes
   }
@@ -67,9 +69,9 @@ export class WalLogStore implements LogStore {
   }
 
   /**
-   * Locks the directory and reads the newest segment. Rejects with RAFT_LOCKED while another store has it,
-   * RAFT_CORRUPTION for damage other than a torn write, RAFT_VERSION for a log of a newer release, RAFT_STORAGE when it
-   * can't be read.
+   * Locks the directory and reads the newest segment. Rejects with RAFT_LOCKED if another store holds the lock,
+   * RAFT_CORRUPTION for damage other than a torn write, RAFT_VERSION for a log from a newer release, and RAFT_STORAGE
+   * if the log can't be read.
    */
   async open(): Promise<RestoredLog> {
     return await this.#serial.run(async () => {
@@ -81,7 +83,7 @@ export class WalLogStore implements LogStore {
         this.#state = state
         this.#committed = committed
         this.#failure = null
-        // From here on, a log without any batch has lost something (H88).
+        // Write a first, empty batch, so that from now on a log without batches indicates data loss (H88).
         if (isNew) await this.#commit({})
         await journal.noteEnd(committed)
         return { ...restoredLog(this.#state), ...(committed === undefined ? {} : { committed: { ...committed } }) }
@@ -95,15 +97,19 @@ export class WalLogStore implements LogStore {
   }
 
   /**
-   * Durable when it resolves. Rejects with RAFT_INVARIANT, and stores nothing, when the batch doesn't fit the log; RAFT_TOO_LARGE above 1 GiB;
-   * RAFT_STORAGE when the disk refuses, after which the store refuses every call.
+   * Writes a batch and resolves once it is durable. Rejects with RAFT_INVARIANT, storing nothing, if the batch doesn't
+   * fit the log, and with RAFT_TOO_LARGE above 1 GiB. Rejects with RAFT_STORAGE if the disk fails, after which the
+   * store rejects every call.
    */
   async write(batch: LogWrite): Promise<void> {
     this.#usable('write')
     await this.#serial.run(() => this.#commit(batch))
   }
 
-  /** Rejects with RAFT_CORRUPTION for a damaged entry, naming file and offset; RAFT_STORAGE when the disk can't read. */
+  /**
+   * Reads entries. Rejects with RAFT_CORRUPTION, naming file and offset, for a corrupt entry, and with RAFT_STORAGE if
+   * the disk can't be read.
+   */
   async read(first: LogIndex, last: LogIndex, maxBytes: number): Promise<readonly LogEntry[]> {
     const journal = this.#usable('read')
     const { shape, pieces } = this.#state
@@ -115,7 +121,10 @@ export class WalLogStore implements LogStore {
     }
   }
 
-  /** The new beginning is durable when it resolves. Files that hold nothing else are reused. */
+  /**
+   * Compacts the log and resolves once the new first index is durable. Segments with only compacted entries are
+   * recycled.
+   */
   async compact(index: LogIndex): Promise<void> {
     this.#usable('compact')
     await this.#serial.run(async () => {
@@ -125,14 +134,18 @@ export class WalLogStore implements LogStore {
     })
   }
 
-  /** Goes to the disk with the next note of how far the log got: within a second, or at `close`. */
+  /**
+   * Records the commit position. It is persisted with the next high-water mark update: within a second, or at `close`.
+   */
   async noteCommitted({ index, term }: LogPosition): Promise<void> {
     this.#usable('noteCommitted')
     this.#committed = { index, term }
     this.#noteEndSoon()
   }
 
-  /** Closes the store after the calls that are under way. It may be opened again afterwards, as after a restart. */
+  /**
+   * Closes the store after the calls in progress have settled. It can be opened again afterwards, as after a restart.
+   */
   async close(): Promise<void> {
     await this.#serial.run(async () => {
       const journal = this.#journal
@@ -150,13 +163,13 @@ export class WalLogStore implements LogStore {
   }
 
   /**
-   * Stores a change as one batch. Nearly always that is one durable write where the last one ended. A batch that doesn't
-   * fit there begins the next segment, and then also carries the state before it, so that a start reads only that segment.
+   * Stores a change as one batch, usually with a single durable write after the last batch. A batch that doesn't fit
+   * starts the next segment and carries a checkpoint of the previous state, so that startup reads only that segment.
    *
-   * - The change doesn't fit the log or can't be encoded: it is refused before anything is touched, and the store
+   * - If the change doesn't fit the log or can't be encoded, it is rejected before anything is modified, and the store
    *   remains usable.
-   * - The disk fails, or another process has the directory: the store refuses every call from then on (H78).
-   * - The machine crashes: the next start finds the whole batch, or cuts off what there is of it (H81).
+   * - If the disk fails or another process owns the directory, the store rejects every call from then on (H78).
+   * - If the machine crashes, recovery either finds the whole batch or discards the torn part (H81).
    */
   async #commit(change: Change): Promise<void> {
     const journal = this.#usable('write')
@@ -176,7 +189,7 @@ export class WalLogStore implements LogStore {
       return await journal.append(batch)
     })
 
-    // All at once, so that a read sees the log before the write or after it.
+    // Update all state synchronously, so that a read sees the log either before or after the write.
     const [first] = entries
     if (first !== undefined) {
       place.segment.note({ first: first.index, last: first.index + entries.length - 1, offset: place.offset })
@@ -186,13 +199,16 @@ export class WalLogStore implements LogStore {
     this.#noteEndSoon()
   }
 
-  /** So that even after a crash, a start knows how far the log got, except for the last moment. */
+  /**
+   * Schedules a high-water mark update, so that after a crash recovery knows how far the log had got, except for the
+   * last moments.
+   */
   #noteEndSoon(): void {
     if (this.#willNoteEnd || this.#files.inAWhile === undefined) return
     this.#willNoteEnd = true
     this.#files.inAWhile(() => {
       this.#willNoteEnd = false
-      // The next call says that it failed.
+      // The next call reports any failure.
       if (this.#failure === null) this.#serial.run(() => this.#noteEnd()).catch(() => undefined)
     })
   }
@@ -201,7 +217,10 @@ export class WalLogStore implements LogStore {
     await this.#fatal('A write', async () => await this.#journal?.noteEnd(this.#committed))
   }
 
-  /** After a failure nobody knows what is on the disk: the store refuses everything from then on (H78). */
+  /**
+   * Runs `work` and treats a failure as fatal. The state on disk is then unknown, so the store rejects all further
+   * calls (H78).
+   */
   async #fatal<T>(what: string, work: () => Promise<T>): Promise<T> {
     try {
       return await work()

@@ -1,5 +1,5 @@
-// Everything that a node keeps, in one directory: the log in append-only files, snapshots next to it. Owns the names in
-// the directory, not their content.
+// All of a node's storage in one directory: the log in append-only files, and snapshots next to it. This file only
+// defines the directory layout.
 import { join } from 'node:path'
 import type { RaftStorage } from '../../interfaces/snapshot-store.js'
 import { checkKeys } from '../../option-checks.js'
@@ -14,7 +14,7 @@ export type WalStorageOptions = Pick<WalLogStoreOptions, 'directory' | 'segmentB
 
 const SNAPSHOTS = 'snapshots'
 
-/** The files of a log in the directory of a storage, which may hold a LevelDB log already. */
+/** The log's files within a storage directory. Locking fails if the directory already holds a LevelDB log. */
 class StorageFiles extends DirectoryFiles {
   readonly #storage: string
 
@@ -30,9 +30,9 @@ class StorageFiles extends DirectoryFiles {
 }
 
 /**
- * Append-only log and file snapshots in one directory: `new RaftNode({ ...walStorage({ directory: 'data' }), ... })`.
- * Touches nothing until the node starts. The start then fails with RAFT_LOCKED if the directory is in use, and with
- * RAFT_IDENTITY if it holds a log of `levelStorage`.
+ * Creates an append-only log store and a file snapshot store in one directory:
+ * `new RaftNode({ ...walStorage({ directory: 'data' }), ... })`. Does no I/O until the node starts. The start fails
+ * with RAFT_LOCKED if the directory is in use, and with RAFT_IDENTITY if it holds a log of `levelStorage`.
  */
 export function walStorage(options: WalStorageOptions): RaftStorage {
   checkKeys(options, ['directory', 'segmentBytes'], 'option of walStorage')

@@ -1,21 +1,21 @@
-// Which links of a memory network work, and how well: loss and latency from one seed, groups, one-way cuts. Decides,
-// but carries nothing.
+// The fault model of a memory network: seeded loss and latency, partitions, and one-way cuts. It decides what happens
+// to a message but doesn't deliver it.
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import { checkKeys } from '../../option-checks.js'
 
 /** Options of `MemoryNetwork`. */
 export interface MemoryNetworkOptions {
-  /** Seeds the random latencies and losses. @defaultValue 1 */
+  /** Seed for the random latencies and losses. @defaultValue 1 */
   seed?: number | undefined
-  /** How long a message takes, ms, or a range for it. Within a lane no message overtakes another. @defaultValue 0 */
+  /** Message latency in ms, or a range for it. Messages within a lane are never reordered. @defaultValue 0 */
   latencyMs?: number | readonly [min: number, max: number] | undefined
   /** Fraction of messages that are lost, 0 to 1. @defaultValue 0 */
   lossRatio?: number | undefined
 }
 
 const DEFAULTS = { seed: 1, latencyMs: 0, lossRatio: 0 } as const
-/** The longest that a platform's timer can wait. */
+/** Maximum delay that platform timers support. */
 const MAX_LATENCY_MS = 2 ** 31 - 1
 
 export class Links {
@@ -63,12 +63,12 @@ export class Links {
     return group !== undefined && group === this.#groupOf.get(to)
   }
 
-  /** Drawn for each message. */
+  /** Decides randomly whether a message is lost. */
   loses(): boolean {
     return this.#lossRatio > 0 && this.#random() < this.#lossRatio
   }
 
-  /** Drawn for each message. */
+  /** Picks a random latency for a message, in ms. */
   latencyMs(): number {
     const [min, max] = this.#latencyMs
     return max === min ? min : min + (max - min) * this.#random()
@@ -76,8 +76,7 @@ export class Links {
 }
 
 /**
- * Numbers from [0, 1), the same sequence for the same seed: a Weyl sequence, scrambled by two rounds of multiply and
- * xor.
+ * Returns a deterministic generator of numbers in [0, 1): a Weyl sequence, scrambled by two rounds of multiply and xor.
  */
 function seeded(seed: number): () => number {
   let state = seed >>> 0

@@ -1,22 +1,22 @@
-// Messages under way in a memory network. Everything that is due is delivered in one macrotask, so that a message costs
-// no timer. Control goes first, because it never waits behind bulk (H94). Within a lane from one node to another
-// nothing overtakes. Nothing is ever delivered within the call that sends it (H99).
+// The queue of in-flight messages in a memory network. All due messages are delivered in one macrotask, so they need no
+// individual timers. Control messages go first, because bulk must never delay them (H94). Order is preserved within a
+// lane between two nodes. Delivery is never synchronous with the send (H99).
 import { after, immediately, monotonicNow } from '../../timers.js'
 
-/** Something that arrives. */
+/** A pending delivery. */
 interface Parcel {
-  /** On the clock of `monotonicNow`; 0 means as soon as possible. */
+  /** Delivery time by `monotonicNow`; 0 means as soon as possible. */
   readonly dueAtMs: number
   readonly deliver: () => void
 }
 
-/** A macrotask as soon as possible: a timer of 0 ms takes 1 to 4 ms where setImmediate takes none. */
+/** Schedules a macrotask as soon as possible. Prefers setImmediate, because a 0 ms timer takes 1 to 4 ms. */
 const soon: (run: () => void) => void = immediately ?? ((run) => void after(0, run))
 
 export class Mailbox {
   #immediate: { control: Parcel[]; bulk: Parcel[] } = { control: [], bulk: [] }
   #isScheduled = false
-  /** By due time; what is due at the same time keeps its order. */
+  /** Delayed deliveries, sorted by due time and then by insertion order. */
   readonly #delayed: Parcel[] = []
   #cancelTimer: (() => void) | null = null
   #timerAtMs = 0
@@ -38,7 +38,7 @@ export class Mailbox {
   }
 
   #delay(parcel: Parcel): void {
-    // Most parcels are due last: look for the place from the end.
+    // Search from the end, because most new deliveries are due last.
     let place = this.#delayed.length
     while (place > 0 && (this.#delayed[place - 1]?.dueAtMs ?? 0) > parcel.dueAtMs) place -= 1
     this.#delayed.splice(place, 0, parcel)

@@ -1,13 +1,15 @@
-// A network of nodes in one process, with faults for tests: seeded latency and loss, partitions, one-way cuts. Messages
-// cross as bytes, so that a receiver can't alias what a sender holds (H96), and what runs here also runs over a wire.
-// Runs in a browser.
+// An in-process network with fault injection for tests: seeded latency and loss, partitions, and one-way cuts. Messages
+// are serialized, so that a receiver can't alias the sender's data (H96), and whatever works here also works over a
+// real network. Browser-compatible.
 import type { NodeId } from '../../core/types.js'
 import type { Transport } from '../../interfaces/transport.js'
 import { Links, type MemoryNetworkOptions } from './links.js'
 import { Mailbox } from './mailbox.js'
 import { type Exchange, MemoryTransport } from './memory-transport.js'
 
-/** Transports of nodes in one process: `network.transport(id)`. `Member.address` is ignored. */
+/**
+ * Connects nodes in one process. Get each node's transport with `network.transport(id)`. `Member.address` is ignored.
+ */
 export class MemoryNetwork {
   readonly #links: Links
   readonly #exchange: Exchange
@@ -18,24 +20,25 @@ export class MemoryNetwork {
     this.#exchange = { links: this.#links, mailbox: new Mailbox(), started: new Map() }
   }
 
-  /** The transport for one run of the node `id`. After a stop, the next run needs a new one. */
+  /** Creates a transport for one run of the node `id`. A restarted node needs a new one. */
   transport(id: NodeId): Transport {
     return new MemoryTransport(id, this.#exchange)
   }
 
   /**
-   * Only nodes of the same group reach each other. A node in no group reaches nobody. Replaces an earlier partition.
+   * Partitions the network, so that only nodes in the same group reach each other. A node in no group is isolated.
+   * Replaces any earlier partition.
    */
   partition(...groups: readonly (readonly NodeId[])[]): void {
     this.#links.partition(groups)
   }
 
-  /** Cuts one direction: what `from` sends to `to` is lost, including what is under way. */
+  /** Cuts one direction of a link: messages from `from` to `to` are lost, including those in flight. */
   cut(from: NodeId, to: NodeId): void {
     this.#links.cut(from, to)
   }
 
-  /** Ends every partition and cut. */
+  /** Removes all partitions and cuts. */
   heal(): void {
     this.#links.heal()
   }

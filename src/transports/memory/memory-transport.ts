@@ -1,6 +1,6 @@
-// One node's end of a memory network. Two running nodes that meet exchange hellos first, as on a wire, and a refusal
-// keeps them apart. When a node stops, the nodes that it has met see a connection that the other side ended, so that
-// they needn't wait for an election timeout. Those that it can't reach learn of the stop when its next run meets them.
+// One node's endpoint in a memory network. Two nodes exchange hellos on first contact, as over TCP, and stay
+// disconnected if either refuses. When a node stops, its connected peers see a connection reset, so they needn't wait
+// for an election timeout. Peers that it can't reach see the reset when it reconnects after a restart.
 import { decodeMessage, encodeMessage, messageLane } from '../../codec/message-codec.js'
 import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
@@ -10,27 +10,27 @@ import { monotonicNow } from '../../timers.js'
 import type { Links } from './links.js'
 import type { Mailbox } from './mailbox.js'
 
-/** What the transports of one network share. */
+/** State shared by all transports of one network. */
 export interface Exchange {
   readonly links: Links
   readonly mailbox: Mailbox
   readonly started: Map<NodeId, MemoryTransport>
 }
 
-/** Largest message, bytes: like a TCP frame. */
+/** Maximum message size in bytes, the same as for a TCP frame. */
 const MAX_MESSAGE_BYTES = 8 * 1024 * 1024
-/** Bytes under way from one node to another. Beyond them the newest are lost, as in a full queue. */
+/** Maximum bytes in flight from one node to another. Further messages are dropped, as by a full queue. */
 const MAX_QUEUED_BYTES = 16 * 1024 * 1024
 /** Time after a refused hello before the next attempt, ms. */
 const REFUSED_RETRY_MS = 100
 
-/** What one run knows about the run of another node. */
+/** The connection state between this transport and one incarnation of a peer. */
 interface Link {
   readonly peer: MemoryTransport
   queuedBytes: number
   state: 'new' | 'met' | 'refused'
   retryAtMs: number
-  /** When the last message of each lane arrives: nothing may overtake it. */
+  /** Delivery time of the last message in each lane, used to preserve order. */
   readonly lastDueMs: { control: number; bulk: number }
 }
 
@@ -85,7 +85,7 @@ export class MemoryTransport implements Transport {
     mailbox.post(lane, { dueAtMs, deliver })
   }
 
-  /** Nodes are found by their ids here, so `address` is one. */
+  /** Identifies the node at `address`, which in a memory network is a node id. */
   async whoIsAt(address: string): Promise<NodeId> {
     const peer = this.#exchange.started.get(address)
     const { links } = this.#exchange
@@ -102,7 +102,7 @@ export class MemoryTransport implements Transport {
     if (started.get(this.#id) === this) started.delete(this.#id)
     for (const { peer, state } of this.#links.values()) {
       if (state !== 'met' || !links.reaches(this.#id, peer.#id)) continue
-      // After what was sent before, like the end of a stream.
+      // Queue the reset after the messages already sent, like the end of a stream.
       mailbox.post('bulk', { dueAtMs: 0, deliver: () => peer.#lose(this) })
     }
     this.#links.clear()
@@ -115,14 +115,14 @@ export class MemoryTransport implements Transport {
   #linkTo(peer: MemoryTransport): Link {
     const known = this.#links.get(peer.#id)
     if (known?.peer === peer) return known
-    // The end of the earlier run wasn't seen, because it couldn't reach us then.
+    // The previous incarnation's stop was missed because it was unreachable, so report the reset now.
     if (known?.state === 'met') this.#tellLater(peer.#id, 'reset')
     const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, lastDueMs: { control: 0, bulk: 0 } }
     this.#links.set(peer.#id, link)
     return link
   }
 
-  /** Tells the node in a later turn, never within its own call. */
+  /** Reports a peer status asynchronously, never from within the node's own call. */
   #tellLater(id: NodeId, status: 'reset'): void {
     const deliver = (): void => {
       if (this.#isRunning) this.#local?.peerStatus(id, status)
@@ -135,11 +135,11 @@ export class MemoryTransport implements Transport {
     if (this.#meet(sender)) this.#local?.receive(sender.#id, decodeMessage(bytes))
   }
 
-  /** True when both have accepted each other's hello, now or before. */
+  /** Performs the handshake if needed, and returns whether both nodes have accepted each other's hello. */
   #meet(sender: MemoryTransport): boolean {
     const link = this.#links.get(sender.#id)
     if (link?.peer === sender && link.state === 'met') return true
-    // What a run sent before it stopped still arrives, but nobody meets a run that is gone.
+    // Messages sent before a stop are still delivered, but a stopped node can't complete a new handshake.
     if (!sender.#isRunning) return false
     const [own, theirs] = [this.#linkTo(sender), sender.#linkTo(this)]
     const now = monotonicNow()
@@ -162,7 +162,7 @@ export class MemoryTransport implements Transport {
     try {
       return this.#local.accept(hello.slice()) === peer.#id
     } catch {
-      // The node reports what was wrong. Here it only means that the two don't talk.
+      // The node reports the reason itself. For the transport, the handshake has simply failed.
       return false
     }
   }
@@ -175,7 +175,7 @@ export class MemoryTransport implements Transport {
   }
 }
 
-/** `send` never throws: a message that can't be encoded is lost. */
+/** Encodes a message, or returns null so that it is dropped, because `send` must never throw. */
 function encodeOrDrop(message: Message): Uint8Array | null {
   try {
     return encodeMessage(message)

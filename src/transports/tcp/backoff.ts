@@ -1,6 +1,6 @@
-// When a peer may be dialled again: exponential, capped and jittered, so that a restarted node isn't hit by all its
-// peers at once. A connection counts as a success only if it lived for a while. So a node that is refused right after
-// the hello also waits longer and longer.
+// Reconnect backoff: exponential, capped and jittered, so that a restarted node isn't dialled by all its peers at the
+// same time. A connection counts as a success only if it lasted for a while, so a node that is refused right after the
+// hello also backs off.
 
 const FIRST_MS = 50
 const MAX_MS = 1000
@@ -10,17 +10,17 @@ export class Backoff {
   #failures = 0
   #retryAtMs = 0
 
-  /** `random` gives [0, 1). */
+  /** `random` returns a number in [0, 1). */
   constructor(random: () => number) {
     this.#random = random
   }
 
-  /** Earliest time to dial again, on the clock of `failed`; 0 if it may be dialled now. */
+  /** Earliest time to dial again, by the clock passed to `failed`; 0 if there is no delay. */
   get retryAtMs(): number {
     return this.#retryAtMs
   }
 
-  /** A connection failed or ended after `livedMs` of use; 0 when there never was one. */
+  /** Records a connection that failed or ended after `livedMs`, which is 0 if it was never established. */
   failed(nowMs: number, livedMs: number): void {
     if (livedMs >= MAX_MS) return this.reset()
     const delayMs = Math.min(MAX_MS, FIRST_MS * 2 ** Math.min(this.#failures, 10))
@@ -28,7 +28,7 @@ export class Backoff {
     this.#retryAtMs = nowMs + delayMs * (0.5 + this.#random() / 2)
   }
 
-  /** The peer has shown that it is there. */
+  /** Resets the backoff, because the peer is known to be reachable. */
   reset(): void {
     this.#failures = 0
     this.#retryAtMs = 0

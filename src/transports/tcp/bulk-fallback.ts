@@ -1,6 +1,6 @@
-// Bulk on a connection that control uses too. Little of it is on its way at a time, so that control never waits long
-// behind it (H94). And what goes elsewhere later waits until this has arrived, because a leader refuses a forwarded
-// proposal that has overtaken an earlier one (H115).
+// Flow control for bulk messages on a connection that is shared with control messages. It limits the bulk bytes in
+// flight, so that control is never delayed for long (H94). It also holds back bulk messages on another connection until
+// these have arrived, because a leader rejects a forwarded proposal that overtook an earlier one (H115).
 import type { Connection } from './connection.js'
 import { MAX_SHARED_BULK_BYTES, MOVE_PATIENCE_MS } from './limits.js'
 
@@ -8,31 +8,36 @@ export class BulkFallback {
   readonly #now: () => number
   readonly #onRoom: () => void
   #way: Connection | null = null
-  /** Bytes that the peer has not confirmed. */
+  /** Bytes sent that the peer has not yet confirmed. */
   #bytes = 0
   #askedAtMs = 0
   #isAsking = false
 
-  /** `onRoom` is called when more may leave. */
+  /** `onRoom` is called when more data may be sent. */
   constructor(now: () => number, onRoom: () => void) {
     this.#now = now
     this.#onRoom = onRoom
   }
 
-  /** Whether nothing that took one is on its way: the peer has it, or the connection ended first. */
+  /**
+   * Whether no bulk data is in flight on a shared connection: the peer has confirmed it, or the connection has ended.
+   */
   get isOver(): boolean {
     return this.#bytes === 0 || this.#way === null || !this.#way.isEstablished
   }
 
-  /** Whether a message of that size may leave on `way` now. `isShared`: control uses it too. */
+  /**
+   * Returns whether a message of this size may be sent on the connection `way` now. `isShared` means that control
+   * messages use it too.
+   */
   admits(way: Connection, bytes: number, isShared: boolean): boolean {
     if (this.isOver) return true
-    // A connection that doesn't answer must not hold up one that was established since.
+    // An unresponsive connection must not block a newer one indefinitely.
     if (this.#way !== way) return this.#now() - this.#askedAtMs > MOVE_PATIENCE_MS
     return !isShared || this.#bytes + bytes <= MAX_SHARED_BULK_BYTES
   }
 
-  /** A message has left on a connection that control uses too. */
+  /** Records a bulk message sent on a connection shared with control messages. */
   sent(way: Connection, bytes: number): void {
     if (this.#way !== way) {
       this.#way = way

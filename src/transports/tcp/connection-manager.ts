@@ -1,6 +1,6 @@
-// All connections of a started transport: who may open one, which peer and lane it belongs to, and what is reported to
-// the node. Knows peers only by the id of their hello, in a Map, so that one peer's faults and names never touch
-// another's (H103). The node is notified about peers in a microtask, never within its own call of `send` (H99).
+// Manages all connections of a started transport: admits them, assigns them to a peer and lane, and reports peer status
+// to the node. Peers are kept in a Map keyed by the id in their hello, so that one peer's faults and names never affect
+// another (H103). The node is notified in a microtask, never from within its own call to `send` (H99).
 import { decodeHello } from '../../codec/hello.js'
 import { encodeMessageAfter, messageLane } from '../../codec/message-codec.js'
 import type { AppendEntries, Message } from '../../core/messages.js'
@@ -36,20 +36,22 @@ export class ConnectionManager implements ConnectionOwner {
   readonly #context: HubContext
   readonly #ledger: CounterSet
   readonly #peers = new Map<NodeId, Peer>()
-  /** Which start of which store speaks on a connection. */
+  /** The peer incarnation (boot count and store id) on each connection. */
   readonly #runs = new WeakMap<Connection, string>()
   readonly #connections = new Set<Connection>()
-  /** What still comes on these is heard, and nothing is sent. */
+  /** Connections being drained: incoming messages are still delivered, but nothing is sent. */
   readonly #leaving = new Set<Connection>()
   readonly #halfOpen = new HalfOpen()
   readonly #nextWays = new ModeFallback()
-  /** Connections that hold a slot in `#halfOpen`, each with the address that it counts for. */
+  /** Connections that hold a slot in `#halfOpen`, each with the remote address that it is counted under. */
   readonly #places = new Map<Connection, string>()
   readonly #timer: Timer
-  /** The last message with entries and its frame: a leader mostly says the same to all followers. */
+  /**
+   * Cache of the last AppendEntries and its frame, because a leader usually sends the same message to all followers.
+   */
   #lastAppend: { readonly message: AppendEntries; readonly frame: Uint8Array } | null = null
   #acceptedCount = 0
-  /** Calls of `whoIsAt` that are under way. */
+  /** Number of `whoIsAt` calls in progress. */
   #questionCount = 0
   #isStopped = false
 
@@ -74,12 +76,12 @@ export class ConnectionManager implements ConnectionOwner {
     if (!this.#isStopped && to.address !== undefined) this.#peer(to.id).connect(to.address, to.otherAddresses)
   }
 
-  /** Whether the peer itself answers at `address` now. */
+  /** Resolves to whether the peer `id` currently responds at `address`. */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
     return (await this.#ask({ id, address, lane: 'control' })).id !== null
   }
 
-  /** Who answers at `address` now. Rejects with the reason when nobody does. */
+  /** Resolves to the id of the node at `address`. Rejects with the reason if no node responds. */
   async whoIsAt(address: string): Promise<NodeId> {
     this.#questionCount += 1
     const answer = await this.#ask({ id: null, address, lane: 'control' }).finally(() => (this.#questionCount -= 1))
@@ -88,10 +90,10 @@ export class ConnectionManager implements ConnectionOwner {
     throw new Error(answer.reason)
   }
 
-  /** Takes a socket that was accepted, or closes it when there are too many. */
+  /** Admits an accepted socket, or closes it if a connection limit is reached. */
   admit(socket: TcpSocket): void {
     const address = socket.remoteAddress
-    // A socket without an address is gone already.
+    // A socket without a remote address has already closed.
     if (this.#isStopped || address === undefined) return void socket.destroy()
     const isFull = this.#acceptedCount >= MAX_ACCEPTED || !this.#halfOpen.admit(address, this.platform.now())
     if (isFull) {
@@ -104,12 +106,12 @@ export class ConnectionManager implements ConnectionOwner {
     this.#acceptedCount += 1
   }
 
-  /** Ends the connections that the credentials in force would not let anybody open. */
+  /** Closes the connections that the new credentials would not allow. */
   onNewCredentials(): void {
     const { gate, local } = this.#context
     for (const connection of [...this.#connections]) {
       const { peer: nodeId, proof } = connection
-      // Without a peer there was no hello yet, which is judged by the new ones.
+      // A connection without a peer has sent no hello yet. Its hello will be checked against the new credentials.
       const problem = nodeId === null ? null : gate.problemOf(proof, { nodeId, clusterId: local.clusterId })
       if (problem === null) continue
       this.#leaving.add(connection)
@@ -117,7 +119,7 @@ export class ConnectionManager implements ConnectionOwner {
     }
   }
 
-  /** Resolves when every socket is closed. */
+  /** Closes all connections, and resolves when every socket is closed. */
   async stop(): Promise<void> {
     this.#isStopped = true
     this.#timer.cancel()
@@ -129,7 +131,7 @@ export class ConnectionManager implements ConnectionOwner {
     this.#connections.clear()
   }
 
-  /** In each way that the credentials allow, the best first. */
+  /** Probes an address with each security mode that the credentials allow, strongest first. */
   async #ask(target: Dialled): Promise<ProbeAnswer> {
     const place = dialable(target.address)
     if (place === null) return { id: null, reason: 'the address is not host:port' }
@@ -137,14 +139,14 @@ export class ConnectionManager implements ConnectionOwner {
     let answer: ProbeAnswer = { id: null, reason: 'this node has stopped' }
     for (const way of gate.ways) {
       if (this.#isStopped) break
-      // The credentials have changed since the question before.
+      // The credentials have changed since the previous attempt.
       if (!gate.ways.includes(way)) continue
       const socket = gate.dial(this.platform.connect(place), way)
       const asked = probe(socket, target, this)
       this.#connections.add(asked.connection)
       answer = await asked.answer
       this.#connections.delete(asked.connection)
-      // If nobody is there, another security mode won't help.
+      // If nothing is listening, another security mode won't help.
       if (answer.id !== null || asked.connection.way === null || answer.reason === ITSELF) break
     }
     return answer
@@ -156,10 +158,10 @@ export class ConnectionManager implements ConnectionOwner {
 
   accept(connection: Connection, hello: Uint8Array): NodeId {
     const { local, gate } = this.#context
-    // Before the node hears of it: it acts on what a hello says.
+    // Check the credentials before passing the hello to the node, which acts on its content.
     gate.check(connection.proof, hello, local.clusterId)
-    // A name may resolve to this node too, even through an address that it can't know as its own, such as a forwarded
-    // port.
+    // A name may resolve to this node itself, even through an address that it doesn't recognize as its own, such as a
+    // forwarded port.
     if (this.#questionCount > 0 && Buffer.compare(hello, local.hello) === 0)
       throw new OwnHello('it is this node itself')
     const said = local.accept(new Uint8Array(hello))
@@ -171,14 +173,14 @@ export class ConnectionManager implements ConnectionOwner {
       this.#endOthers(connection, { id, run: runIn(hello) })
       return id
     }
-    // The node that answered has proven its identity, and is reached there until a better address is known.
+    // The node that responded has proven its identity, so remember this address for it until a better one is known.
     this.#peer(id).foundAt(connection.remote)
     throw identityError(`the node at ${connection.remote} is '${id}', not '${expected}': check the addresses of both`)
   }
 
   /**
-   * Ends the connections of any other store with this id, so that nothing it says is attributed to the new store (H19),
-   * and those that an earlier start of the peer has left, which may never show that they are dead (H95).
+   * Closes this peer's connections from any other store, so that their messages aren't attributed to the new store
+   * (H19). Also closes those from an earlier boot of the peer, which might never be detected as dead (H95).
    */
   #endOthers(connection: Connection, { id, run }: { readonly id: NodeId; readonly run: string | null }): void {
     if (run === null) return
@@ -216,8 +218,8 @@ export class ConnectionManager implements ConnectionOwner {
     this.#remove(connection)
     const id = connection.peer ?? connection.dialled?.id ?? null
     const peer = id === null ? undefined : this.#peers.get(id)
-    // A failed announcement isn't repeated. It must not make a dial of some later day begin with a weaker security mode, and it deserves
-    // no warning: after a restart of the whole cluster, the first node finds nobody.
+    // A failed announcement isn't retried, so it must not make a much later dial start with a weaker security mode. It
+    // gets no warning either, because after a full cluster restart the first node finds no peers.
     const isWanted = peer?.isWanted !== false
     const hasOtherWay = isWanted && this.#hasOtherWay(connection, counter)
     if (counter === 'failedDials' && !isWanted) this.#ledger.note(counter)
@@ -229,12 +231,15 @@ export class ConnectionManager implements ConnectionOwner {
     if (peer?.ended(connection.lane, connection, hasOtherWay) === true) this.#report(id, status)
   }
 
-  /** Whether the same place is worth a dial in another way at once. A way is given up only for its own failure: the next one is worse. */
+  /**
+   * Returns whether to redial the same address immediately with the next security mode. Falls back only if the mode
+   * itself failed, because the next one is weaker.
+   */
   #hasOtherWay({ dialled, way, wasEstablished }: Connection, counter: Ending['counter']): boolean {
-    // Without a counter this node itself didn't need the attempt any more.
+    // A null counter means that this node cancelled the attempt itself.
     if (dialled === null || way === null || wasEstablished || counter === null) return false
     if (counter !== 'rejectedHellos') return this.#nextWays.failed(dialled.address, way, this.#context.gate.ways)
-    // The wrong node was reached, in the right way.
+    // The security mode worked, but the wrong node responded.
     this.#nextWays.reached(dialled.address)
     return false
   }
@@ -328,12 +333,12 @@ export class ConnectionManager implements ConnectionOwner {
   }
 }
 
-/** Small frames share a slab, and none is filled with zeros first. */
+/** Allocates a frame buffer. Small frames share a slab, and none is zero-filled. */
 function allocate(size: number): Uint8Array<ArrayBuffer> {
   return Buffer.allocUnsafe(size)
 }
 
-/** Whether both are the same on the wire. Entries never change, so the same objects are the same bytes. */
+/** Returns whether two messages encode identically. Entries are immutable, so comparing them by identity is enough. */
 function isSame(some: AppendEntries, other: AppendEntries): boolean {
   const { entries } = other
   if (some.entries.length !== entries.length || some.prevLogIndex !== other.prevLogIndex) return false
@@ -343,7 +348,7 @@ function isSame(some: AppendEntries, other: AppendEntries): boolean {
   return true
 }
 
-/** Null when nobody can listen there. */
+/** Parses an address for dialling. Returns null if it is malformed or has port 0. */
 function dialable(address: string): HostPort | null {
   const place = parseHostPort(address)
   return place === null || place.port === 0 ? null : place
@@ -353,7 +358,9 @@ function identityError(message: string): RaftError {
   return new RaftError('RAFT_IDENTITY', message)
 }
 
-/** The store that a hello names, and its start; null if we can't read it, which is for the node to judge. */
+/**
+ * Returns the boot count and store id in a hello as one key, or null if the hello is malformed, which the node handles.
+ */
 function runIn(hello: Uint8Array): string | null {
   try {
     const { storeId, bootCount } = decodeHello(hello)

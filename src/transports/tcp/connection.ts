@@ -1,6 +1,6 @@
-// One socket: first a hello both ways, then frames of messages, and pings when either end is silent (H95). Tells its
-// owner who the peer is, what came, and how the connection ended. The owner decides which connection is used for what.
-// Everything sent within one turn goes out in one system call.
+// One TCP connection: a hello in each direction, then message frames, and pings when either side is idle (H95). Reports
+// the peer's identity, incoming messages and the close reason to its owner, which decides what the connection is used
+// for. All frames sent in one event loop turn are written with one system call.
 import { decodeReceived } from '../../codec/message-codec.js'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
@@ -16,30 +16,30 @@ import { Refusal } from './security/refusal.js'
 
 export type LaneName = 'control' | 'bulk'
 
-/** The peer that we dialled, and for which lane. */
+/** The target of an outgoing connection: peer, address and lane. */
 export interface Dialled {
-  /** Null to find out who is there. */
+  /** The expected peer id, or null when probing for the node at the address. */
   readonly id: NodeId | null
   readonly address: string
   readonly lane: LaneName
 }
 
-/** `reset`: the other side ended it. `closed`: we did, or the network between us. */
+/** How a connection ended. `reset`: the peer closed it. `closed`: this node closed it, or the network failed. */
 export interface Ending {
   readonly status: 'closed' | 'reset'
-  /** The counter for it, if it is worth counting. */
+  /** The counter to increment, if any. */
   readonly counter: keyof TcpCounters | null
   readonly reason: string
-  /** Endings of one kind share a warning. @defaultValue `counter` */
+  /** Key by which warnings are rate-limited. @defaultValue `counter` */
   readonly kind?: string
 }
 
 export interface ConnectionOwner {
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
   readonly maxPayloadBytes: number
-  /** Read again for each connection. */
+  /** Returns this node's hello. Called again for each connection. */
   ownHello(): Uint8Array
-  /** Returns the id of the peer. Throws to refuse it. */
+  /** Validates a peer's hello and returns its id. Throws to refuse the connection. */
   accept(connection: Connection, hello: Uint8Array): NodeId
   onEstablished(connection: Connection): void
   onMessage(connection: Connection, message: Message): void
@@ -47,45 +47,48 @@ export interface ConnectionOwner {
   onEnded(connection: Connection, ending: Ending): void
 }
 
-/** Errors of the network between us, as opposed to a deliberate close by the peer. */
+/** Error codes for a network failure, as opposed to a deliberate close by the peer. */
 const NETWORK_ERRORS: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EHOSTUNREACH', 'ENETUNREACH', 'ENETDOWN'])
 
-/** Sent instead of an error code: an earlier release shows it as one. */
+/** Refusal code for a change of credentials. An earlier release reports it like an error code. */
 const CREDENTIALS_CHANGED = 'CREDENTIALS_CHANGED'
 
-/** The same for a node that asks who is at an address, and reaches itself. The question ends with it as its reason. */
+/** Refusal code for a node whose address probe reached the node itself. The probe ends with this code as its reason. */
 export const ITSELF = 'THIS_NODE_ITSELF'
 
-/** `accept` throws it at a hello that the node itself has sent. */
+/** Thrown by `accept` for a hello that this node itself sent. */
 export class OwnHello extends Error {}
 
-/** Cheaper than queueMicrotask, which makes an asynchronous resource of each callback. */
+/** Schedules microtasks more cheaply than queueMicrotask, which creates an async resource for each callback. */
 const SOON = Promise.resolve()
 
 export class Connection {
   readonly dialled: Dialled | null
-  /** `host:port` of the other end, for messages. */
+  /** The remote `host:port`, for error messages. */
   readonly remote: string
   readonly #socket: TcpSocket
   readonly #owner: ConnectionOwner
   readonly #parser: FrameParser
   #lane: LaneName | null
   #peer: NodeId | null = null
-  /** `confirming`: the peer's hello is good and ours is on its way. The next frame shows that the peer accepted it. */
+  /**
+   * Handshake state. In `confirming`, the peer's hello is valid and ours has been sent; the next frame shows that the
+   * peer accepted it.
+   */
   #state: 'hello' | 'confirming' | 'established' | 'leaving' | 'ended' = 'hello'
   #establishedAtMs: number | null = null
   #wasHeard = false
   #silentSweeps = 0
-  /** Sweeps since this end last sent something. */
+  /** Number of sweeps since this side last sent a frame. */
   #muteSweeps = 0
   #unsent: Uint8Array[] = []
   readonly #flushUnsent = (): void => this.#flush()
   #unsentBytes = 0
   #pingsSent = 0
   #pongsHeard = 0
-  /** Answers that wait until less is queued. The peer counts them. */
+  /** Number of pongs deferred until the send queue shrinks. The peer counts them, so none may be skipped. */
   #pongsOwed = 0
-  /** Each is called when that many pongs have come. */
+  /** Pending `whenReceived` callbacks, each with the pong count that triggers it. */
   #questions: { readonly pongs: number; readonly onReceived: () => void }[] = []
 
   constructor(socket: TcpSocket, dialled: Dialled | null, owner: ConnectionOwner) {
@@ -108,22 +111,22 @@ export class Connection {
     socket.once('close', () => this.#onLost('it was closed'))
   }
 
-  /** The node whose hello was accepted; null before. */
+  /** Id of the peer once its hello is accepted; null until then. */
   get peer(): NodeId | null {
     return this.#peer
   }
 
-  /** Null until the first frame of an accepted connection says it. */
+  /** The connection's lane. Null for an accepted connection until its first frame arrives. */
   get lane(): LaneName | null {
     return this.#lane
   }
 
-  /** What the other end has proven before its hello. */
+  /** The credential that the peer authenticated with before its hello. */
   get proof(): Proof {
     return this.#socket.proof ?? { way: 'plain' }
   }
 
-  /** The security mode being tried or in use; null while nothing is known of the other end. */
+  /** The security mode being tried or in use; null until the peer has been reached. */
   get way(): SecurityMode | null {
     return this.#socket.way ?? null
   }
@@ -132,22 +135,22 @@ export class Connection {
     return this.#state === 'established'
   }
 
-  /** Stays true when the connection has ended. */
+  /** Whether the connection was ever established. Stays true after it ends. */
   get wasEstablished(): boolean {
     return this.#establishedAtMs !== null
   }
 
-  /** Time since it was established, ms; 0 if it never was. */
+  /** Time since the connection was established, in ms; 0 if it never was. */
   get livedMs(): number {
     return this.#establishedAtMs === null ? 0 : this.#owner.platform.now() - this.#establishedAtMs
   }
 
-  /** Bytes that were given to `send` and that the kernel has not taken yet. */
+  /** Bytes passed to `send` that the kernel has not yet accepted. */
   get queuedBytes(): number {
     return this.#unsentBytes + this.#socket.writableLength
   }
 
-  /** Takes the frame; it leaves with all others of this turn. */
+  /** Queues a frame. All frames of this event loop turn are written together. */
   send(frame: Uint8Array): void {
     if (!this.#isOpen) return
     if (this.#unsent.length === 0) void SOON.then(this.#flushUnsent)
@@ -157,23 +160,24 @@ export class Connection {
   }
 
   /**
-   * Calls back when the peer has received all that was sent until now; never if the connection ends before that. A peer answers pings in
-   * order, and one of the first release leaves some out, so the answer to this one has come when there are as many pongs as pings.
+   * Calls back once the peer has received everything sent so far, or never if the connection ends first. Sends a ping
+   * and waits for as many pongs as pings. That is safe because peers respond in order, even though the first release
+   * skips some pongs.
    */
   whenReceived(onReceived: () => void): void {
     this.#ping()
     this.#questions.push({ pongs: this.#pingsSent, onReceived })
   }
 
-  /** Called every SWEEP_MS. */
+  /** Checks the handshake and idle timeouts, and sends pings. Called every SWEEP_MS. */
   sweep(): void {
     if (!this.#isOpen) return
     this.#silentSweeps = this.#wasHeard && this.isEstablished ? 0 : this.#silentSweeps + 1
     this.#wasHeard = false
     this.#muteSweeps += 1
     this.#answerPings()
-    // On a slow line the sender's own pings wait behind what it sends, so it needs confirmation that its bytes are
-    // arriving.
+    // A side that only receives also pings. On a slow link the sender's own pings queue after its data, so it needs
+    // this sign that its bytes are arriving.
     const owesSign = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
@@ -185,7 +189,7 @@ export class Connection {
     }
   }
 
-  /** Ends it at once; what was not sent is lost. */
+  /** Closes the connection immediately, dropping any unsent frames. */
   close(ending: Ending): void {
     if (this.#state === 'ended') return
     const wasOpen = this.#isOpen
@@ -195,9 +199,9 @@ export class Connection {
   }
 
   /**
-   * Ends it because its credentials are not accepted any more, and says so: a peer that only saw the connection end
-   * would presume this node dead, and elect another leader. What the peer sends until it has read that is still heard,
-   * so nothing is lost on the way. Resolves when the socket is closed: by the peer, or after STOP_GRACE_MS.
+   * Closes the connection because its credentials are no longer accepted, and sends the peer that reason. After a bare
+   * close, the peer would presume this node dead and elect another leader. Messages that the peer sends in the meantime
+   * are still delivered. Resolves when the socket is closed, by the peer or after STOP_GRACE_MS.
    */
   dismiss(reason: string): Promise<void> {
     if (this.#state === 'ended') return Promise.resolve()
@@ -209,13 +213,13 @@ export class Connection {
     return closed
   }
 
-  /** Ends it at once, without notifying the owner: a newer connection has taken its place. */
+  /** Closes the connection immediately without notifying the owner, because a newer connection has replaced it. */
   abandon(): void {
     this.#state = 'ended'
     this.#socket.destroy()
   }
 
-  /** Ends it without notifying the owner. What was sent has STOP_GRACE_MS to leave. */
+  /** Closes the connection gracefully without notifying the owner. Queued data gets STOP_GRACE_MS to drain. */
   shutdown(): Promise<void> {
     const wasEstablished = this.isEstablished
     if (wasEstablished) this.#flush()
@@ -225,7 +229,7 @@ export class Connection {
     return closed
   }
 
-  /** Resolves when the socket is closed: by the other end, by the caller, or after that time. */
+  /** Resolves when the socket is closed by the peer or the caller, and destroys it after `ms` otherwise. */
   #endWithin(ms: number): Promise<void> {
     this.#state = 'ended'
     if (this.#socket.closed) return Promise.resolve()
@@ -242,7 +246,7 @@ export class Connection {
     return this.#state === 'ended'
   }
 
-  /** The owner counts on it, and frames may be sent. */
+  /** Whether the owner still uses this connection and frames may be sent. */
   get #isOpen(): boolean {
     return this.#state !== 'ended' && this.#state !== 'leaving'
   }
@@ -273,7 +277,7 @@ export class Connection {
     try {
       this.#parser.push(chunk)
     } catch (error) {
-      // Anything else is a fault of this program and must not look like one of the peer.
+      // Any other error is a local bug and must not be blamed on the peer.
       if (!isRaftError(error, 'RAFT_CORRUPTION')) throw error
       this.close({ status: 'closed', counter: 'rejectedFrames', reason: error.message })
     }
@@ -298,7 +302,7 @@ export class Connection {
   }
 
   #onFrameOfPeer(kind: FrameKind, payload: Uint8Array): void {
-    // The first frame confirms our hello, and answers no ping.
+    // The first frame confirms our hello and doesn't count as the response to a ping.
     if (this.#state === 'confirming') this.#establish()
     else if (kind === 'pong') this.#onPong()
     if (kind === 'message') this.#owner.onMessage(this, decodeReceived(payload))
@@ -350,7 +354,7 @@ export class Connection {
     this.#owner.onEstablished(this)
   }
 
-  /** Sends only the code, so that a stranger learns nothing of this node. */
+  /** Refuses a hello. Sends only the error code, so that an unknown client learns nothing about this node. */
   #refuse(error: unknown): void {
     const isOwn = error instanceof OwnHello
     const code = isOwn ? ITSELF : isRaftError(error) ? error.code : 'RAFT_IDENTITY'
@@ -363,7 +367,7 @@ export class Connection {
   }
 
   #onRefused(payload: Uint8Array): void {
-    // We haven't said anything yet that a stranger could refuse.
+    // A refusal is invalid here, because this node hasn't sent its hello yet.
     if (this.dialled === null && this.#state === 'hello') return this.#reject('a refusal came before the hello')
     const code = new TextDecoder().decode(payload).replace(/[^A-Z_]/g, '?')
     if (code === CREDENTIALS_CHANGED) return this.#follow()
@@ -373,7 +377,10 @@ export class Connection {
     this.close({ status: 'closed', counter: 'refusedByPeers', reason })
   }
 
-  /** The peer wants another connection, and still hears what was sent on this one. */
+  /**
+   * Closes gracefully after the peer changed its credentials. The peer still reads the data already sent on this
+   * connection.
+   */
   #follow(): void {
     void this.shutdown()
     this.#owner.onEnded(this, { status: 'closed', counter: null, reason: 'the peer has other credentials now' })

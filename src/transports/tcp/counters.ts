@@ -1,12 +1,12 @@
-// Counts what a transport refused or dropped, and warns of it. A warning of one kind comes at most every ten seconds,
-// because outsiders control how often it is triggered.
+// Counts what a transport rejected or dropped, and emits warnings. Each kind of warning is limited to one every ten
+// seconds, because remote clients control how often it is triggered.
 import { oneLine } from '../../values.js'
 
-/** Counted since the transport was created. */
+/** Counters of a transport, cumulative since it was created. */
 export interface TcpCounters {
-  /** Connections closed for a frame that was damaged, too long or not a message. */
+  /** Connections closed because of a frame that was corrupt, too long or not a valid message. */
   readonly rejectedFrames: number
-  /** Connections closed because the hello was wrong, or came from another node than the one dialled. */
+  /** Connections closed because the hello was invalid, or came from a different node than the one dialled. */
   readonly rejectedHellos: number
   /**
    * Certificates that were refused: unknown authority, expired, revoked, for another node or cluster, or none at all.
@@ -14,21 +14,21 @@ export interface TcpCounters {
   readonly rejectedCertificates: number
   /** Connections closed because the other end didn't know the secret. */
   readonly rejectedSecrets: number
-  /** Connections closed because the other end spoke without TLS. */
+  /** Connections closed because the peer didn't use TLS. */
   readonly rejectedPlain: number
-  /** Times that changed files held no consistent credentials, so the old ones stayed in use. */
+  /** Failed reloads of changed credential files, after which the old credentials stayed in use. */
   readonly failedReloads: number
-  /** Connections closed because no hello came within 5 s. */
+  /** Connections closed because no hello arrived within 5 s. */
   readonly lateHellos: number
   /** Connections closed because too many were open, or too many hadn't sent a hello yet. */
   readonly rejectedConnections: number
-  /** Times that a peer refused our hello. */
+  /** Number of times that a peer refused this node's hello. */
   readonly refusedByPeers: number
-  /** Connections closed because the other end fell silent. */
+  /** Connections closed because the peer stopped responding. */
   readonly silentPeers: number
-  /** Attempts to connect that failed. */
+  /** Failed connection attempts. */
   readonly failedDials: number
-  /** Messages that were not sent because too much was waiting, the dial failed or no address was known. */
+  /** Messages dropped because the queue was full, the dial failed or no address was known. */
   readonly droppedMessages: number
   /** Messages that were not sent because they are longer than a frame or can't be encoded. */
   readonly unsendableMessages: number
@@ -36,10 +36,10 @@ export interface TcpCounters {
 
 type Counter = keyof TcpCounters
 
-/** Time between two warnings of one kind, ms. */
+/** Minimum interval between two warnings of the same kind, in ms. */
 const WARNING_INTERVAL_MS = 10_000
 
-/** Counts, and warns of what somebody should look into. */
+/** The transport's counters, with rate-limited warnings. */
 export class CounterSet {
   readonly #onWarning: ((warning: string) => void) | null
   readonly #counts: Record<Counter, number> = {
@@ -58,10 +58,10 @@ export class CounterSet {
     unsendableMessages: 0,
   }
   readonly #now: () => number
-  /** When a warning of a kind was last given, and how often it has been suppressed since. */
+  /** For each kind of warning, when it was last emitted and how many have been suppressed since. */
   readonly #warned = new Map<string, { readonly atMs: number; unsaid: number }>()
 
-  /** `now` is monotonic, ms. */
+  /** `now` returns monotonic time in ms. */
   constructor(onWarning: ((warning: string) => void) | null, now: () => number = () => performance.now()) {
     this.#onWarning = onWarning
     this.#now = now
@@ -72,8 +72,8 @@ export class CounterSet {
   }
 
   /**
-   * Counts. Also gives the `warning`, if there is one, unless one of its kind was given just before. There are as many kinds as this
-   * program has causes: nothing that a stranger says may be part of one.
+   * Increments a counter and emits `warning`, if given, unless one of the same kind was emitted recently. `kind` must
+   * come from a fixed set and never include remote input.
    */
   note(counter: Counter, warning?: string, kind: string = counter): void {
     this.#counts[counter] += 1
@@ -86,7 +86,7 @@ export class CounterSet {
     }
     this.#warned.set(kind, { atMs: now, unsaid: 0 })
     const unsaid = last?.unsaid ?? 0
-    // It contains names from hellos and certificates.
+    // Escape the text, because it may contain names from hellos and certificates.
     this.#onWarning(oneLine(unsaid > 0 ? `${warning} (and ${unsaid} more like it)` : warning))
   }
 }

@@ -1,5 +1,5 @@
-// Looks for a peer on behalf of one lane: tries its places, the likeliest first. A place that neither answers nor
-// refuses delays the next one for a moment only, and the first attempt that succeeds ends the others.
+// Dials a peer for one lane, trying its addresses with the most likely first. An unresponsive address delays the next
+// attempt only briefly, and the first attempt that succeeds cancels the others.
 import type { Connection } from './connection.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { NEXT_PLACE_MS } from './limits.js'
@@ -9,9 +9,9 @@ import type { TcpPlatform } from './platform.js'
 export interface DiallerContext {
   readonly platform: Pick<TcpPlatform, 'now' | 'after'>
   readonly places: PeerAddresses
-  /** Begins to dial; null when `address` can't be dialled. */
+  /** Starts a connection attempt. Returns null if `address` can't be dialled. */
   readonly dial: (address: string) => Connection | null
-  /** Whether a connection is still wanted when a pause is over. */
+  /** Returns whether a connection is still needed after a backoff. */
   readonly isWanted: () => boolean
 }
 
@@ -25,17 +25,17 @@ export class Dialler {
     this.#context = context
   }
 
-  /** Attempts are under way. */
+  /** Whether any connection attempt is in progress. */
   get isBusy(): boolean {
     return this.#attempts.size > 0
   }
 
-  /** Nothing is under way and nothing will begin by itself. */
+  /** Whether no attempt is in progress or scheduled. */
   get isIdle(): boolean {
     return !this.isBusy && this.#timer === null
   }
 
-  /** Begins every attempt that is due, and comes back for the others while a connection is wanted. */
+  /** Starts every attempt that is due, and schedules the others for as long as a connection is needed. */
   seek(): void {
     if (this.#timer !== null) return
     const { platform, places } = this.#context
@@ -55,24 +55,27 @@ export class Dialler {
     })
   }
 
-  /** The attempt has become a connection; the others aren't needed. */
+  /** Handles an established connection by cancelling all other attempts. */
   established(connection: Connection): void {
     this.#attempts.delete(connection)
     if (connection.dialled !== null) this.#context.places.reached(connection.dialled.address)
     this.endAttempts()
   }
 
-  /** A connection that was dialled, or an attempt, has ended. `hasOtherWay`: the place need not rest. */
+  /**
+   * Handles the end of a dialled connection or attempt. With `hasOtherWay`, the address is retried in another security
+   * mode without backoff.
+   */
   ended(connection: Connection, hasOtherWay: boolean): void {
     const isGivenUp = !this.#attempts.delete(connection) && !connection.wasEstablished
     if (isGivenUp || connection.dialled === null) return
     if (!hasOtherWay) this.#context.places.failed(connection.dialled.address, connection.livedMs)
-    // The next place need not wait for this one.
+    // The next address can be tried immediately.
     this.#lastBegunAtMs = Number.NEGATIVE_INFINITY
     this.stopWaiting()
   }
 
-  /** Gives up attempts, all or those at places that nobody names any more. */
+  /** Cancels all attempts, or only those whose address matches `isUseless`. */
   endAttempts(isUseless: (address: string) => boolean = () => true): void {
     for (const attempt of [...this.#attempts]) {
       if (attempt.dialled === null || !isUseless(attempt.dialled.address)) continue

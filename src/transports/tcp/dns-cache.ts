@@ -1,29 +1,32 @@
-// Looks up names, coping with lookups that hang or fail. A name has one lookup at a time, however often it is dialled,
-// because each lookup holds a thread that the whole process shares. If no answer comes, the previous result is used:
-// the hello proves whether the right node is there.
+// A DNS cache that tolerates lookups that hang or fail. Only one lookup per name runs at a time, because each occupies
+// a thread of the process's shared pool. If a lookup gets no response, the previous result is used; the hello verifies
+// that the right node is there.
 import dns, { type LookupOptions } from 'node:dns'
 import { KNOWN_NAME_MS, LOST_LOOKUP_MS, MAX_KNOWN_NAMES, UNKNOWN_NAME_MS } from './limits.js'
 
-/** As `net.connect` calls the function that it is given. */
+/** The callback signature that `net.connect` passes to a custom `lookup`. */
 type Done = (error: NodeJS.ErrnoException | null, address: string | dns.LookupAddress[], family?: number) => void
 
-/** What a name meant: the arguments after the error. */
+/** A lookup result: the callback's arguments after the error. */
 type Answer = [address: string | dns.LookupAddress[], family?: number]
 
-/** A lookup that is under way. */
+/** A lookup in progress. */
 interface Lookup {
   readonly begunAtMs: number
   readonly waiting: Set<Done>
 }
 
-/** What `net.connect` asks by default, so that both share one lookup. */
+/** The default lookup options of `net.connect`, so that `all` can share a lookup with a dial. */
 const AS_FOR_A_DIAL: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
 
 export class DnsCache {
   readonly #known = new Map<string, Answer>()
   readonly #lookups = new Map<string, Lookup>()
 
-  /** All addresses of a name; none if they aren't known. Waits only briefly: a late answer counts for the next call. */
+  /**
+   * Resolves to all addresses of a name, or none if unknown. Waits only briefly; a late result is cached for the next
+   * call.
+   */
   all(host: string): Promise<readonly string[]> {
     return new Promise((resolve) => {
       const done: Done = (_, found) =>
@@ -32,7 +35,10 @@ export class DnsCache {
     })
   }
 
-  /** Calls for a host differ only in `options.all`: they are from `net.connect` with our own options, or from `all`. */
+  /**
+   * Looks up a name. Calls for one host differ only in `options.all`, because they come from `net.connect` with our
+   * options or from `all`.
+   */
   lookup(host: string, options: LookupOptions, done: Done, patienceMs: number = UNKNOWN_NAME_MS): void {
     const question = options.all === true ? `all of ${host}` : host
     const { waiting } = this.#underWay(question) ?? this.#begin(question, host, options)
@@ -41,7 +47,7 @@ export class DnsCache {
       this.#settle(question, settle, tooLate(host))
     }
     const timer = setTimeout(giveUp, this.#known.has(question) ? KNOWN_NAME_MS : patienceMs)
-    // It must not keep a process alive whose transport has stopped.
+    // The timer must not keep the process alive after the transport has stopped.
     timer.unref()
     const settle: Done = (...answer) => {
       clearTimeout(timer)
@@ -58,7 +64,7 @@ export class DnsCache {
   #begin(question: string, host: string, options: LookupOptions): Lookup {
     const lookup: Lookup = { begunAtMs: performance.now(), waiting: new Set() }
     this.#lookups.set(question, lookup)
-    // Through the module, so that a program's replacement of `dns.lookup` is used.
+    // Call it through the module object, so that an application's replacement of `dns.lookup` is used.
     dns.lookup(host, options, (error: NodeJS.ErrnoException | null, ...answer: Answer) => {
       if (this.#lookups.get(question) === lookup) this.#lookups.delete(question)
       if (error === null) this.#remember(question, answer)

@@ -1,11 +1,11 @@
-// Frames on a byte stream: [magic 2, version 1, kind 1, length 4, CRC-32 4] and the payload. The length is checked
-// before anything is allocated for it (H91), memory grows only as bytes arrive, and a frame may be split at any byte
-// (H92). The CRC covers the header too. Knows nothing of sockets or messages.
+// Framing for a byte stream: magic (2 bytes), version (1), kind (1), length (4) and CRC-32 (4), then the payload. The
+// length is checked before any allocation (H91), memory grows only as bytes arrive, and a frame may be split at any
+// byte (H92). The CRC also covers the header. Independent of sockets and messages.
 import { crc32 } from '../../codec/crc32.js'
 import { putUint32, uint32At } from '../../codec/integers.js'
 import { RaftError } from '../../errors.js'
 
-/** `refused` carries the code of the error for which a hello was refused. */
+/** The type of a frame. `refused` carries the error code for a refused hello. */
 export type FrameKind = 'controlHello' | 'bulkHello' | 'message' | 'ping' | 'pong' | 'refused'
 
 export const FRAME_HEADER_BYTES = 12
@@ -14,26 +14,28 @@ const MAGIC = 0x4852
 /** The first bytes of a TLS handshake. */
 const TLS_MAGIC = 0x1603
 const VERSION = 1
-/** Magic and version. */
+/** The first three bytes of every frame: magic and version. */
 const FIRST_BYTES = (MAGIC << 8) | VERSION
 const CRC_OFFSET = 8
-/** A number on the wire never changes its meaning. */
+/** The array position is the kind's number on the wire, so never reorder this list. */
 const KINDS: readonly FrameKind[] = ['controlHello', 'bulkHello', 'message', 'ping', 'pong', 'refused']
-/** First memory for a frame that did not come in one piece. */
+/** Initial buffer size for a frame that arrives in several chunks. */
 const FIRST_BODY_BYTES = 128 * 1024
 
 const NOTHING = new Uint8Array(0)
 
-/** CRC of the four bytes with which each kind begins. */
+/** Precomputed CRC of the first four header bytes, for each frame kind. */
 const FIRST_CRCS = KINDS.map((_, number) => crc32(Uint8Array.of(MAGIC >>> 8, MAGIC & 0xff, VERSION, number)))
-/** What half a byte does to a CRC-32. */
+/** CRC-32 lookup table for four bits at a time. */
 const HALF_BYTES = Uint32Array.from({ length: 16 }, (_, half) => {
   let value = half
   for (let bit = 0; bit < 4; bit += 1) value = value & 1 ? (value >>> 1) ^ 0xedb8_8320 : value >>> 1
   return value
 })
 
-/** Writes the header into the first FRAME_HEADER_BYTES of `frame`, whose rest is the payload already. */
+/**
+ * Writes the header into the first FRAME_HEADER_BYTES of `frame`, which must already contain the payload after them.
+ */
 export function sealFrame(kind: FrameKind, frame: Uint8Array<ArrayBuffer>): void {
   const number = KINDS.indexOf(kind)
   const length = frame.length - FRAME_HEADER_BYTES
@@ -43,7 +45,7 @@ export function sealFrame(kind: FrameKind, frame: Uint8Array<ArrayBuffer>): void
   putUint32(frame, CRC_OFFSET, crc32(payload, headerCrc(number, length)))
 }
 
-/** A frame around a copy of `payload`. */
+/** Builds a frame with a copy of `payload`. */
 export function makeFrame(kind: FrameKind, payload: Uint8Array = new Uint8Array(0)): Uint8Array<ArrayBuffer> {
   const frame = new Uint8Array(FRAME_HEADER_BYTES + payload.byteLength)
   frame.set(payload, FRAME_HEADER_BYTES)
@@ -52,20 +54,23 @@ export function makeFrame(kind: FrameKind, payload: Uint8Array = new Uint8Array(
 }
 
 interface FrameHandler {
-  /** Largest payload that may come now, bytes; asked again for each frame. */
+  /** Returns the current payload size limit, in bytes. Called for each frame. */
   maxPayloadBytes(): number
-  /** `payload` is part of a chunk, or memory that the parser doesn't touch again. Returns false when nothing more is wanted. */
+  /**
+   * Handles a frame. `payload` is a view of a received chunk, or a buffer that the parser won't reuse. Returns false to
+   * stop parsing.
+   */
   onFrame(kind: FrameKind, payload: Uint8Array): boolean
 }
 
-/** Cuts a stream into frames. After an error or a `false` it takes nothing more. */
+/** Splits a byte stream into frames. Ignores all input after an error or after `onFrame` returns false. */
 export class FrameParser {
   readonly #handler: FrameHandler
   readonly #header = new Uint8Array(FRAME_HEADER_BYTES)
   readonly #view = new DataView(this.#header.buffer)
   readonly #checkedHeader = this.#header.subarray(0, CRC_OFFSET)
   #headerBytes = 0
-  /** What was received of a payload that came in pieces; at most twice as large as what has arrived. */
+  /** Buffer for a payload that arrives in several chunks; at most twice the size of the data received. */
   #body = NOTHING
   #bodyBytes = 0
   #isDone = false
@@ -74,7 +79,7 @@ export class FrameParser {
     this.#handler = handler
   }
 
-  /** @throws RaftError RAFT_CORRUPTION that says what is wrong with the frame */
+  /** Parses the next chunk of the stream. @throws RaftError RAFT_CORRUPTION describing the invalid frame */
   push(chunk: Uint8Array): void {
     let offset = this.#headerBytes === 0 ? this.#pushWhole(chunk) : 0
     while (!this.#isDone && offset < chunk.length) {
@@ -102,8 +107,8 @@ export class FrameParser {
   }
 
   /**
-   * Nearly all frames arrive whole: they are read in place, up to the first one that is incomplete or has anything
-   * wrong with it. Returns where that one begins.
+   * Fast path for frames that arrive whole, as nearly all do. Parses them in place, and returns the offset of the first
+   * incomplete or invalid frame.
    */
   #pushWhole(chunk: Uint8Array): number {
     const size = chunk.length
@@ -169,7 +174,7 @@ export class FrameParser {
   }
 }
 
-/** CRC of the first eight bytes, for which zlib isn't worth a call. */
+/** Computes the CRC of the first eight header bytes inline, which is cheaper than a call into zlib. */
 function headerCrc(number: number, length: number): number {
   const swapped = (length >>> 24) | ((length >>> 8) & 0xff00) | ((length << 8) & 0xff_0000) | (length << 24)
   let crc = ~(FIRST_CRCS[number] as number) ^ swapped

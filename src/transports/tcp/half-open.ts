@@ -1,19 +1,20 @@
-// Limits the connections that haven't sent a hello yet: a few in total, and fewer per address. So a stranger that opens
-// connections and stays silent can't keep members out for longer than the hello deadline (H91). One that repeatedly
-// fails at TLS finds its slots taken for a while, because each attempt costs this node more than the stranger.
-// Strangers from many addresses can take each other's slots, but not those of an address that a member came from.
+// Limits the connections that haven't sent a hello yet, in total and per address. A client that opens connections and
+// stays silent therefore can't lock members out for longer than the hello deadline (H91). After a failed TLS handshake,
+// the slot stays occupied for a while, because each attempt costs this node more than the client. Clients from many
+// addresses can crowd out each other, but not an address that a member has connected from.
 import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_REST_MS } from './limits.js'
 
 export class HalfOpen {
   readonly #byAddress = new Map<string, number>()
-  /** The addresses that members most recently came from. */
+  /** The addresses that members most recently connected from. */
   readonly #known = new Set<string>()
   #count = 0
-  /** Slots that are released later, in this order. */
+  /** Slots in cooldown, in order of release. */
   #resting: { readonly address: string; readonly untilMs: number }[] = []
 
   /**
-   * Takes a slot; false when there is none. Each must be released by one of the methods below. `nowMs` is monotonic.
+   * Acquires a slot, or returns false if none is free. Each slot must be freed with `release`, `welcome` or `rest`.
+   * `nowMs` is monotonic.
    */
   admit(address: string, nowMs: number): boolean {
     while (this.#resting[0] !== undefined && this.#resting[0].untilMs <= nowMs) {
@@ -35,7 +36,7 @@ export class HalfOpen {
     else this.#byAddress.set(address, sameAddress - 1)
   }
 
-  /** Releases the slot of a connection that turned out to be a member's. */
+  /** Releases the slot of a connection that proved to be a member's, and remembers its address. */
   welcome(address: string): void {
     this.release(address)
     this.#known.delete(address)
@@ -45,8 +46,8 @@ export class HalfOpen {
   }
 
   /**
-   * Releases the slot after REFUSED_REST_MS, and later the more slots are resting, so the total cost of all strangers
-   * is bounded too.
+   * Releases a slot after a cooldown of at least REFUSED_REST_MS. The cooldown grows with the number of slots in
+   * cooldown, which bounds the total cost of failed handshakes.
    */
   rest(address: string, nowMs: number): void {
     const restMs = REFUSED_REST_MS * (1 + this.#resting.length / MAX_HALF_OPEN_PER_ADDRESS)

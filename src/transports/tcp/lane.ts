@@ -1,7 +1,7 @@
-// One lane to one peer: at most one connection that we dialled and one that the peer dialled, of which one is in use.
-// While there is none the connection of the other lane carries this one too, and without that frames wait for a dial, up
-// to a limit. Beyond it the newest are dropped, because Raft sends again what matters (H93). A connection in use stays in
-// use until it ends, so that nothing overtakes on a lane.
+// One lane to one peer. It has at most one outgoing and one incoming connection, of which one is active. Without
+// either, it borrows the other lane's connection or queues frames while it dials. When the queue is full, new frames
+// are dropped, because Raft retransmits what matters (H93). The active connection stays active until it ends, so that
+// frames in a lane are never reordered.
 import type { Connection, LaneName } from './connection.js'
 import { BulkFallback } from './bulk-fallback.js'
 import { Dialler } from './dialler.js'
@@ -13,10 +13,10 @@ export interface LaneContext {
   readonly name: LaneName
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
   readonly places: PeerAddresses
-  /** Maximum bytes of waiting frames. */
+  /** Maximum total size of the queued frames, in bytes. */
   readonly maxQueuedBytes: number
   readonly other: () => Lane
-  /** Begins to dial; null when `address` can't be dialled. */
+  /** Starts a connection attempt. Returns null if `address` can't be dialled. */
   readonly dial: (address: string) => Connection | null
   readonly onDropped: (frameCount: number) => void
 }
@@ -28,20 +28,23 @@ export class Lane {
   #dialled: Connection | null = null
   #accepted: Connection | null = null
   #active: Connection | null = null
-  /** The connection on which the peer last spoke. */
+  /** The connection on which the peer last sent something. */
   #heard: Connection | null = null
-  /** The connection of the other lane that the last frame left on, because there was none of this lane. */
+  /** The other lane's connection, if the last frame was sent on it because this lane had none. */
   #lent: Connection | null = null
   #queue: Uint8Array[] = []
   #queuedBytes = 0
   #lastUsedMs = 0
-  /** Something left on a connection of its own, at a time that nobody needs to know while that is there. */
+  /**
+   * Whether frames were sent on the lane's own connection. That path skips the clock, so `#lastUsedMs` is updated only
+   * when the connection ends.
+   */
   #isInUse = false
-  /** Those for which the connections were judged last. */
+  /** Version of the peer's addresses that the connections were last checked against. */
   #placesVersion = 0
-  /** Since when the lane has had something to send and no connection of its own; null when it has one. */
+  /** Time since which the lane has had frames to send but no connection of its own; null if it has one. */
   #wantingSinceMs: number | null = null
-  /** A connection of its own has ended, maybe because large packets get lost. */
+  /** Whether an established connection of this lane has ended, possibly because large packets get lost. */
   #hasLostOne = false
 
   constructor(context: LaneContext) {
@@ -54,34 +57,36 @@ export class Lane {
     )
   }
 
-  /** The connection for an answer when there is no address. */
+  /** The connection to use for a response when the peer's address is unknown. */
   get wayBack(): Connection | null {
     return this.#heard ?? this.#active
   }
 
-  /** It has had something to send, and no connection of its own since. */
+  /** Whether the lane has had frames to send and has had no connection of its own since. */
   get isWanted(): boolean {
     return this.#wantingSinceMs !== null || this.#isWaiting
   }
 
-  /** Dials the likeliest place, unless there is a connection. */
+  /** Dials the peer's most likely address, unless already connected. */
   connect(): void {
     this.#lastUsedMs = this.#context.platform.now()
     if (this.#active === null) this.#dialler.seek()
   }
 
-  /** Whether nothing is open or waiting, and the lane was last used long ago. */
+  /**
+   * Returns whether the lane can be evicted: it has no connections or attempts, and has been unused for a long time.
+   */
   isForgettable(nowMs: number): boolean {
     const isIdle = this.#dialled === null && this.#accepted === null && this.#dialler.isIdle
     return isIdle && nowMs - this.#lastUsedMs > FORGET_AFTER_MS
   }
 
-  /** Whether frames of this lane leave on that connection of the other one. */
+  /** Returns whether this lane currently sends on `connection`, which belongs to the other lane. */
   borrows(connection: Connection): boolean {
     return this.#active === null && this.#lent === connection
   }
 
-  /** Sends, or queues while the lane has no way to the peer. Dials if it has no connection of its own. */
+  /** Sends a frame, or queues it while no connection is usable. Dials if the lane has no connection of its own. */
   send(frame: Uint8Array): void {
     if (this.#context.places.version !== this.#placesVersion) this.#leaveWrongPlace()
     const own = this.#active
@@ -99,29 +104,35 @@ export class Lane {
     }
     if (!this.#isWaiting && this.#leave(frame)) return
     const isFull = this.#queuedBytes + frame.byteLength > this.#context.maxQueuedBytes
-    // No place can be dialled at all: there is nothing to wait for.
+    // Drop the frame if the queue is full, or if there is no connection and no address to dial.
     if (isFull || (this.#dialler.isIdle && !this.#hasWay)) return this.#context.onDropped(1)
     this.#queue.push(frame)
     this.#queuedBytes += frame.byteLength
   }
 
-  /** The usual case: nothing waits or takes another way, and nobody else uses the connection. */
+  /**
+   * Returns whether the fast path applies: no frames are queued or in flight on another connection, and the connection
+   * isn't shared.
+   */
   #mayPass(own: Connection): boolean {
     const isAlone = own.lane === this.#context.name && !this.#context.other().borrows(own)
     return isAlone && !this.#isWaiting && this.#detour.isOver
   }
 
-  /** Sends on `connection`, or drops the frame when too much waits there. */
+  /** Sends a frame on `connection`, or drops it if that connection's queue is full. */
   sendOn(connection: Connection, frame: Uint8Array): void {
     const { name, maxQueuedBytes, other } = this.#context
-    // What the other lane has waiting on the same connection is within that lane's limit, not within ours.
+    // On a shared connection, the other lane's queued bytes count against that lane's limit, so allow the sum of both.
     const isShared = connection.lane !== name || other().borrows(connection)
     const limit = maxQueuedBytes + (isShared ? other().#context.maxQueuedBytes : 0)
     if (connection.queuedBytes + frame.byteLength > limit) this.#context.onDropped(1)
     else connection.send(frame)
   }
 
-  /** Takes a new connection of either side. Returns the connections that it replaces, which the caller must end. */
+  /**
+   * Adopts a new incoming or outgoing connection. Returns the connections that it replaces, which the caller must
+   * close.
+   */
   established(connection: Connection): readonly Connection[] {
     const replaced = connection.dialled === null ? this.#accept(connection) : []
     if (connection.dialled !== null) this.#dialled = connection
@@ -137,8 +148,8 @@ export class Lane {
   }
 
   /**
-   * Forgets a connection that has ended, or an attempt that has failed. The frames that waited for the last attempt are
-   * too old to be sent. `hasOtherWay`: the same place is worth another dial at once.
+   * Removes a closed connection or failed attempt. If no attempt remains, the queued frames are dropped as stale. With
+   * `hasOtherWay`, the same address is redialled immediately in another security mode.
    */
   ended(connection: Connection, hasOtherWay: boolean): void {
     if (this.#isInUse) this.#lastUsedMs = this.#context.platform.now()
@@ -154,7 +165,7 @@ export class Lane {
     if (!this.#dialler.isBusy) this.#dropQueue()
   }
 
-  /** Sends what waits as far as it may leave now. Called when a connection has come or gone, and now and then. */
+  /** Sends as many queued frames as currently allowed. Called when a connection opens or closes, and periodically. */
   pump(): void {
     let count = 0
     for (const frame of this.#queue) {
@@ -166,12 +177,12 @@ export class Lane {
     if (this.#isWaiting && this.#active === null) this.#dialler.seek()
   }
 
-  /** The places of the peer have changed: none of them waits for the others. */
+  /** Cancels the dial timer after the peer's addresses have changed, so that a new address can be tried immediately. */
   onNewPlaces(): void {
     this.#dialler.stopWaiting()
   }
 
-  /** Drops what waits. The owner of the connections ends them. */
+  /** Drops the queued frames. The connections are closed by their owner. */
   clear(): void {
     this.#dialler.stopWaiting()
     this.#queue = []
@@ -182,21 +193,24 @@ export class Lane {
     return this.#queue.length > 0
   }
 
-  /** Whether a connection of either lane leads to the peer. */
+  /** Whether either lane has a usable connection to the peer. */
   get #hasWay(): boolean {
     return this.#active !== null || this.#borrowed !== null
   }
 
-  /** The connection of the other lane, for the time without one of our own. */
+  /** The other lane's connection, used while this lane has none. */
   get #borrowed(): Connection | null {
     return this.#context.platform.rules.mayBorrow() ? this.#context.other().wayBack : null
   }
 
-  /** The newer connection is the live one: the peer dials only when its own end of the others is gone (H95). */
+  /**
+   * Adopts an incoming connection and returns the ones that it replaces. Those are dead, because a peer dials only
+   * after losing its end of them (H95).
+   */
   #accept(connection: Connection): readonly Connection[] {
     const replaced: Connection[] = []
     if (this.#accepted !== null) replaced.push(this.#accepted)
-    // Unless both have dialled at once.
+    // Keep a recent outgoing connection, because both sides may have dialled simultaneously.
     if (this.#dialled !== null && this.#dialled.livedMs > TWIN_MS) {
       replaced.push(this.#dialled)
       this.#dialled = null
@@ -206,7 +220,7 @@ export class Lane {
     return replaced
   }
 
-  /** A member has moved: what goes to its old address is lost anyway. */
+  /** Closes connections and attempts to addresses that the peer no longer has. Data sent there would be lost anyway. */
   #leaveWrongPlace(): void {
     const { places } = this.#context
     this.#placesVersion = places.version
@@ -216,7 +230,7 @@ export class Lane {
     this.#dialled?.close({ status: 'closed', counter: null, reason: `the peer is at ${places.all[0]} now` })
   }
 
-  /** Sends the frame if there is a way on which it may leave now. */
+  /** Sends a frame if a connection can take it now, and returns whether it did. */
   #leave(frame: Uint8Array): boolean {
     const way = this.#active ?? this.#borrowed
     if (way === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
@@ -233,8 +247,9 @@ export class Lane {
   }
 
   /**
-   * A long message would hold up the other lane, and an attempt that has just begun mostly succeeds in a moment. What wedged this lane's
-   * connection would wedge the one for heartbeats, too (H132).
+   * Returns whether a frame should wait for this lane's own connection instead of borrowing one. A large frame would
+   * block the other lane, and a new attempt usually succeeds quickly. A frame that wedged this lane's connection would
+   * also wedge the one for heartbeats (H132).
    */
   #isWorthWaiting({ byteLength }: Uint8Array): boolean {
     if (byteLength <= (this.#hasLostOne ? ONE_PACKET_BYTES : MAX_SHARED_BULK_BYTES) || this.#wantingSinceMs === null)

@@ -1,10 +1,10 @@
-// The listening socket: binds, says where, and hands on accepted sockets. A port that can't be bound is one clear
-// error.
+// The listening socket. Binds the port, reports the bound address, and passes on accepted sockets. A bind failure
+// becomes one clear error.
 import { RaftError } from '../../errors.js'
 import { formatHostPort, type ResolvedTcpOptions } from './options.js'
 import type { TcpPlatform, TcpServer, TcpSocket } from './platform.js'
 
-/** What the codes of a failed bind mean to a person. */
+/** Human-readable explanations for the error codes of a failed bind. */
 const REASONS: ReadonlyMap<string, string> = new Map([
   ['EADDRINUSE', 'the port is taken: stop the other program or choose another port'],
   ['EADDRNOTAVAIL', 'this machine has no such address: choose one of its own'],

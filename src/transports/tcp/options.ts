@@ -1,5 +1,5 @@
-// The options of TcpTransport and what follows from them; `host:port` in and out. An unprotected listener that other
-// machines can reach is never opened by accident.
+// Validates the options of TcpTransport, and parses and formats `host:port`. Prevents accidentally opening an
+// unprotected listener that other machines can reach.
 import { BlockList, isIP } from 'node:net'
 import { RaftError } from '../../errors.js'
 import { checkKeys } from '../../option-checks.js'
@@ -8,32 +8,32 @@ import { CREDENTIAL_KEYS, checkCredentials, type TcpCredentials } from './securi
 /** Options of `TcpTransport`. */
 export interface TcpTransportOptions extends TcpCredentials {
   /**
-   * `host:port` to listen on, `[host]:port` for IPv6, `:port` for all addresses of IPv4 and IPv6; port 0 picks one. Peers dial
-   * `Member.address`, which may differ.
+   * `host:port` to listen on, `[host]:port` for IPv6, or `:port` for all IPv4 and IPv6 addresses; port 0 picks a free
+   * one. Peers dial `Member.address`, which may differ.
    */
   listen: string
-  /** Largest frame, header and message, 4 KiB to 16 MiB. The same on all nodes. @defaultValue 8 MiB */
+  /** Maximum frame size, including the header, 4 KiB to 16 MiB. Use the same value on all nodes. @defaultValue 8 MiB */
   maxFrameBytes?: number | undefined
   /** Bytes of bulk messages queued per peer before new ones are dropped; at least maxFrameBytes. @defaultValue 16 MiB */
   maxQueuedBytes?: number | undefined
   /**
-   * Called with one line about something that was refused, such as a wrong hello or a damaged frame. At most one line
-   * of each kind every ten seconds. Must not throw.
+   * Called with a one-line warning when something is rejected, such as an invalid hello or a corrupt frame. Limited to
+   * one warning of each kind every ten seconds. Must not throw.
    * @defaultValue none; `counters` has the numbers
    */
   onWarning?: ((warning: string) => void) | undefined
 }
 
-/** Where to listen or dial. */
+/** A host and port to listen on or dial. */
 export interface HostPort {
-  /** Empty to listen on all addresses, of whichever families the machine has. */
+  /** Host name or IP address. Empty to listen on all addresses of every available family. */
   readonly host: string
   readonly port: number
 }
 
 export interface ResolvedTcpOptions {
   readonly listen: HostPort
-  /** As it was given, for messages. */
+  /** The `listen` option as given, for error messages. */
   readonly listenText: string
   readonly isLoopback: boolean
   readonly credentials: TcpCredentials
@@ -77,7 +77,10 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
   })
 }
 
-/** Refuses to go without credentials if other machines can reach the port. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates the credentials, which are required if other machines can reach the port. @throws RaftError
+ * RAFT_INVALID_OPTION
+ */
 export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, listenText: string): TcpCredentials {
   checkCredentials(given)
   const { tls, secret, insecure = false } = given
@@ -89,12 +92,12 @@ export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, l
   return { tls, secret, insecure }
 }
 
-/** Whether it accepts messages from anyone who can reach the port. */
+/** Returns whether these credentials allow unauthenticated connections from anyone who can reach the port. */
 export function acceptsPlain({ tls, secret, insecure }: TcpCredentials): boolean {
   return insecure === true || (tls === undefined && secret === undefined)
 }
 
-/** `host:port` or `[IPv6]:port`; null when it is neither. */
+/** Parses `host:port` or `[IPv6]:port`. Returns null for anything else. */
 export function parseHostPort(text: string): HostPort | null {
   const match = /^(?:\[([:.%\w-]+)\]|([^\s:[\]/@]+)):(\d{1,5})$/.exec(text)
   if (match === null) return null
@@ -111,7 +114,10 @@ function parseListen(text: string): HostPort | null {
   return place === null ? null : { host: '', port: place.port }
 }
 
-/** The other end of an accepted socket, for messages. A listener for both families sees 10.0.0.1 as ::ffff:10.0.0.1. */
+/**
+ * Formats the remote address of an accepted socket. Strips the prefix that a dual-stack listener adds, as in
+ * ::ffff:10.0.0.1.
+ */
 export function formatRemote({ remoteAddress = 'unknown', remotePort = 0 }: Remote): string {
   return formatHostPort({ host: remoteAddress.replace(/^::ffff:(?=[\d.]+$)/, ''), port: remotePort })
 }
@@ -130,7 +136,7 @@ const LOOPBACK = new BlockList()
 LOOPBACK.addSubnet('127.0.0.0', 8, 'ipv4')
 LOOPBACK.addAddress('::1', 'ipv6')
 
-/** Whether only this machine reaches it. Names other than `localhost` aren't looked up. */
+/** Returns whether `host` is a loopback address. Names other than `localhost` aren't resolved. */
 export function isLoopbackHost(host: string): boolean {
   const family = isIP(host)
   return family === 0 ? host === 'localhost' : LOOPBACK.check(host, family === 4 ? 'ipv4' : 'ipv6')

@@ -1,5 +1,5 @@
-// Finds the address of this machine at which the members of a cluster can reach it: the one from which it reaches them. The system is
-// asked for its route, so nothing is sent, and no member has to run yet.
+// Finds the local address at which the cluster's members can reach this machine: the source address of its route to
+// them. Only the routing table is consulted, so nothing is sent and no member needs to be running.
 import dgram from 'node:dgram'
 import { isIP } from 'node:net'
 import os from 'node:os'
@@ -7,17 +7,17 @@ import { refuse } from '../../option-checks.js'
 import { DnsCache } from './dns-cache.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
-/** How long a name or a route may be missing, as while a machine starts, and the pause between two checks, ms. */
+/** How long to wait for a missing name or route, as during boot, and the polling interval, in ms. */
 const PATIENCE_MS = 30_000
 const PAUSE_MS = 500
-/** What the system takes to reach its own loopback. */
+/** Source addresses that the system uses to reach its own loopback interface. */
 const OWN_LOOPBACK: readonly string[] = ['127.0.0.1', '::1']
 
 /**
- * `host:0`, to listen on; null if the members are on loopback. While no name is known and no route leads to them, a machine with one
- * address takes that, and one with several waits.
- * @param members - those that are not `host:port` are left to the node, which refuses them
- * @throws RaftError RAFT_INVALID_OPTION after half a minute of that
+ * Resolves to a `host:0` to listen on, or null if the members are on loopback. If no member resolves or has a route, a
+ * machine with one address uses that address, and a machine with several waits.
+ * @param members - member addresses; values that are not `host:port` are skipped here and rejected by the node
+ * @throws RaftError RAFT_INVALID_OPTION after waiting for half a minute
  */
 export async function ownAddressTowards(
   members: readonly unknown[],
@@ -32,7 +32,7 @@ export async function ownAddressTowards(
     const routed = (await Promise.all(remote.map((place) => sourcesTowards(place, names)))).flat()
     const own = routed.length > 0 ? routed.filter((host) => !OWN_LOOPBACK.includes(host)) : addressesOfMachine()
     if (routed.length > 0 && own.length === 0) return null
-    // A member of an older release that is given by a name listens on IPv4 only.
+    // Prefer IPv4, because a member of an older release that is addressed by name listens only on IPv4.
     const likeliest = own.some((host) => isIP(host) === 4) ? own.filter((host) => isIP(host) === 4) : own
     const [host] = likeliest
     if (host !== undefined && (routed.length > 0 || likeliest.length === 1)) return formatHostPort({ host, port: 0 })
@@ -45,7 +45,7 @@ export async function ownAddressTowards(
   }
 }
 
-/** One address of each family is enough to ask for. */
+/** Returns the local source addresses for reaching a host. One destination per address family is enough. */
 async function sourcesTowards({ host, port }: HostPort, names: DnsCache): Promise<readonly string[]> {
   const hosts = isIP(host) === 0 ? await names.all(host) : [host]
   const samples = [4, 6].flatMap((family) => hosts.find((each) => isIP(each) === family) ?? [])
@@ -53,12 +53,15 @@ async function sourcesTowards({ host, port }: HostPort, names: DnsCache): Promis
   return sources.filter((source) => source !== null)
 }
 
-/** Connecting a datagram socket only chooses its route. Null if there is none. */
+/**
+ * Returns the source address for a destination, or null without a route. Connecting a UDP socket selects the route
+ * without sending anything.
+ */
 function sourceTowards({ host, port }: HostPort): Promise<string | null> {
   const family = isIP(host)
   const socket = dgram.createSocket({
     type: family === 6 ? 'udp6' : 'udp4',
-    // It would pass even addresses to `dns.lookup`, which a program may have replaced.
+    // By default, dgram passes even IP addresses to `dns.lookup`, which the application may have replaced.
     lookup: (address, _, done) => process.nextTick(done, null, address, family),
   })
   return new Promise<string | null>((resolve) => {
@@ -68,7 +71,7 @@ function sourceTowards({ host, port }: HostPort): Promise<string | null> {
   }).finally(() => socket.close())
 }
 
-/** Without those that mean something only on this machine or on one link. */
+/** Returns this machine's addresses, excluding loopback and link-local ones. */
 function addressesOfMachine(): readonly string[] {
   const all = Object.values(os.networkInterfaces()).flatMap((each) => each ?? [])
   return all.flatMap(({ address, internal }) => (internal || /^(169\.254\.|fe80:)/i.test(address) ? [] : address))

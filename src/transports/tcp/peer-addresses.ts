@@ -1,5 +1,5 @@
-// Where one peer may be. Addresses are hints: the hello proves who is there, so every place that may be right is tried,
-// each with a pause of its own after it failed. Both lanes share what is known here.
+// The candidate addresses of one peer, shared by both lanes. Addresses are only hints, and the hello verifies the
+// peer's identity, so every candidate is tried, each with its own backoff.
 import { Backoff } from './backoff.js'
 import { FORGET_AFTER_MS, MAX_FOUND_PLACES, MAX_PLACES } from './limits.js'
 import type { TcpPlatform } from './platform.js'
@@ -8,10 +8,10 @@ export class PeerAddresses {
   readonly #platform: Pick<TcpPlatform, 'now' | 'random'>
   #address: string | null = null
   #others: readonly string[] = []
-  /** Where it answered when another node was dialled; the newest first. */
+  /** Addresses at which the peer responded when another node was dialled, newest first. */
   #found: readonly string[] = []
   #foundAtMs = Number.NEGATIVE_INFINITY
-  /** Where it was reached last. */
+  /** The address at which the peer was last reached. */
   #right: string | null = null
   readonly #backoffs = new Map<string, Backoff>()
   #version = 0
@@ -20,7 +20,7 @@ export class PeerAddresses {
     this.#platform = platform
   }
 
-  /** The sender names these from now on, the likeliest first. Returns whether they have changed. */
+  /** Sets the addresses that the node supplied for the peer, most likely first. Returns whether they changed. */
   name(address: string, others: readonly string[]): boolean {
     if (address === this.#address && isSameList(others, this.#others)) return false
     this.#address = address
@@ -29,7 +29,7 @@ export class PeerAddresses {
     return true
   }
 
-  /** Places worth a dial, the likeliest first; at most MAX_PLACES. */
+  /** The addresses to dial, most likely first; at most MAX_PLACES. */
   get all(): readonly string[] {
     const named = this.#address === null ? [] : [this.#address, ...this.#others]
     const places = new Set([...named, ...this.#found].slice(0, MAX_PLACES))
@@ -46,7 +46,7 @@ export class PeerAddresses {
     return address === this.#address || this.#others.includes(address) || this.#found.includes(address)
   }
 
-  /** The peer answered there when another node was dialled. */
+  /** Records that the peer responded at `address` when another node was dialled. */
   found(address: string): void {
     this.#found = [address, ...this.#found.filter((each) => each !== address)].slice(0, MAX_FOUND_PLACES)
     this.#foundAtMs = this.#platform.now()
@@ -62,17 +62,17 @@ export class PeerAddresses {
     this.#backoffOf(address).failed(this.#platform.now(), livedMs)
   }
 
-  /** Earliest time to dial it, on the clock of the platform. */
+  /** Returns the earliest time to dial `address`, by the platform's clock. */
   dueAtMs(address: string): number {
     return this.#backoffs.get(address)?.retryAtMs ?? 0
   }
 
-  /** The peer has shown that it is there: no place need wait any longer. */
+  /** Clears all backoffs, because the peer is known to be reachable. */
   reset(): void {
     this.#backoffs.clear()
   }
 
-  /** Whether nothing was found out lately that is worth remembering. */
+  /** Returns whether this state can be evicted, because no address was discovered recently. */
   isForgettable(nowMs: number): boolean {
     return nowMs - this.#foundAtMs > FORGET_AFTER_MS
   }
@@ -80,7 +80,7 @@ export class PeerAddresses {
   #backoffOf(address: string): Backoff {
     const known = this.#backoffs.get(address)
     if (known !== undefined) return known
-    // For places that nobody names any more.
+    // Drop the backoffs of addresses that are no longer candidates.
     for (const place of this.#backoffs.keys()) if (!this.has(place)) this.#backoffs.delete(place)
     const backoff = new Backoff(() => this.#platform.random())
     this.#backoffs.set(address, backoff)

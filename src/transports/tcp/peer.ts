@@ -1,6 +1,6 @@
-// What is known of one peer: its two lanes, and whether the node was told that it is up. The loss of one connection
-// makes the peer lost, because what was under way on it may be gone. It is up again when a connection comes up or
-// brings something. So a killed process, which ends all of its connections, is reported once.
+// The state of one peer: its two lanes, and whether it has been reported to the node as up. Losing any connection marks
+// the peer as down, because messages in flight on it may be lost. It is up again when a connection is established or
+// delivers a message. A killed process, which closes all its connections, is therefore reported only once.
 import type { Destination } from '../../interfaces/transport.js'
 import type { Connection, LaneName } from './connection.js'
 import { Lane, type LaneContext } from './lane.js'
@@ -34,12 +34,12 @@ export class Peer {
     this.#lanes = { control: lane('control', MAX_CONTROL_QUEUED_BYTES), bulk: lane('bulk', maxQueuedBytes) }
   }
 
-  /** Something was to be sent to it for which there was no connection. */
+  /** Whether either lane has needed a connection to send something and has none. */
   get isWanted(): boolean {
     return this.#lanes.control.isWanted || this.#lanes.bulk.isWanted
   }
 
-  /** False when there is no address and no connection on which the peer spoke. */
+  /** Sends a frame on a lane. Returns false if the peer has neither an address nor a connection to respond on. */
   send(name: LaneName, frame: Uint8Array, { address, otherAddresses = NONE }: Destination): boolean {
     const lane = this.#lanes[name]
     if (address !== undefined) {
@@ -47,7 +47,7 @@ export class Peer {
       lane.send(frame)
       return true
     }
-    // The answer to entries is a control message, and a peer that sent entries may have opened only the bulk lane.
+    // The response to entries is a control message, but the peer that sent them may have opened only the bulk lane.
     const connection = lane.wayBack ?? this.#other(name).wayBack
     if (connection === null) return false
     lane.sendOn(connection, frame)
@@ -59,13 +59,13 @@ export class Peer {
     this.#lanes.control.connect()
   }
 
-  /** It answered at `address` when another node was dialled there. */
+  /** Records that this peer responded at `address` when another node was dialled there. */
   foundAt(address: string): void {
     this.#places.found(address)
     this.#eachLane((lane) => lane.onNewPlaces())
   }
 
-  /** Returns whether this brought the peer up, and the connections that it replaces. */
+  /** Adopts a new connection. Returns whether it brought the peer up, and the connections that it replaces. */
   established(
     lane: LaneName,
     connection: Connection,
@@ -75,16 +75,21 @@ export class Peer {
     return { isNew: this.#comeUp(), replaced }
   }
 
-  /** Returns whether this brought the peer up: another connection was lost, but this one lives. */
+  /**
+   * Records a message on a connection. Returns whether it brought the peer back up after another connection was lost.
+   */
   heardOn(lane: LaneName, connection: Connection): boolean {
     this.#lanes[lane].heardOn(connection)
     return this.#comeUp()
   }
 
-  /** Returns whether this took the peer down. `hasOtherWay`: the same place is worth another dial at once. */
+  /**
+   * Handles a closed connection, and returns whether it took the peer down. With `hasOtherWay`, the same address is
+   * redialled immediately.
+   */
   ended(lane: LaneName, connection: Connection, hasOtherWay: boolean): boolean {
     this.#lanes[lane].ended(connection, hasOtherWay)
-    // A failed attempt says nothing about the connections that live.
+    // A failed attempt doesn't affect the established connections.
     if (!connection.wasEstablished) return false
     this.pump()
     const wasUp = this.#isUp
@@ -92,7 +97,7 @@ export class Peer {
     return wasUp
   }
 
-  /** Sends what waits and may leave now. */
+  /** Sends as many queued frames as currently allowed, on both lanes. */
   pump(): void {
     this.#eachLane((lane) => lane.pump())
   }
@@ -110,7 +115,7 @@ export class Peer {
     if (this.#places.name(address, otherAddresses)) this.#eachLane((lane) => lane.onNewPlaces())
   }
 
-  /** Returns whether it was down. */
+  /** Marks the peer as up, and returns whether it was down. */
   #comeUp(): boolean {
     const wasUp = this.#isUp
     this.#isUp = true

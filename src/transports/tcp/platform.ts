@@ -1,5 +1,5 @@
-// All that the transport takes from the machine: sockets, time and randomness. The simulator gives it others, so that
-// the same code runs on virtual sockets and a virtual clock. Not part of the public API: reached by a symbol in the
+// The transport's platform dependencies: sockets, time and randomness. The simulator replaces them, so that the same
+// code runs on virtual sockets and a virtual clock. Not part of the public API; injected through a symbol in the
 // options.
 import { type AddressInfo, connect, createServer, type NetConnectOpts } from 'node:net'
 import type { Timer } from '../../interfaces/clock.js'
@@ -13,16 +13,16 @@ import { TCP_RULES, type TcpRules } from './rules.js'
 /** Key of a `TcpPlatform` in the options of a TcpTransport. */
 export const TCP_PLATFORM: unique symbol = Symbol.for('helios-raft/tcp-platform')
 
-/** What the transport uses of a socket of `node:net`, with the same meaning. */
+/** The part of a `node:net` socket that the transport uses, with the same semantics. */
 export interface TcpSocket {
   readonly remoteAddress?: string | undefined
   readonly remotePort?: number | undefined
-  /** What the other end has proven; nothing on a plain socket. */
+  /** The credential that the peer authenticated with; absent on a plain socket. */
   readonly proof?: Proof | null
-  /** The security mode being tried or in use; nothing on a plain socket. */
+  /** The security mode being tried or in use; absent on a plain socket. */
   readonly way?: SecurityMode | null
   readonly closed: boolean
-  /** Bytes that were written and that the kernel has not taken yet. */
+  /** Bytes written that the kernel has not yet accepted. */
   readonly writableLength: number
   /** The listener may keep the chunk. */
   on(event: 'data', listener: (chunk: Uint8Array) => void): unknown
@@ -32,42 +32,42 @@ export interface TcpSocket {
   cork(): void
   uncork(): void
   destroy(): unknown
-  /** Ends it when everything written has left. */
+  /** Closes the socket once all written data has been flushed. */
   destroySoon(): void
 }
 
 export interface TcpServer {
   /** The bound port. */
   readonly port: number
-  /** Whether it takes IPv6. One for all addresses doesn't on a machine without IPv6. */
+  /** Whether the server accepts IPv6. False for a wildcard listener on a machine without IPv6. */
   readonly hasIPv6?: boolean
   /** Resolves when the port is free and every accepted socket is closed. */
   close(): Promise<void>
 }
 
 export interface TcpPlatform {
-  /** Begins to connect; the socket tells how that went. */
+  /** Starts connecting. The socket's events report the outcome. */
   connect(place: HostPort): TcpSocket
-  /** Rejects with an error that has a `code` when the place can't be bound. */
+  /** Starts listening. Rejects with an error that has a `code` if the address can't be bound. */
   listen(place: HostPort, onSocket: (socket: TcpSocket) => void): Promise<TcpServer>
   /**
-   * The addresses that a name resolves to; none if they aren't known within a moment. Omitted where there are no names.
+   * Resolves a host name to its addresses, or to none after a short timeout. Omitted on platforms without host names.
    */
   lookUp?(host: string): Promise<readonly string[]>
-  /** Monotonic, ms. */
+  /** Returns monotonic time in ms. */
   now(): number
-  /** Fires once. */
+  /** Starts a one-shot timer. */
   after(ms: number, fire: () => void): Timer
-  /** Fires repeatedly. */
+  /** Starts a repeating timer. */
   every(ms: number, fire: () => void): Timer
-  /** From [0, 1). */
+  /** Returns a random number in [0, 1). */
   random(): number
   readonly rules: TcpRules
 }
 
 const SOCKET_OPTIONS = { noDelay: true, keepAlive: true, keepAliveInitialDelay: KEEP_ALIVE_MS } as const
 
-/** The one in the options of a transport, or the machine that this program runs on. */
+/** Returns the platform injected in a transport's options, or the real one. */
 export function platformOf(options: object): TcpPlatform {
   return (options as { readonly [TCP_PLATFORM]?: TcpPlatform })[TCP_PLATFORM] ?? systemPlatform()
 }
@@ -99,7 +99,7 @@ async function listen(place: HostPort, onSocket: (socket: TcpSocket) => void): P
     server.listen({ port: place.port, ...(place.host === '' ? {} : { host: place.host }), exclusive: true }, resolve)
   })
   server.removeAllListeners('error')
-  // Too many open files, for instance: the connection that could not be accepted is lost, the listener lives on.
+  // Ignore accept errors, such as too many open files. That connection is lost, but the listener keeps running.
   server.on('error', () => undefined)
   const bound = server.address() as AddressInfo
   return {

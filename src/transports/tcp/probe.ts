@@ -1,10 +1,10 @@
-// Finds out who answers at an address: both ends say hello, and the connection ends before the peer has taken it into use. So a
-// question never touches the connections that carry messages.
+// Identifies the node at an address. Both sides exchange hellos, and the connection closes before the peer starts using
+// it, so a probe never affects the connections that carry messages.
 import type { NodeId } from '../../core/types.js'
 import { Connection, type ConnectionOwner, type Dialled } from './connection.js'
 import type { TcpSocket } from './platform.js'
 
-/** `reason`: why nobody was found, or why the node found isn't the expected one. */
+/** The result of a probe. `reason` explains why no node responded, or why it isn't the expected one. */
 export type ProbeAnswer = { readonly id: NodeId } | { readonly id: null; readonly reason: string }
 
 export interface Probe {
@@ -13,7 +13,10 @@ export interface Probe {
   readonly answer: Promise<ProbeAnswer>
 }
 
-/** `owner` says our hello and judges the peer's. The caller sweeps the connection, which ends it when nobody answers. */
+/**
+ * Starts a probe. `owner` supplies our hello and validates the peer's. The caller must sweep the connection, so that it
+ * times out without a response.
+ */
 export function probe(socket: TcpSocket, target: Dialled, owner: ConnectionOwner): Probe {
   let answer: ProbeAnswer = { id: null, reason: 'the connection was closed' }
   const connection = new Connection(socket, target, {

@@ -1,14 +1,14 @@
-// Decisions of the transport, kept separate so that the simulator can substitute a wrong one and see whether it
-// notices.
+// The transport's decision rules, kept separate so that the simulator can inject a faulty one and check that it is
+// detected.
 import type { NodeId } from '../../core/types.js'
 import { MUTE_SWEEPS } from './limits.js'
 
 export interface TcpRules {
-  /** Whether a lane without a connection of its own sends on the one of the other lane. */
+  /** Returns whether a lane without a connection may send on the other lane's connection. */
   readonly mayBorrow: () => boolean
-  /** Who speaks on a connection that we dialled to reach `dialled`, where the hello says `said`. */
+  /** Returns the peer id for a connection that was dialled to reach `dialled`, but whose hello names `said`. */
   readonly whoAnswered: (said: NodeId, dialled: NodeId) => NodeId
-  /** Whether an end at which bytes arrive pings, after it has sent nothing for this many sweeps. */
+  /** Returns whether a side that is receiving data should ping, after sending nothing for this many sweeps. */
   readonly tellsOfArrival: (muteSweeps: number) => boolean
 }
 

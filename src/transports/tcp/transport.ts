@@ -1,5 +1,5 @@
-// Messages over TCP: frames with a CRC, two connections per pair so that control never waits behind bulk (H94), bounded
-// queues, reconnects. This file owns the life of a transport: listen, start, stop, each of them once.
+// The TCP transport: CRC-checked frames, two connections per pair of nodes so that bulk never delays control (H94),
+// bounded queues, and reconnects. This file manages its lifecycle: listen, start and stop, each at most once.
 import { isIP } from 'node:net'
 import { MAX_HELLO_BYTES } from '../../codec/hello.js'
 import type { Message } from '../../core/messages.js'
@@ -27,9 +27,9 @@ import type { Credentials } from './security/credentials.js'
 import { Gate } from './security/gate.js'
 import { Keyring } from './security/keyring.js'
 
-/** Carries the messages of one run of one node; the next run needs a new transport. */
+/** Carries a node's messages over TCP. A transport serves one run of one node; a restart needs a new one. */
 export class TcpTransport implements Transport {
-  /** Largest message that fits a frame, bytes: `maxFrameBytes` without the header. */
+  /** Maximum message size in bytes: `maxFrameBytes` minus the frame header. */
   readonly maxMessageBytes: number
   readonly #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform
@@ -44,7 +44,7 @@ export class TcpTransport implements Transport {
   #hub: ConnectionManager | null = null
   #stopping: Promise<void> | null = null
 
-  /** Checks the options, touches nothing. @throws RaftError RAFT_INVALID_OPTION */
+  /** Validates the options, without any I/O. @throws RaftError RAFT_INVALID_OPTION */
   constructor(options: TcpTransportOptions) {
     this.#options = resolveOptions(options)
     this.maxMessageBytes = this.#options.maxFrameBytes - FRAME_HEADER_BYTES
@@ -64,8 +64,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * True when other machines can reach it and it accepts plain connections, which are neither encrypted nor
-   * authenticated.
+   * Whether the transport is reachable from other machines and accepts plain connections, which are neither encrypted
+   * nor authenticated.
    */
   get isInsecure(): boolean {
     return !this.#options.isLoopback && acceptsPlain(this.#credentials)
@@ -77,14 +77,14 @@ export class TcpTransport implements Transport {
     throw new RaftError('RAFT_INVALID_OPTION', 'A TcpTransport has no address yet: await listen() or start() first.')
   }
 
-  /** What was refused and dropped so far. */
+  /** Counts of the connections and messages rejected or dropped so far. */
   get counters(): TcpCounters {
     return this.#ledger.counters
   }
 
   /**
-   * Binds before the node starts, so that the port chosen for port 0 can be in `bootstrap`. Peers that dial before
-   * `start` are turned away. Resolves to `address`.
+   * Binds the port before the node starts, so that the port chosen for port 0 can be used in `bootstrap`. Connections
+   * that arrive before `start` are closed. Resolves to `address`.
    * @throws RaftError RAFT_INVALID_OPTION when the port can't be bound, RAFT_STOPPED after `stop`
    */
   async listen(): Promise<string> {
@@ -94,7 +94,7 @@ export class TcpTransport implements Transport {
     return address
   }
 
-  /** Listens, unless `listen` has done so, and sends and receives messages from then on. Can be called once. */
+  /** Starts sending and receiving messages, and binds the port unless `listen` already has. Can be called only once. */
   async start(local: TransportLocal): Promise<void> {
     if (this.#stopping !== null) throw stopped()
     if (this.#isStarted) {
@@ -125,7 +125,10 @@ export class TcpTransport implements Transport {
     })
   }
 
-  /** Never throws and never waits; dials when there is no connection. What can't be sent is counted and dropped. */
+  /**
+   * Sends a message, dialling if there is no connection. Never throws or blocks. A message that can't be sent is
+   * counted and dropped.
+   */
   send(to: Destination, message: Message): void {
     this.#hub?.send(to, message)
   }
@@ -136,15 +139,16 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Whether that peer itself answers at `address` now, checked on a connection that carries no messages. Never rejects.
+   * Resolves to whether the peer `id` currently responds at `address`, using a separate connection that carries no
+   * messages. Never rejects.
    */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
     return (await this.#hub?.answersAt(id, address)) ?? false
   }
 
   /**
-   * Who answers at `address` now, which may be this node itself. Uses a connection that carries no messages. Rejects
-   * with the reason when nobody does.
+   * Resolves to the id of the node at `address`, which may be this node itself. Uses a separate connection that carries
+   * no messages. Rejects with the reason if no node responds.
    */
   async whoIsAt(address: string): Promise<NodeId> {
     if (this.#hub === null) throw stopped()
@@ -152,8 +156,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * The addresses that the name in `address` currently resolves to, at most 32, in random order; just `address` if it
-   * contains no name, or if the name isn't resolved within half a second. Never rejects.
+   * Resolves the host name in `address` to at most 32 addresses, in random order. The result is just `address` if it
+   * has no host name, or the lookup takes longer than half a second. Never rejects.
    */
   async addressesOf(address: string): Promise<readonly string[]> {
     const place = parseHostPort(address)
@@ -166,8 +170,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * What is wrong with an address, as a message; null if it is valid. Names aren't looked up, because that can fail
-   * today and work tomorrow.
+   * Validates an address. Returns a description of the problem, or null. Names aren't resolved, because a lookup that
+   * fails now may work later.
    */
   addressProblem(address: string): string | null {
     const place = parseHostPort(address)
@@ -192,7 +196,10 @@ export class TcpTransport implements Transport {
     if (this.isInsecure && !wasInsecure && this.#listener !== null) this.#warnOfInsecurity(this.#listener.address)
   }
 
-  /** Ends every connection and timer and frees the port. What was sent just before has half a second to leave. */
+  /**
+   * Closes all connections, cancels all timers and frees the port. Messages already queued get half a second to be
+   * flushed.
+   */
   stop(): Promise<void> {
     this.#stopping ??= this.#end()
     return this.#stopping
@@ -216,13 +223,13 @@ export class TcpTransport implements Transport {
     }
   }
 
-  /** An unprotected listener always gives a warning. */
+  /** Warns that the listener is unprotected, even if `onWarning` is not set. */
   #warnOfInsecurity(address: string): void {
     const warning = `${address} takes messages from every machine that reaches it: nothing encrypts or authenticates them`
     this.#warn(warning)
   }
 
-  /** For warnings that must not be missed, even if nobody has asked for warnings. */
+  /** Emits a warning that must not be missed. Falls back to a process warning if `onWarning` is not set. */
   #warn(warning: string): void {
     if (this.#options.onWarning === null) process.emitWarning(warning, 'HeliosRaftWarning')
     else this.#options.onWarning(warning)
@@ -231,13 +238,13 @@ export class TcpTransport implements Transport {
   async #end(): Promise<void> {
     const opening = this.#opening
     const closing = this.#hub?.stop()
-    // A failed bind leaves nothing to close, and its caller was told.
+    // A failed bind leaves nothing to close, and its caller already got the error.
     const listener = await opening?.catch(() => null)
     this.#keyring.close()
     await Promise.all([closing, listener?.close()])
   }
 
-  /** A method, because a getter would be narrowed across the await before it. */
+  /** A method rather than a getter, because TypeScript would keep a getter's narrowed type across an await. */
   #isStopping(): boolean {
     return this.#stopping !== null
   }

@@ -1,21 +1,19 @@
-// Which node a certificate identifies. Fails closed: names that can't be read name nobody.
+// Determines which node a certificate identifies. Fails closed: names that can't be parsed match no node.
 import type { X509Certificate } from 'node:crypto'
 
-/** What a hello says of its sender. */
+/** The identity that the sender of a hello claims. */
 export interface Claim {
   readonly nodeId: string
-  /** Empty when it is not known yet. */
+  /** Id of the sender's cluster. Empty if not yet known. */
   readonly clusterId: string
 }
 
 const RAFT_URI = /^raft:\/\/([A-Za-z0-9._-]+)\/([A-Za-z0-9._-]+)$/
-/** One name as Node prints it: anything ambiguous is quoted, as JSON. */
+/** Matches one subject alternative name as Node prints it. Ambiguous values are quoted as JSON. */
 const NAME = /([A-Za-z][A-Za-z0-9 ]*):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y
 const MAX_SHOWN = 200
 
-/**
- * What is wrong with the certificate for the sender of that hello, as a readable message; null when it names that node.
- */
+/** Checks that a certificate names the sender of a hello. Returns a description of the problem, or null. */
 export function problemOfName(certificate: X509Certificate, { nodeId, clusterId }: Claim): string | null {
   const names = namesOf(certificate)
   const uris = raftUrisOf(names)
@@ -25,12 +23,12 @@ export function problemOfName(certificate: X509Certificate, { nodeId, clusterId 
   })
   if (isNamed) return null
   if (uris.length === 0 && names.some(({ kind, value }) => kind === 'DNS' && value === nodeId)) return null
-  // What a person would write: the URI only where the certificate has one already.
+  // Suggest the simpler DNS form, unless the certificate already uses a URI.
   const wanted = uris.length === 0 ? `DNS:${nodeId}` : `raft://${clusterId === '' ? 'CLUSTER_ID' : clusterId}/${nodeId}`
   return `its certificate names ${(certificate.subjectAltName ?? 'nobody').slice(0, MAX_SHOWN)} and not '${wanted}'`
 }
 
-/** The cluster for which a certificate was issued; empty when it names none, or several. */
+/** Returns the id of the cluster that a certificate was issued for, or an empty string if it names none or several. */
 export function clusterIdOf(certificate: X509Certificate): string {
   const clusters = new Set(raftUrisOf(namesOf(certificate)).map((uri) => RAFT_URI.exec(uri)?.[1] ?? ''))
   const [only = ''] = clusters
@@ -53,7 +51,7 @@ function namesOf({ subjectAltName = '' }: X509Certificate): readonly Name[] {
     const match = NAME.exec(subjectAltName)
     if (match === null) return []
     const [, kind = '', value = ''] = match
-    // A name that needs quotes is neither an id nor one of our URIs.
+    // A name that needs quoting can't be a node id or a `raft://` URI.
     if (!value.startsWith('"')) names.push({ kind, value })
   }
   return names

@@ -1,4 +1,4 @@
-// This node's certificate, and which peer certificates are trusted for which nodes.
+// Holds this node's certificate, and decides which peer certificates are trusted for which nodes.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { RaftError, textOf } from '../../../errors.js'
@@ -7,27 +7,27 @@ import { fingerprintsOf, type TcpTlsOptions } from './credential-options.js'
 import { CERTIFICATE_PROTOCOL } from './protocols.js'
 import type { CredentialTexts } from './text-sources.js'
 
-/** Certificates that came with a node's; more are not examined. */
+/** Maximum number of chain certificates examined for a peer. */
 const MAX_CHAIN = 8
-/** Extended key usages: that of TLS servers, and that of TLS clients. */
+/** OIDs of the extended key usages serverAuth and clientAuth. */
 const BOTH_ENDS = ['1.3.6.1.5.5.7.3.1', '1.3.6.1.5.5.7.3.2']
 const PEM = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g
 
 export class Certificates {
-  /** For a TLS client. */
+  /** The secure context for outgoing TLS connections. */
   readonly context: SecureContext
-  /** The same for a TLS server. */
+  /** The key, certificate and authorities as PEM, for the TLS server. */
   readonly pems: { readonly key: string; readonly cert: string; readonly ca: string[] }
   readonly own: X509Certificate
-  /** The cluster that it names. A node that belongs to none yet can only join that one. Empty when it names none. */
+  /** The cluster that this node's certificate names, or empty. A node without a cluster can join only that one. */
   readonly clusterId: string
-  /** What peers will not like about this node's certificate, as far as this node can tell; null if nothing. */
+  /** A warning if peers are likely to reject this node's certificate; otherwise null. */
   readonly doubt: string | null
   readonly #authorities: readonly X509Certificate[]
   readonly #withdrawn: ReadonlySet<string>
   readonly #nodeIds: TcpTlsOptions['nodeIds']
 
-  /** @throws RaftError RAFT_INVALID_OPTION when a PEM is wrong, or the key is not that of the certificate */
+  /** @throws RaftError RAFT_INVALID_OPTION when a PEM is invalid, or the key doesn't match the certificate */
   constructor({ withdrawn, nodeIds }: TcpTlsOptions, { key, cert, ca }: NonNullable<CredentialTexts['tls']>) {
     const [own, ...between] = certificatesIn('tls.cert', cert)
     checkPurpose(own)
@@ -40,7 +40,7 @@ export class Certificates {
     this.#withdrawn = fingerprintsOf(withdrawn)
     this.doubt = this.#doubtOf(own, between)
     this.#nodeIds = nodeIds
-    // Never empty: Node would trust the system's authorities.
+    // `ca` must never be empty, or Node would trust the system's authorities.
     this.pems = { key, cert, ca: this.#authorities.map((each) => each.toString()) }
     try {
       this.context = createSecureContext({ ...this.pems, ...CERTIFICATE_PROTOCOL })
@@ -50,8 +50,8 @@ export class Certificates {
   }
 
   /**
-   * Why a certificate that was once accepted no longer is; null if it still is. Its expiry doesn't matter here:
-   * connections outlive it. What came with it may be in any order, and may have nothing to do with it.
+   * Returns why a previously accepted certificate is no longer trusted, or null. Ignores expiry, because connections
+   * may outlive a certificate. The chain sent with it may be in any order and may include unrelated certificates.
    */
   problemOf(certificate: X509Certificate): string | null {
     return this.#problemWith(certificate, sentWith(certificate))
@@ -74,7 +74,10 @@ export class Certificates {
     return 'the authority of its certificate is not in tls.ca, or was withdrawn'
   }
 
-  /** Not an error, because peers may trust different authorities than this node does. */
+  /**
+   * Returns a warning if this node's own certificate doesn't verify. Not an error, because peers may trust different
+   * authorities.
+   */
   #doubtOf(own: X509Certificate, between: readonly X509Certificate[]): string | null {
     const problem = this.#problemWith(own, between)
     if (problem === null) return null
@@ -82,12 +85,12 @@ export class Certificates {
     return `peers with the same options will refuse the certificate of this node, because ${problem}; ${advice}`
   }
 
-  /** Why no peer would trust this node, if it is the one of that hello; null when they would. */
+  /** Returns why peers would reject this node's certificate for the identity `claim`, or null. */
   problemOfOwn(claim: Claim): string | null {
     return this.problemOfClaim(this.own, claim)
   }
 
-  /** Why the sender of that hello may not use that certificate; null when it may. */
+  /** Returns why a certificate is not valid for the identity claimed in a hello, or null. */
   problemOfClaim(certificate: X509Certificate, { nodeId, clusterId }: Claim): string | null {
     if (this.#nodeIds === undefined) {
       return problemOfName(certificate, { nodeId, clusterId: clusterId || this.clusterId })
@@ -119,8 +122,9 @@ function isIssuedBy(certificate: X509Certificate, authority: X509Certificate): b
 }
 
 /**
- * Where a certificate says what it is for, peers accept no other use (not even 'any'), and this node both dials and is
- * dialled. Deno's `keyUsage` has words for something else ('DigitalSignature'), which say nothing here.
+ * Checks that any extended key usage includes both serverAuth and clientAuth, because this node dials and accepts, and
+ * peers allow no other usage (not even 'any'). Ignores the basic key usages, such as 'DigitalSignature', that Deno
+ * reports in `keyUsage`.
  */
 function checkPurpose({ keyUsage }: X509Certificate): void {
   const purposes = (keyUsage ?? []).filter((each) => /^[\d.]+$/.test(each))
@@ -151,7 +155,7 @@ function certificatesIn(option: string, text: string): readonly [X509Certificate
   }
 }
 
-/** For a path that was passed as the text; null if it isn't a path. */
+/** Returns advice if `text` looks like a file path passed instead of the content; otherwise null. */
 function adviceFor(text: string): string | null {
   return text.includes('-----BEGIN') || !/^[^\r\n]{1,255}$/.test(text)
     ? null

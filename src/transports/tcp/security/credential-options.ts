@@ -1,12 +1,12 @@
-// How a transport proves who it is and whom it trusts: the options, and their shape. What they hold is read and judged
-// in ./credentials.
+// The options for a transport's identity and trust, and validation of their shape. Their content is loaded and
+// validated in ./credentials.
 import type { X509Certificate } from 'node:crypto'
 import { checkFunction, checkKeys, isOptions, show } from '../../../option-checks.js'
 import { RaftError } from '../../../errors.js'
 
 /**
- * A text, such as a PEM, or the path of a file that holds it. A file is read when the transport begins to listen, and
- * reloaded at run time whenever it changes.
+ * A text, such as a PEM, or the path of a file that contains it. A file is read when the transport starts listening,
+ * and reloaded whenever it changes.
  */
 export type TcpTextSource = string | Uint8Array | { readonly file: string }
 
@@ -34,7 +34,10 @@ export interface TcpTlsOptions {
    * @defaultValue none
    */
   withdrawn?: readonly string[] | undefined
-  /** The ids of the nodes that a certificate is valid for, instead of the rule above. @defaultValue the rule above */
+  /**
+   * Returns the ids of the nodes that a certificate is valid for, replacing the rule above. @defaultValue the rule
+   * above
+   */
   nodeIds?: ((certificate: X509Certificate) => readonly string[]) | undefined
 }
 
@@ -43,7 +46,7 @@ export interface TcpTlsOptions {
  * accepted.
  */
 export interface TcpCredentials {
-  /** Certificates for both ends. The preferred method: it is tried first when dialling. @defaultValue none */
+  /** Certificates for mutual TLS. The preferred method, which is tried first when dialling. @defaultValue none */
   tls?: TcpTlsOptions | undefined
   /**
    * A secret of at least 16 characters that all nodes share. It encrypts traffic and keeps out anyone who doesn't know
@@ -62,12 +65,15 @@ export interface TcpCredentials {
   insecure?: boolean | undefined
 }
 
-/** The options that are credentials. */
+/** Names of the credential options. */
 export const CREDENTIAL_KEYS: readonly string[] = ['tls', 'secret', 'insecure']
 const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'withdrawn', 'nodeIds']
 const SOURCE_ADVICE = 'a text or { file: path }'
 
-/** Checks the shape only. Never shows a value, which may be a secret. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates the shape of the credentials. Errors never include a value that may be a secret. @throws RaftError
+ * RAFT_INVALID_OPTION
+ */
 export function checkCredentials({ tls, secret, insecure }: TcpCredentials): void {
   if (insecure !== undefined && typeof insecure !== 'boolean') {
     invalid('insecure', `is ${show(insecure)}: use true or false`)
@@ -85,7 +91,7 @@ export function checkCredentials({ tls, secret, insecure }: TcpCredentials): voi
   fingerprintsOf(tls.withdrawn)
 }
 
-/** As Node writes them. @throws RaftError RAFT_INVALID_OPTION */
+/** Validates fingerprints and normalizes them to Node's format. @throws RaftError RAFT_INVALID_OPTION */
 export function fingerprintsOf(withdrawn: unknown = []): ReadonlySet<string> {
   if (!Array.isArray(withdrawn)) invalid('tls.withdrawn', `is ${show(withdrawn)}: use a list of fingerprints`)
   return new Set(withdrawn.map(fingerprintOf))

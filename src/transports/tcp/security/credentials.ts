@@ -1,5 +1,5 @@
-// The credentials in force at one time: what is presented to others, what is accepted from them, and whether a
-// connection that was opened under earlier ones could still be opened. Never changed: new ones take their place.
+// An immutable set of credentials: what this node presents, what it accepts, and whether a connection opened under
+// earlier credentials is still allowed. A change replaces the whole object.
 import type { X509Certificate } from 'node:crypto'
 import {
   type ConnectionOptions,
@@ -15,17 +15,17 @@ import { CERTIFICATE_PROTOCOL, EITHER_PROTOCOL, SECRET_PROTOCOL } from './protoc
 import { type SharedKey, sharedKeysOf } from './shared-secrets.js'
 import type { CredentialTexts } from './text-sources.js'
 
-/** How the two ends of a connection trust each other. */
+/** How the two sides of a connection authenticate each other. */
 export type SecurityMode = 'certificate' | 'secret' | 'plain'
 
-/** What the other end has proven before its hello. */
+/** The credential that a peer authenticated with before its hello. */
 export type Proof =
   | { readonly way: 'certificate'; readonly certificate: X509Certificate }
   | { readonly way: 'secret'; readonly keyId: string }
   | { readonly way: 'plain' }
 
 export class Credentials {
-  /** Those that are accepted, and in which this node dials, the best first. */
+  /** The security modes used for accepting and dialling, strongest first. */
   readonly ways: readonly SecurityMode[]
   readonly #certificates: Certificates | null
   readonly #keys: readonly SharedKey[]
@@ -42,21 +42,22 @@ export class Credentials {
     this.ways = ways
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION when a text is wrong, or a key and its certificate don't belong together */
+  /** @throws RaftError RAFT_INVALID_OPTION when a PEM or secret is invalid, or the key doesn't match the certificate */
   static async of({ tls, insecure }: TcpCredentials, texts: CredentialTexts): Promise<Credentials> {
     const certificates = tls === undefined || texts.tls === null ? null : new Certificates(tls, texts.tls)
     const keys = texts.secrets === null ? [] : await sharedKeysOf(texts.secrets)
     return new Credentials(certificates, keys, insecure === true)
   }
 
-  /** There are only plain connections. */
+  /** Whether only plain connections are used. */
   get isPlainOnly(): boolean {
     return this.ways[0] === 'plain'
   }
 
   /**
-   * For a TLS server that completes every handshake but one with a wrong secret; the caller judges certificates.
-   * `onKey` is called with the secret that a client claims to have, before it has proven that.
+   * Returns options for a TLS server that completes every handshake except one with a wrong secret; the caller verifies
+   * certificates. `onKey` is called with the key id that a client claims, before the client has proven that it has the
+   * key.
    */
   serverOptions(onKey: (socket: TLSSocket, keyId: string) => void): TlsOptions {
     const pskCallback = (socket: TLSSocket, keyId: string): Buffer | null => {
@@ -69,12 +70,12 @@ export class Credentials {
     return hasKeys ? { ...common, ...EITHER_PROTOCOL, pskCallback } : { ...common, ...CERTIFICATE_PROTOCOL }
   }
 
-  /** Which secret this node presents; null without one. */
+  /** Id of the shared key that this node presents; null without a secret. */
   get shownKeyId(): string | null {
     return this.#keys[0]?.id ?? null
   }
 
-  /** For a TLS client. Whom it has reached is found out by the hello, so host names don't matter. */
+  /** Returns options for a TLS client. Host names aren't verified, because the hello identifies the peer. */
   clientOptions(way: 'certificate' | 'secret'): ConnectionOptions {
     const common = { rejectUnauthorized: true, checkServerIdentity: () => undefined }
     if (way === 'certificate' && this.#certificates !== null) {
@@ -96,17 +97,22 @@ export class Credentials {
     return this.#certificates?.clusterId ?? ''
   }
 
-  /** What peers will not like about it, as far as this node can tell; null if nothing. */
+  /** A warning if peers are likely to reject this node's certificate; otherwise null. */
   get doubt(): string | null {
     return this.#certificates?.doubt ?? null
   }
 
-  /** Why peers wouldn't accept the certificate of this node from it; null when they would, or there is none. */
+  /**
+   * Returns why peers would reject this node's certificate for the identity `claim`. Null if they would accept it, or
+   * there is none.
+   */
   problemOfOwn(claim: Claim): string | null {
     return this.#certificates?.problemOfOwn(claim) ?? null
   }
 
-  /** Why that proof isn't accepted, from the sender of that hello if there was one already; null when it is. */
+  /**
+   * Returns why a peer's credential is not accepted, or null. Also checks it against `claim` if the hello has arrived.
+   */
   problemOf(proof: Proof, claim: Claim | null): string | null {
     if (!this.ways.includes(proof.way)) return `a connection by ${proof.way} is not accepted here`
     if (proof.way === 'plain') return null

@@ -1,11 +1,13 @@
-// Warns in good time that this node's certificate will expire, because every other node refuses it from then on.
+// Warns ahead of the expiry of this node's certificate, after which all other nodes refuse it.
 import type { X509Certificate } from 'node:crypto'
 
 const DAY_MS = 86_400_000
 /** Warnings start this long before expiry, or in the last tenth of a short-lived certificate's lifetime. */
 const AHEAD_MS = 14 * DAY_MS
 
-/** Why other nodes refuse it at that wall-clock time, as the end of a sentence; null when they don't. */
+/**
+ * Returns why a certificate is not valid at wall-clock time `nowMs`, as the end of a sentence, or null if it is valid.
+ */
 export function problemOfTime(certificate: X509Certificate, nowMs: number): string | null {
   const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
   if (nowMs >= from && nowMs <= to) return null
@@ -17,7 +19,7 @@ export function problemOfTime(certificate: X509Certificate, nowMs: number): stri
 export class Expiry {
   #toldAtMs = Number.NEGATIVE_INFINITY
 
-  /** The warning that is due now, at most once a day; null if there is none. `nowMs` is wall-clock time. */
+  /** Returns an expiry warning if one is due, at most once a day, or null. `nowMs` is wall-clock time. */
   warning(certificate: X509Certificate, nowMs: number): string | null {
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
     if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#toldAtMs < DAY_MS) return null
@@ -26,7 +28,7 @@ export class Expiry {
     return `the certificate of this node ${when}: other nodes refuse it from then on; give it a new one`
   }
 
-  /** Another certificate has taken its place. */
+  /** Resets the rate limit after the certificate was replaced. */
   reset(): void {
     this.#toldAtMs = Number.NEGATIVE_INFINITY
   }

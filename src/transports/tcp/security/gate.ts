@@ -1,6 +1,6 @@
-// Between the sockets of the machine and the connections of the transport: neither end sends or receives any Raft
-// traffic before the other has proven itself in a way that the credentials in force accept. TLS begins with the byte
-// 0x16, our frames with 'H'.
+// The authentication layer between raw sockets and the transport's connections. No Raft traffic is sent or received
+// until the peer has authenticated in a mode that the current credentials accept. The first byte identifies the
+// protocol: 0x16 for TLS, 'H' for plain frames.
 import { Duplex } from 'node:stream'
 import { connect } from 'node:tls'
 import { decodeHello } from '../../../codec/hello.js'
@@ -27,23 +27,26 @@ export class Gate {
     this.#acceptor = this.#acceptorOf(credentials)
   }
 
-  /** Those in force. */
+  /** The current credentials. */
   get credentials(): Credentials {
     return this.#credentials
   }
 
-  /** Those that are accepted and dialled, the best first. */
+  /** The security modes used for accepting and dialling, strongest first. */
   get ways(): readonly SecurityMode[] {
     return this.#credentials.ways
   }
 
-  /** For every handshake from now on. The caller ends the connections that `check` refuses now. */
+  /**
+   * Replaces the credentials for all future handshakes. The caller must close existing connections that they no longer
+   * allow.
+   */
   replace(credentials: Credentials): void {
     this.#acceptor = this.#acceptorOf(credentials)
     this.#credentials = credentials
   }
 
-  /** Guards a socket that was accepted. */
+  /** Wraps an accepted socket so that its peer must authenticate first. */
   accept(raw: TcpSocket): TcpSocket {
     if (this.#acceptor === null) return raw
     const stream = streamOf(raw)
@@ -66,11 +69,11 @@ export class Gate {
     return guarded
   }
 
-  /** Guards a socket that is being connected. */
+  /** Wraps an outgoing socket so that its peer must authenticate first. */
   dial(raw: TcpSocket, way: SecurityMode): TcpSocket {
     if (this.#acceptor === null) return raw
     const guarded = new GuardedSocket(raw)
-    // If others take their place meanwhile, `check` judges by those.
+    // If the credentials are replaced during the handshake, `check` uses the new ones.
     const credentials = this.#credentials
     raw.once('connect', () => {
       guarded.try(way)
@@ -81,8 +84,8 @@ export class Gate {
   }
 
   /**
-   * Whether a peer with that proof may send this hello. Where plain connections are allowed, a wrong certificate is
-   * only reported, so that a migration to TLS reveals its mistakes before they can do harm.
+   * Checks that a peer with this credential may send this hello. If plain connections are allowed, a wrong certificate
+   * only causes a warning, so that a migration to TLS reveals mistakes before they cause an outage.
    * @throws Refusal
    */
   check(proof: Proof, hello: Uint8Array, ownClusterId: string): void {
@@ -96,7 +99,7 @@ export class Gate {
     this.#tolerate(refusal)
   }
 
-  /** Why nobody could open a connection with that proof any more; null when somebody could. */
+  /** Returns why a new connection with this credential would now be refused, or null. */
   problemOf(proof: Proof, claim: Claim): string | null {
     return this.ways.includes('plain') ? null : this.#credentials.problemOf(proof, claim)
   }
@@ -110,7 +113,7 @@ export class Gate {
   }
 }
 
-/** The dialling end of TLS. */
+/** Performs the client side of the TLS handshake. */
 function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, way: 'certificate' | 'secret'): void {
   const socket = connect({ ...credentials.clientOptions(way), socket: raw })
   guarded.encrypt(socket, (error) => refusalOfServer(error.code ?? '', way) ?? error)
@@ -127,8 +130,8 @@ function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, 
 }
 
 /**
- * Only a certificate identifies a single node, so only then is the hello read, and only for this check. The cluster it
- * names counts only if this node knows of none.
+ * Returns the identity in a hello for checking against a certificate. Null for other modes, which don't identify a
+ * single node. The hello's cluster id is used only if this node doesn't know its own.
  */
 function claimIn({ way }: Proof, hello: Uint8Array, ownClusterId: string): Claim | null {
   if (way !== 'certificate') return null

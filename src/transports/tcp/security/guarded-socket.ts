@@ -1,5 +1,5 @@
-// A socket whose other end has to prove something first. Nothing that it says is handed on before that, and 'connect'
-// means that something may be said to it. From then on it is like any other socket.
+// A socket whose peer must authenticate first. No data is passed on before that, and 'connect' is emitted only once it
+// is safe to send. From then on it behaves like any other socket.
 import { EventEmitter } from 'node:events'
 import type { TcpSocket } from '../platform.js'
 import type { Proof, SecurityMode } from './credentials.js'
@@ -11,7 +11,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   #socket: TcpSocket
   #proof: Proof | null = null
   #way: SecurityMode | null = null
-  /** While the owner is being notified of a refusal: it would cut off the farewell. */
+  /** True while the owner is being notified of a refusal, so that its `destroy` doesn't cut off the final frame. */
   #isLeaving = false
 
   constructor(raw: TcpSocket) {
@@ -22,12 +22,12 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.#follow(raw)
   }
 
-  /** Null until the other end has proven it. */
+  /** The peer's credential; null until it has authenticated. */
   get proof(): Proof | null {
     return this.#proof
   }
 
-  /** The security mode being tried or in use; null while nothing is known of the other end. */
+  /** The security mode being tried or in use; null until the peer has been reached. */
   get way(): SecurityMode | null {
     return this.#way
   }
@@ -60,18 +60,18 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.#socket.destroySoon()
   }
 
-  /** The other end is there, and may prove itself in that way. */
+  /** Records that the peer was reached and is about to authenticate in the mode `way`. */
   try(way: SecurityMode): void {
     this.#way = way
   }
 
-  /** TLS speaks on the socket from now on. */
+  /** Switches to the TLS socket that wraps the raw one. */
   encrypt(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
     this.#socket = socket
     this.#follow(socket, explain)
   }
 
-  /** The other end has proven what it must. */
+  /** Marks the peer as authenticated and starts passing on its data. */
   open(proof: Proof): void {
     this.#way = proof.way
     this.#proof = proof
@@ -80,7 +80,10 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.emit('connect')
   }
 
-  /** The owner learns why and ends it; what `farewell` says to the other end still leaves. */
+  /**
+   * Reports a refusal to the owner, which closes the socket. The `farewell` frame, if any, is still flushed to the
+   * peer.
+   */
   refuse(refusal: Refusal, farewell?: Uint8Array): void {
     if (farewell !== undefined) {
       this.write(farewell)
@@ -91,7 +94,10 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.#isLeaving = false
   }
 
-  /** What happens below TLS is reported by TLS. */
+  /**
+   * Forwards a socket's events for as long as it is the current one. After an upgrade, TLS reports the raw socket's
+   * events.
+   */
   #follow(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
     const pass = (event: string, ...values: readonly unknown[]): void => {
       if (this.#socket === socket) this.emit(event, ...values)

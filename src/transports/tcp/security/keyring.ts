@@ -1,5 +1,5 @@
-// Where the credentials of a transport come from: its options, later ones set explicitly, and files that change. Only
-// credentials that fit together take the place of those in force, so a file that is half written does no harm.
+// Loads a transport's credentials from its options, explicit updates, and changing files. Only a complete, consistent
+// set replaces the current one, so a half-written file is harmless.
 import type { Timer } from '../../../interfaces/clock.js'
 import { RaftError, textOf } from '../../../errors.js'
 import type { CounterSet } from '../counters.js'
@@ -14,7 +14,7 @@ interface KeyringContext {
   readonly platform: Pick<TcpPlatform, 'every'>
   readonly ledger: CounterSet
   readonly onWarning: (warning: string) => void
-  /** Called for each change after `open`. Throws when this node can't use them. */
+  /** Called for each change after `open`. Throws if this node can't use the new credentials. */
   readonly onChange: (credentials: Credentials) => void
 }
 
@@ -22,15 +22,15 @@ export class Keyring {
   readonly #context: KeyringContext
   #options: TcpCredentials
   #credentials: Credentials | null = null
-  /** The texts of those in force. */
+  /** The source texts of the current credentials, as JSON, to detect changes. */
   #inForce = ''
-  /** What is wrong with the files, and how many checks in a row have found that. */
+  /** The current problem with the files, and the number of consecutive checks that found it. */
   #problem = { text: '', looks: 0 }
   readonly #expiry = new Expiry()
   #timer: Timer | null = null
-  /** Those whose files are being read. */
+  /** The options whose files are currently being read. */
   #lookedAt: TcpCredentials | null = null
-  /** One change after the other. */
+  /** Promise chain that serializes changes. */
   #turn: Promise<unknown> = Promise.resolve()
 
   constructor(options: TcpCredentials, context: KeyringContext) {
@@ -38,7 +38,7 @@ export class Keyring {
     this.#context = context
   }
 
-  /** Reads them, and watches their files from then on. @throws RaftError RAFT_INVALID_OPTION */
+  /** Loads the credentials and starts watching their files. @throws RaftError RAFT_INVALID_OPTION */
   open(): Promise<Credentials> {
     return this.#inTurn(async () => {
       const texts = await readCredentials(this.#options)
@@ -66,7 +66,9 @@ export class Keyring {
     this.#timer = null
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION when this node, or all others, couldn't use them now */
+  /**
+   * @throws RaftError RAFT_INVALID_OPTION when this node can't use the new credentials, or all peers would reject them
+   */
   #change(credentials: Credentials): void {
     const [old, certificate] = [this.#credentials?.certificate, credentials.certificate]
     const isNew = certificate !== null && certificate.fingerprint256 !== old?.fingerprint256
@@ -81,7 +83,7 @@ export class Keyring {
     this.#expiry.reset()
     this.#warnOfExpiry()
     if (credentials.doubt !== null) this.#context.onWarning(credentials.doubt)
-    // Plain connections have nothing that could change or end.
+    // Plain connections have no credentials that could change or expire.
     if (credentials.isPlainOnly) return
     this.#timer ??= this.#context.platform.every(LOOK_AT_FILES_MS, () => void this.#look())
   }
@@ -95,7 +97,8 @@ export class Keyring {
   async #look(): Promise<void> {
     this.#warnOfExpiry()
     const options = this.#options
-    // A disk that hangs must not pile up checks, nor hold up what is set explicitly.
+    // Read outside the queue and one check at a time, so that a stalled disk neither piles up checks nor blocks
+    // explicit updates.
     if (this.#lookedAt === options || !hasFiles(options)) return
     this.#lookedAt = options
     const reading = readCredentials(options)
@@ -107,8 +110,8 @@ export class Keyring {
   }
 
   /**
-   * Files are written one after the other, so a problem is reported only if it persists at the next check, and only
-   * once.
+   * Applies changed credential files. A problem is reported only once, and only if it persists at the next check,
+   * because the files are not updated atomically.
    */
   async #takeChanges(reading: Promise<CredentialTexts>): Promise<void> {
     try {
@@ -116,7 +119,7 @@ export class Keyring {
       const found = JSON.stringify(texts)
       if (found !== this.#inForce) {
         const credentials = await Credentials.of(this.#options, texts)
-        // Closed meanwhile.
+        // The keyring was closed in the meantime.
         if (this.#credentials === null) return
         this.#change(credentials)
         this.#use(credentials, found)

@@ -1,14 +1,14 @@
-// Which security mode ("way") to dial an address with: the best one, then the next after one has failed there. So a
-// node reaches both those that have changed to better credentials and those that have not yet.
+// Chooses the security mode (`way`) for dialling an address: the strongest first, then the next after a failure. During
+// a migration, a node can thus reach peers with either the old or the new credentials.
 import type { SecurityMode } from './credentials.js'
 
-/** Addresses that are remembered, those that failed last. */
+/** Maximum number of addresses tracked. Those that failed most recently are kept. */
 const MAX_ADDRESSES = 256
 
 export class ModeFallback {
   readonly #failed = new Map<string, SecurityMode>()
 
-  /** `ways`: those that are allowed now, the best first. */
+  /** Returns the mode for the next dial. `ways` lists the allowed modes, strongest first. */
   next(address: string, ways: readonly SecurityMode[]): SecurityMode {
     const failed = this.#failed.get(address)
     const place = failed === undefined ? 0 : ways.indexOf(failed) + 1
@@ -16,8 +16,8 @@ export class ModeFallback {
   }
 
   /**
-   * Somebody was there, and no connection came of it. Returns whether a way is left that was not tried since it last
-   * started over.
+   * Records that the address responded but the handshake in mode `way` failed. Returns whether a weaker mode is left to
+   * try.
    */
   failed(address: string, way: SecurityMode, ways: readonly SecurityMode[]): boolean {
     this.#failed.delete(address)
@@ -27,7 +27,9 @@ export class ModeFallback {
     return ways.indexOf(way) + 1 < ways.length
   }
 
-  /** The next dial begins with the best way again: the other end may have changed by then. */
+  /**
+   * Resets an address, so that the next dial starts with the strongest mode. The peer may have been upgraded by then.
+   */
   reached(address: string): void {
     this.#failed.delete(address)
   }

@@ -1,14 +1,14 @@
-// The versions and ciphers of TLS: 1.3 for certificates, 1.2 for a shared secret, because Node has no way to keep that from other
-// uses in 1.3. Where both are accepted nothing but the secret opens a connection of 1.2.
+// TLS versions and ciphers: 1.3 for certificates, and 1.2 for a shared secret, because Node can't separate pre-shared
+// keys from their other uses in 1.3. When both are accepted, only the secret can open a TLS 1.2 connection.
 import { constants } from 'node:crypto'
 import type { SecureContextOptions } from 'node:tls'
 
-/** It has forward secrecy. */
+/** The cipher for shared secrets. It provides forward secrecy. */
 export const SECRET_CIPHER = 'ECDHE-PSK-CHACHA20-POLY1305'
 const CERTIFICATE_CIPHERS = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256'
 /**
- * A resumed session would slip past a revoked certificate, and strangers could ask for one new handshake after the
- * other.
+ * Disables session tickets, which would bypass certificate revocation, and renegotiation, which lets a client force
+ * endless handshakes.
  */
 const secureOptions = constants.SSL_OP_NO_TICKET | constants.SSL_OP_NO_RENEGOTIATION
 
@@ -26,7 +26,7 @@ export const SECRET_PROTOCOL: SecureContextOptions = {
   ciphers: SECRET_CIPHER,
 }
 
-/** For a server that takes either. */
+/** Settings for a server that accepts both certificates and secrets. */
 export const EITHER_PROTOCOL: SecureContextOptions = {
   secureOptions,
   minVersion: 'TLSv1.2',

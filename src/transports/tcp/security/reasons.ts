@@ -1,4 +1,4 @@
-// What the errors of a TLS handshake mean to a person, and which counter each belongs to.
+// Maps TLS handshake errors to human-readable reasons and to the transport's counters.
 import type { SecurityMode } from './credentials.js'
 import { Refusal } from './refusal.js'
 
@@ -17,22 +17,22 @@ const CERTIFICATE_PROBLEMS: ReadonlyMap<string, string> = new Map([
   ['CERT_SIGNATURE_FAILURE', UNKNOWN_AUTHORITY],
 ])
 
-/** A certificate that OpenSSL doesn't accept. */
+/** Builds the refusal for a certificate that OpenSSL rejected. */
 export function refusalOfCertificate(code: string): Refusal {
   const problem = CERTIFICATE_PROBLEMS.get(code) ?? `its certificate is refused with ${code}`
   return new Refusal('rejectedCertificates', problem, problem)
 }
 
-/** A client whose handshake failed. `ways`: what this node accepts. */
+/** Builds the refusal for a client whose handshake failed. `ways` lists the security modes that this node accepts. */
 export function refusalOfClient(code: string, ways: readonly SecurityMode[]): Refusal {
-  // An alert comes from the other end.
+  // A TLS alert means that the peer aborted the handshake.
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it ended the TLS handshake with ${code}`)
   const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !ways.includes('certificate')
   if (isSecret) return new Refusal('rejectedSecrets', `it does not know a secret that is accepted here (${code})`)
   return new Refusal('rejectedCertificates', `it began no TLS 1.3 with a certificate (${code})`)
 }
 
-/** Null when the error is not one of TLS. */
+/** Builds the refusal for a failed outgoing handshake. Returns null if the error is not a TLS error. */
 export function refusalOfServer(code: string, way: SecurityMode): Refusal | null {
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${way} (${code})`)
   if (CERTIFICATE_PROBLEMS.has(code)) return refusalOfCertificate(code)

@@ -1,9 +1,9 @@
-// Why a connection is refused before or because of its hello, and under which name that is counted.
+// The reason for refusing a connection during its handshake or hello, and the counter that records it.
 import type { TcpCounters } from '../counters.js'
 
 export class Refusal extends Error {
   readonly counter: keyof TcpCounters
-  /** Refusals of one kind share a warning; several kinds may share a counter. */
+  /** Key by which warnings are rate-limited. Several kinds may share a counter. */
   readonly kind: string
 
   constructor(counter: keyof TcpCounters, reason: string, kind: string = counter) {

@@ -1,5 +1,5 @@
-// Derives TLS keys from secrets that people choose. The id of a key travels in the clear, so both come from a function
-// that is slow to guess, and short secrets are refused.
+// Derives TLS pre-shared keys from user-chosen secrets. The key id is sent in the clear, so both key and id are derived
+// with scrypt to resist guessing, and short secrets are rejected.
 import { scrypt } from 'node:crypto'
 import { getCiphers } from 'node:tls'
 import { promisify } from 'node:util'
@@ -7,7 +7,7 @@ import { RaftError } from '../../../errors.js'
 import { SECRET_CIPHER } from './protocols.js'
 
 export interface SharedKey {
-  /** Names the secret on the wire and gives nothing away. */
+  /** Identifies the secret on the wire without revealing it. */
   readonly id: string
   readonly key: Buffer
 }
@@ -15,13 +15,13 @@ export interface SharedKey {
 const MIN_SECRET_LENGTH = 16
 const KEY_BYTES = 32
 const ID_BYTES = 16
-/** The same on all nodes, and different for every other use of the same text. */
+/** A fixed salt, so that all nodes derive the same key and other uses of the same secret derive a different one. */
 const SALT = 'helios-raft tcp secret 1'
 const COST = { N: 16_384, r: 8, p: 1 } as const
 
 const derive = promisify<string, string, number, typeof COST, Buffer>(scrypt)
 
-/** One key for each line of the texts; the first is the one to present. @throws RaftError RAFT_INVALID_OPTION */
+/** Derives one key for each line of the texts. This node presents the first. @throws RaftError RAFT_INVALID_OPTION */
 export async function sharedKeysOf(texts: readonly string[]): Promise<readonly SharedKey[]> {
   const secrets = texts.flatMap(secretsIn)
   const advice = "make one with 'openssl rand -hex 32'"
@@ -33,17 +33,17 @@ export async function sharedKeysOf(texts: readonly string[]): Promise<readonly S
       )
     invalid(`has a secret of fewer than ${MIN_SECRET_LENGTH} characters, which can be guessed: ${advice}`)
   }
-  // Deno has none of these ciphers. Its nodes would wait for each other forever.
+  // Deno has no PSK ciphers. Without this check, its nodes would wait for each other forever.
   if (!getCiphers().includes(SECRET_CIPHER.toLowerCase())) {
     invalid("can't be used: this runtime has no TLS with shared secrets. Use certificates, by the option tls")
   }
   const keys: SharedKey[] = []
-  // One after the other: each takes a thread that the disks of a running node need, too.
+  // Derive the keys sequentially, because each takes a pool thread that a running node also needs for disk I/O.
   for (const secret of new Set(secrets)) keys.push(await sharedKeyOf(secret))
   return keys
 }
 
-/** Whether no line of the text is too short for a secret. */
+/** Returns whether every line of the text is long enough for a secret. */
 export function areLongEnough(text: string): boolean {
   return secretsIn(text).every((secret) => secret.length >= MIN_SECRET_LENGTH)
 }

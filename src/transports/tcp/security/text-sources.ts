@@ -1,21 +1,22 @@
-// The texts that the options refer to: given directly, or read from their files.
+// Loads the credential texts that the options give inline or as files.
 import { open } from 'node:fs/promises'
 import { RaftError, textOf } from '../../../errors.js'
 import type { TcpCredentials, TcpTextSource } from './credential-options.js'
 import { areLongEnough } from './shared-secrets.js'
 
-/** What the options hold, now. */
+/** The current content of the credential options. */
 export interface CredentialTexts {
   readonly tls: { readonly key: string; readonly cert: string; readonly ca: string } | null
-  /** Null without secrets. */
+  /** The texts of the shared secrets; null if none is configured. */
   readonly secrets: readonly string[] | null
 }
 
-/** Far more than any list of certificates needs. */
+/** Maximum size of a credential file, far more than any certificate list needs. */
 const MAX_FILE_BYTES = 1024 * 1024
 
 /**
- * One file after the other: a disk that hangs then holds one thread, of the few that the whole process has for its files.
+ * Reads the credentials one file at a time, so that a stalled disk blocks only one thread of the process's small I/O
+ * pool.
  * @throws RaftError RAFT_INVALID_OPTION when a file can't be read
  */
 export async function readCredentials({ tls, secret }: TcpCredentials): Promise<CredentialTexts> {
@@ -32,7 +33,7 @@ function secretsIn(secret: TcpCredentials['secret']): readonly TcpTextSource[] {
   return Array.isArray(secret) ? (secret as readonly TcpTextSource[]) : [secret as TcpTextSource]
 }
 
-/** Whether anything is read from a file, which can change. */
+/** Returns whether any credential comes from a file, which may change. */
 export function hasFiles({ tls, secret }: TcpCredentials): boolean {
   return [tls?.key, tls?.cert, tls?.ca, ...secretsIn(secret)].some(isFile)
 }
@@ -53,14 +54,15 @@ async function read(option: string, source: TcpTextSource | undefined): Promise<
   }
 }
 
-/** UTF-8, or UTF-16 with a byte order mark, which is what `>` of Windows PowerShell writes. */
+/** Decodes UTF-8, or UTF-16 with a byte order mark, which `>` writes in Windows PowerShell. */
 function textIn(option: string, bytes: Uint8Array): string {
   const asUtf8 = new TextDecoder().decode(bytes)
   const copy = Buffer.from(bytes.subarray(0, bytes.length - (bytes.length % 2)))
   if (copy[0] === 0xfe && copy[1] === 0xff) copy.swap16()
   if (copy[0] !== 0xff || copy[1] !== 0xfe) return asUtf8
   const text = copy.toString('utf16le', 2)
-  // Earlier releases read every file as UTF-8. Where that gave them a secret, their nodes must still get in during an upgrade.
+  // Earlier releases read every file as UTF-8. If that gave a valid secret, accept it too, so that their nodes can
+  // connect during an upgrade.
   return option === 'secret' && areLongEnough(asUtf8) ? `${text}\n${asUtf8}` : text
 }
 

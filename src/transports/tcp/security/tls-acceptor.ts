@@ -1,6 +1,6 @@
-// The accepting end of TLS for one set of credentials. A connection is handed on when its other end has proven who it
-// is, and refused otherwise, each with a readable reason. Node's TLS server doesn't say which socket it has encrypted,
-// so that is known by the address and port of the other end.
+// The server side of TLS for one set of credentials. A connection is passed on once its peer has authenticated, and is
+// otherwise refused with a readable reason. Node's TLS server doesn't expose the underlying socket, so sockets are
+// matched by remote address and port.
 import type { Duplex } from 'node:stream'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
 import { makeFrame } from '../frame.js'
@@ -9,7 +9,9 @@ import type { GuardedSocket } from './guarded-socket.js'
 import { refusalOfCertificate, refusalOfClient } from './reasons.js'
 import { Refusal } from './refusal.js'
 
-/** Says only that the identity is refused, so that a stranger learns nothing of this node. */
+/**
+ * The refusal frame. It contains only RAFT_IDENTITY, so that an unauthenticated client learns nothing about this node.
+ */
 const FAREWELL = makeFrame('refused', new TextEncoder().encode('RAFT_IDENTITY'))
 
 type End = Pick<GuardedSocket, 'remoteAddress' | 'remotePort'>
@@ -21,7 +23,7 @@ export class TlsAcceptor {
   readonly #waiting = new Map<string, GuardedSocket>()
   readonly #keyIds = new WeakMap<TLSSocket, string>()
 
-  /** `onTolerated` is called for a peer that is let in only because plain connections are. */
+  /** `onTolerated` is called for a peer that is admitted only because plain connections are allowed. */
   constructor(credentials: Credentials, onTolerated: (refusal: Refusal) => void) {
     this.#credentials = credentials
     this.#onTolerated = onTolerated
@@ -33,7 +35,7 @@ export class TlsAcceptor {
     })
   }
 
-  /** `raw` is the socket below, from which nothing was taken. */
+  /** Starts the TLS handshake. `raw` is the underlying socket, with none of its data consumed. */
   accept(guarded: GuardedSocket, raw: Duplex): void {
     const name = nameOf(guarded)
     this.#waiting.set(name, guarded)
@@ -45,7 +47,7 @@ export class TlsAcceptor {
 
   #onSecure(socket: TLSSocket): void {
     const guarded = this.#take(socket)
-    // Its owner has given it up meanwhile.
+    // The owner has closed the socket in the meantime.
     if (guarded === null) return void socket.on('error', () => undefined).destroy()
     guarded.encrypt(socket)
     const proof = this.#proofOf(socket)
@@ -55,7 +57,10 @@ export class TlsAcceptor {
     guarded.open({ way: 'plain' })
   }
 
-  /** Trusts nothing but what it has seen: a certificate that was verified, or the key of TLS 1.2, which opens only with one. */
+  /**
+   * Returns the peer's credential or a refusal. Trusts only a verified certificate, or the pre-shared key of a TLS 1.2
+   * session, which can't be established without it.
+   */
   #proofOf(socket: TLSSocket): Proof | Refusal {
     const keyId = this.#keyIds.get(socket)
     if (socket.getProtocol() === 'TLSv1.2' && keyId !== undefined) return { way: 'secret', keyId }
