@@ -64,7 +64,7 @@ export function isPlainObject(value: object): boolean {
 }
 
 function isTagged(value: unknown, tag: string): boolean {
-  // Check the cheap cases first: most values are primitives or plain objects.
+  // Rule out primitives and plain objects first, because those comparisons are faster than `toString`.
   if (typeof value !== 'object' || value === null || Object.getPrototypeOf(value) === Object.prototype) return false
   return Object.prototype.toString.call(value) === `[object ${tag}]`
 }

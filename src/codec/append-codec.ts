@@ -10,7 +10,7 @@ import { float64At, integerAt, isCount, putInteger, putUint32, uint32At } from '
 /** Returns a buffer of `size` bytes. It may be uninitialized, because the caller overwrites all of it. */
 export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
 
-/** Version, type, flags and the reserved byte. The group id follows, which is 0. */
+/** First four header bytes: version, type, flags and the reserved byte. The group id, always 0, follows. */
 const APPEND_HEAD = 0x0105_0000
 const ANSWER_HEAD = 0x0106_0000
 const COUNT_OFFSET = 48

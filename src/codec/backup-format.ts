@@ -10,7 +10,7 @@ import { portableCrc32 } from './portable-crc32.js'
 import { Sha256 } from './sha256.js'
 import { digest, DIGEST_BYTES, snapshotMeta } from './snapshot-field.js'
 
-/** 'HRBK', the first four bytes. */
+/** Magic number at the start of a backup: 'HRBK' in ASCII. */
 const MAGIC = 0x4852424b
 const VERSION = 1
 /** Size of the preamble: magic (4 bytes), version (1). */

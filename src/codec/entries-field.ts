@@ -57,7 +57,7 @@ export function putEntry(bytes: Uint8Array, at: number, { index, term, timestamp
   putInteger(bytes, at, index)
   putInteger(bytes, at + 8, term)
   putFloat64(bytes, at + 16, timestamp)
-  // The type and the reserved bytes.
+  // Write the type byte and the three reserved bytes together.
   putUint32(bytes, at + 24, type === 'command' ? 0 : ENTRY_TYPES.indexOf(type) << 24)
   putUint32(bytes, at + 28, data.length)
   bytes.set(data, at + entryOverheadBytes)

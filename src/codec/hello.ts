@@ -38,7 +38,7 @@ const MAX_AUTH_BYTES = 96
 const MAX_TEXT_BYTES = 64
 const MAX_CLUSTER_ID_BYTES = 128
 const NODE_ID = /^[A-Za-z0-9._-]{1,64}$/
-// Control characters would end up in logs.
+// Rejects control characters, because these fields are written to logs.
 const PRINTABLE = /^[^\p{Cc}\p{Zl}\p{Zp}\p{Cs}]*$/u
 const FIXED_BYTES = 4 + 1 + 2 + 2 + 8 + 8 + 2
 

@@ -30,7 +30,7 @@ export interface ChannelBatch {
 /** Acknowledges a ChannelBatch and echoes its fields. Since protocol version 5. */
 export interface ChannelReceipt {
   readonly type: 'channelReceipt'
-  /** Always 0. */
+  /** Always 0: channels don't use terms. */
   readonly term: Term
   readonly boot: number
   readonly link: number

@@ -8,7 +8,7 @@ import type { CoreState } from './state.js'
 /** Readings of a machine's two clocks, in ms. `now` is monotonic; `wallTime` is ms since 1970 and can be adjusted. */
 interface Clocks {
   readonly now: number
-  /** Read after `now`. */
+  /** Wall clock in ms since 1970, read after `now`. */
   readonly wallTime: number
 }
 

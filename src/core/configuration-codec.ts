@@ -11,7 +11,9 @@ const PLAIN = 1
 const VERSIONED = 2
 /** Length of a store id, in UTF-16 code units. */
 const STORE_ID_LENGTH = 32
-/** Larger than any valid configuration, even with both lists full and every optional field set. */
+/**
+ * Size limit for decoding. Larger than any valid configuration, even with both lists full and every optional field set.
+ */
 const MAX_BYTES = 2 * MAX_MEMBERS * 8 * 1024
 const HALF = 0x1_0000_0000
 const HAS_STORE = 1

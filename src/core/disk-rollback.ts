@@ -33,7 +33,7 @@ export function noteKnownCommit({ state }: Core, leader: NodeId, message: Append
 
 /** Returns the latest term that the message proves to have a committed entry, or 0. */
 function committedTerm(message: AppendEntries | Heartbeat): Term {
-  // A leader echoes clocks only once an entry of its own term is committed.
+  // A leader sets `echoMs` only once an entry of its own term is committed.
   if (message.type === 'heartbeat' && message.echoMs >= 0) return message.term
   return message.prevLogIndex <= message.leaderCommit ? message.prevLogTerm : 0
 }

@@ -89,9 +89,9 @@ export interface AppendEntriesResponse {
    * `prevLogIndex`.
    */
   readonly index: LogIndex
-  /** `mismatch`: the largest index of the receiver, at or below `prevLogIndex`, whose term is at most `prevLogTerm`. */
+  /** For `mismatch`: the receiver's highest index at or below `prevLogIndex` whose term is at most `prevLogTerm`. */
   readonly hintIndex: LogIndex
-  /** `mismatch`: the receiver's term at `hintIndex`. */
+  /** For `mismatch`: the receiver's term at `hintIndex`. */
   readonly hintTerm: Term
 }
 
@@ -364,16 +364,16 @@ export interface MembershipResponse {
    * values give the reason for failure.
    */
   readonly outcome: 'progress' | 'done' | ChangeRefusal | ChangeEndReason
-  /** `invalid`: a description of the problem; otherwise empty. */
+  /** For `invalid`: a description of the problem. Otherwise empty. */
   readonly problem: string
   /**
    * For `progress`, or a failure caused by a learner: that learner's id. For `notLeader` to a non-member: the leader's
    * id, if the sender knows it and its release reports it. Otherwise empty.
    */
   readonly member: NodeId
-  /** The index of the configuration, or how far `member` has caught up. */
+  /** For `done`: the index of the configuration entry. For `progress`: the matchIndex of `member`. */
   readonly index: LogIndex
-  /** `progress`: the last index of the leader's log. */
+  /** For `progress`: the last index of the leader's log. */
   readonly lastIndex: LogIndex
   /**
    * For `done`: the committed configuration. For `notLeader` to a non-member: the current one, with the members'

@@ -73,7 +73,7 @@ export interface Progress {
    * Latest time since `stuckSince` at which entries sent to the peer were found to be lost, in ms; null if none were.
    */
   lostAt: number | null
-  /** When the peer was last heard from in this term, ms; null if never. */
+  /** Time of the last response from the peer in this term, in ms; null if there was none. */
   contactAt: number | null
   /** Send time of the latest heartbeat that the peer acknowledged in this term. */
   confirmedAt: number

@@ -65,11 +65,11 @@ export type ProposedType = 'command' | 'session'
 /** One entry of the replicated log. The core inspects `data` only for configuration entries. */
 export interface LogEntry {
   readonly index: LogIndex
-  /** The term of the leader that appended it. */
+  /** Term of the leader that appended the entry. */
   readonly term: Term
   /** `noop` is the first entry of each leader, or carries filler data to test the network; `configuration` changes the members. */
   readonly type: ProposedType | 'noop' | 'configuration'
-  /** Leader's wall clock at append in ms since 1970, never decreasing along the log. */
+  /** Log time at append, which tracks the leader's wall clock, in ms since 1970. Never decreases along the log. */
   readonly timestamp: number
   /** The payload: an encoded command, or other data depending on `type`. */
   readonly data: Uint8Array

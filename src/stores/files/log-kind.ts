@@ -7,7 +7,7 @@ import { RaftError } from '../../errors.js'
 import { fileFailure } from './directory.js'
 import { hasCode } from '../../values.js'
 
-/** `level`: written by `levelStorage`; `wal`: by `walStorage`. */
+/** The format of a stored log: `level` for `levelStorage`, `wal` for `walStorage`. */
 export type LogKind = 'level' | 'wal'
 
 interface Kind {

@@ -5,7 +5,7 @@ import { RaftError } from '../../errors.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { canonicalMeta, DIGEST_BYTES, metaProblem } from '../snapshot-rules.js'
 
-/** 'HRSS' */
+/** Magic number at the start of a snapshot file: 'HRSS' in ASCII. */
 const MAGIC = 0x48525353
 const VERSION = 1
 const HALF = 0x1_0000_0000

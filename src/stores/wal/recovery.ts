@@ -173,7 +173,7 @@ async function findEnd(file: LogFile, segment: Segment, place: string): Promise<
     const { offset, endOffset, number: batchNumber } = batch
     end = { end: { segment, offset: endOffset, batchNumber, isSealed }, state, lastBatch: { offset, endOffset } }
   })
-  // Otherwise the compiler would assume that it is still null.
+  // The cast is needed because TypeScript ignores the callback's assignment and narrows `end` to null.
   const found = end as End | null
   const offset = found?.end.offset ?? SEGMENT_HEADER_BYTES
   const later = await laterBatch(file, { offset, mark, number: found === null ? -1 : found.end.batchNumber + 1 })

@@ -3,7 +3,7 @@
 import { ByteWriter } from '../../codec/binary.js'
 import { crc32 } from '../../codec/crc32.js'
 
-/** 'HRWL' */
+/** Magic number at the start of a segment file: 'HRWL' in ASCII. */
 const MAGIC = 0x4852574c
 /** Version of the WAL format. Raise it when an older release could misread what a newer one writes. */
 export const WAL_VERSION = 1
