@@ -3,7 +3,7 @@ import { availableParallelism } from 'node:os'
 import { dirname, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { configDefaults, defineConfig, type Plugin, type ViteUserConfig } from 'vitest/config'
-import { GroupSequencer } from './scripts/test-groups.mjs'
+import { GroupSequencer } from './scripts/test/test-groups.mjs'
 
 const inProject = (path: string) => fileURLToPath(new URL(`./${path}`, import.meta.url))
 const source = (path: string) => inProject(`src/${path}`)

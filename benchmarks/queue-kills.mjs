@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { commandLine } from './queue-command-line.mjs'
+import { commandLine } from './queues/command-line.mjs'
 import {
   inDirectory,
   installBullmq,
@@ -15,9 +15,9 @@ import {
   program,
   SYSTEMS,
   shown,
-} from './queue-systems.mjs'
+} from './queues/systems.mjs'
 
-const LOAD = new URL('./queue-kills-load.mjs', import.meta.url)
+const LOAD = new URL('./queues/kills-load.mjs', import.meta.url)
 /** From the start of a process to its next kill. */
 const UP_MS = 3_000
 /** BullMQ finds a stalled job within a minute. */

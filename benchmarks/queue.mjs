@@ -1,8 +1,8 @@
 // `cluster.queue` versus BullMQ on this library, on Redis and on PostgreSQL; README.md says how to run it. In each round every system is
-// started again, in another order, and measured by the same program (queue-load.mjs). The table has the medians of the rounds, and the
+// started again, in another order, and measured by the same program (queues/load.mjs). The table has the medians of the rounds, and the
 // ratio to Redis with `appendfsync always` within each round.
 import { once } from 'node:events'
-import { commandLine } from './queue-command-line.mjs'
+import { commandLine } from './queues/command-line.mjs'
 import {
   inDirectory,
   installBullmq,
@@ -12,9 +12,9 @@ import {
   program,
   SYSTEMS,
   shown,
-} from './queue-systems.mjs'
+} from './queues/systems.mjs'
 
-const LOAD = new URL('./queue-load.mjs', import.meta.url)
+const LOAD = new URL('./queues/load.mjs', import.meta.url)
 const BASE = 'redis'
 const ROWS = ['adds', 'jobs', 'start', 'memory', 'idle']
 const USAGE = 'node benchmarks/queue.mjs [ROUNDS]'

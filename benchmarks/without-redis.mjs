@@ -1,17 +1,17 @@
 // Sessions, rate limits and Socket.IO on this library, versus the usual packages on Redis; README.md says how to run it. In each round
-// every system is started again, in another order, with the same application (without-redis-app.mjs) and the same clients
-// (without-redis-load.mjs). The table has the medians of the rounds, and of the ratios within each round.
+// every system is started again, in another order, with the same application (web/app.mjs) and the same clients
+// (web/load.mjs). The table has the medians of the rounds, and of the ratios within each round.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { inDirectory, kill, median, memberAddresses, program, SYSTEMS, shown } from './queue-systems.mjs'
-import { figuresOf } from './without-redis-load.mjs'
+import { inDirectory, kill, median, memberAddresses, program, SYSTEMS, shown } from './queues/systems.mjs'
+import { figuresOf } from './web/load.mjs'
 
 const PACKAGES = ['redis@6.4.0', 'connect-redis@11.0.0', 'rate-limit-redis@6.0.1', '@socket.io/redis-adapter@8.3.0']
-const APP = new URL('./without-redis-app.mjs', import.meta.url)
+const APP = new URL('./web/app.mjs', import.meta.url)
 const OURS = 'helios-raft'
 
 const rounds = Number(process.argv[2] ?? 3)

@@ -5,8 +5,8 @@ import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { COMPILER, isCommonJsStale } from './compiler.mjs'
-import { noteInstalled } from './installed.mjs'
+import { COMPILER, isCommonJsStale } from './build/compiler.mjs'
+import { noteInstalled } from './build/installed.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const { npm_command: command, npm_config_local_prefix: project, HELIOS_RAFT_BUILDS_LATER: buildsLater } = process.env
@@ -16,7 +16,7 @@ const isLinkedByNpm = project !== undefined && !isProjectOfNpm
 /** Checks no types: where a package manager ignores our lockfile, other versions of them must not keep the package from its user. */
 function compile() {
   const status = run([COMPILER, '-b', 'src', '--noCheck'])
-  return status === 0 && isCommonJsStale() ? run([join(root, 'scripts/commonjs.mjs')]) : status
+  return status === 0 && isCommonJsStale() ? run([join(root, 'scripts/build/commonjs.mjs')]) : status
 }
 
 function run(args) {

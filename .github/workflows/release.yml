@@ -27,7 +27,7 @@ jobs:
       - name: The tag is the version, and package.json says where the sources are
         run: |
           test "$GITHUB_REF_NAME" = "v$(node -p "require('./package.json').version")"
-          node scripts/publish-check.mjs
+          node scripts/release/publish-check.mjs
       # The files belong to another user than the one in the container.
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: LONG_TEST_PARTS=1 .ci/run

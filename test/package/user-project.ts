@@ -40,7 +40,9 @@ export async function npm(args: readonly string[], cwd: string): Promise<string>
 
 /** Packs the package as it is built now, as for its users. Returns the path of the file in `directory`. */
 export async function pack(directory: string): Promise<string> {
-  const { stdout } = await execute(process.execPath, [join(root, 'scripts/pack-library.mjs'), directory], { env })
+  const { stdout } = await execute(process.execPath, [join(root, 'scripts/release/pack-library.mjs'), directory], {
+    env,
+  })
   return stdout.trim()
 }
 

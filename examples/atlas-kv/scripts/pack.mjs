@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { FOLDER } from './clone-programs.mjs'
 import { packDocs } from './packed-docs.mjs'
-import { pack } from '../../../scripts/packed-library.mjs'
+import { pack } from '../../../scripts/release/packed-library.mjs'
 import { joinPrograms, PROGRAMS } from './packed-programs.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))

@@ -2,7 +2,7 @@
 // because their targets are missing.
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
-import { LINK } from '../../../scripts/packed-library.mjs'
+import { LINK } from '../../../scripts/release/packed-library.mjs'
 
 /**
  * Copies the `docs` of the package and of the library into one folder next to its README, and fixes all their links.

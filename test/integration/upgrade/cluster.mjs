@@ -2,7 +2,7 @@
 // number on any node until it is acknowledged, so the final counts must equal the acknowledged writes.
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
-import { NodeProcess } from '../node-process.mjs'
+import { NodeProcess } from '../support/node-process.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const IDS = ['a', 'b', 'c']

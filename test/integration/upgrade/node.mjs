@@ -3,7 +3,7 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { answerCalls } from '../answer-calls.mjs'
+import { answerCalls } from '../support/answer-calls.mjs'
 
 const release = createRequire(join(process.argv[2], 'package.json'))
 const load = (name) => import(pathToFileURL(release.resolve(name)))

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Fleet } from '../deployments/fleet.mjs'
+import { Fleet } from '../cluster/deployments/fleet.mjs'
 import { ROOT } from './release.mjs'
 
 /** A member that lost its disk is replaced after this time. */

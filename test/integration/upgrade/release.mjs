@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { COMPILER } from '../../../scripts/compiler.mjs'
+import { COMPILER } from '../../../scripts/build/compiler.mjs'
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 /** The first commit whose log, snapshot, backup and wire formats count as released. */

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
 import { afterAll, describe, expect, it, test } from 'vitest'
-import { cleanUp, importSample } from '../../integration/docs-samples.js'
+import { cleanUp, importSample } from '../../integration/docs/samples.js'
 
 type Command =
   | { readonly type: 'acquire'; readonly lock: string; readonly owner: string; readonly ttlMs: number }

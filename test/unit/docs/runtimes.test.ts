@@ -11,7 +11,7 @@ interface Tried {
 }
 
 it('the compatibility table has a row for each tested runtime and a column for each tested feature', async () => {
-  const { FEATURES, RUNTIMES } = (await import(file('scripts/runtimes/list.mjs').href)) as {
+  const { FEATURES, RUNTIMES } = (await import(file('scripts/compat/runtimes/list.mjs').href)) as {
     FEATURES: readonly Tried[]
     RUNTIMES: readonly Tried[]
   }
@@ -28,7 +28,7 @@ it('the compatibility table has a row for each tested runtime and a column for e
 it('the oldest Node.js versions that package.json allows are among the tested runtimes', async () => {
   const { engines } = JSON.parse(readFileSync(file('package.json'), 'utf8')) as { engines: { node: string } }
   const oldest = engines.node.match(/\d+\.\d+\.\d+/g) ?? []
-  const { RUNTIMES } = (await import(file('scripts/runtimes/list.mjs').href)) as { RUNTIMES: readonly Tried[] }
+  const { RUNTIMES } = (await import(file('scripts/compat/runtimes/list.mjs').href)) as { RUNTIMES: readonly Tried[] }
   expect(oldest.length).toBeGreaterThan(0)
   expect(RUNTIMES.map(({ version }) => version)).toEqual(expect.arrayContaining(oldest))
 })

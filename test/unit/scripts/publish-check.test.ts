@@ -6,20 +6,23 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 
-const script = fileURLToPath(new URL('../../../scripts/publish-check.mjs', import.meta.url))
+const script = fileURLToPath(new URL('../../../scripts/release/publish-check.mjs', import.meta.url))
 let tree = ''
 
 beforeEach(() => {
   tree = mkdtempSync(join(tmpdir(), 'publish-test-'))
   mkdirSync(join(tree, 'scripts'))
-  cpSync(script, join(tree, 'scripts/publish-check.mjs'))
+  cpSync(script, join(tree, 'scripts/release/publish-check.mjs'))
 })
 
 afterEach(() => rmSync(tree, { recursive: true, force: true }))
 
 function check(manifest: object) {
   writeFileSync(join(tree, 'package.json'), JSON.stringify(manifest))
-  const { status, stderr } = spawnSync(process.execPath, ['scripts/publish-check.mjs'], { cwd: tree, encoding: 'utf8' })
+  const { status, stderr } = spawnSync(process.execPath, ['scripts/release/publish-check.mjs'], {
+    cwd: tree,
+    encoding: 'utf8',
+  })
   return { status, stderr }
 }
 

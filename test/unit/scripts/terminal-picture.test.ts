@@ -6,7 +6,7 @@ interface Printed {
   readonly title: string
   readonly lines: readonly { readonly text: string; readonly atMs: number }[]
 }
-const { pictureOf } = (await import(new URL('../../../scripts/terminal-picture.mjs', import.meta.url).href)) as {
+const { pictureOf } = (await import(new URL('../../../scripts/docs/terminal-picture.mjs', import.meta.url).href)) as {
   pictureOf(printed: Printed): string
 }
 

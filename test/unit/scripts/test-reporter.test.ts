@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 
-const PROGRAM = fileURLToPath(new URL('../../../scripts/test.mjs', import.meta.url))
+const PROGRAM = fileURLToPath(new URL('../../../scripts/test/test.mjs', import.meta.url))
 const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false } }"
 const PASSING = "test('passes', () => {})"
 

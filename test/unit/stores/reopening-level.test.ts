@@ -1,5 +1,5 @@
 // Reads and writes while LevelDB is reopened after running out of file descriptors. Only that failure guarantees that
-// no part of the write reached the disk (H78). integration/descriptors.test.ts tests this with the real LevelDB.
+// no part of the write reached the disk (H78). integration/stores/descriptors.test.ts tests this with the real LevelDB.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

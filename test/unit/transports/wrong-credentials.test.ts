@@ -1,7 +1,7 @@
 // TcpTransport's errors for unusable certificates and keys, raised locally before a peer has to refuse them.
 import { describe, expect, it } from 'vitest'
 import { Certificates } from '../../../src/transports/tcp/security/certificates.js'
-import { makeAuthority, tlsFor } from '../../integration/tcp-certificates.js'
+import { makeAuthority, tlsFor } from '../../integration/tcp/certificates.js'
 
 const authority = await makeAuthority()
 const OWN = await tlsFor('n1', authority)

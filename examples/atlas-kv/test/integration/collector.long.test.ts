@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, test, vi } from 'vitest'
 import { AtlasCluster, cleanUp, freePorts } from './atlas-process.js'
-import { cleanUp as removeAll, follow, removeLater } from '../../../../test/integration/docs-samples.js'
+import { cleanUp as removeAll, follow, removeLater } from '../../../../test/integration/docs/samples.js'
 
 const source = fileURLToPath(new URL('../collector', import.meta.url))
 const isWanted = process.env['WITH_COLLECTOR'] === '1'

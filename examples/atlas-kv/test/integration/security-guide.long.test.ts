@@ -7,7 +7,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, commandsOf, removeLater, root, typed } from '../../../../test/integration/docs-samples.js'
+import { cleanUp, commandsOf, removeLater, root, typed } from '../../../../test/integration/docs/samples.js'
 
 const PAGE = 'docs/how-to/secure-a-cluster.md'
 const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })

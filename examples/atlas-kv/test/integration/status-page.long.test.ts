@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { AtlasCluster, CALM, cleanUp, poll, protection } from './atlas-process.js'
-import { CHROMIUM, closeBrowser, closePages, open } from '../../../../test/integration/browser.js'
+import { CHROMIUM, closeBrowser, closePages, open } from '../../../../test/integration/support/browser.js'
 import { connect, disconnect } from './redis-clients.js'
 
 const PICTURES = new URL('../../../../docs/images/', import.meta.url)

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { RaftAtlas } from 'atlas-kv'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../integration/atlas-process.js'
-import { cleanUp, run, samplesOf } from '../../../../test/integration/docs-samples.js'
+import { cleanUp, run, samplesOf } from '../../../../test/integration/docs/samples.js'
 
 const running: RaftAtlas[] = []
 const directories: string[] = []

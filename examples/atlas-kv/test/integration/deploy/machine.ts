@@ -2,10 +2,13 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { Machine as BareMachine, type MachineOptions } from '../../../../../test/integration/machines/machine.js'
+import {
+  Machine as BareMachine,
+  type MachineOptions,
+} from '../../../../../test/integration/support/machines/machine.js'
 import { type Reply, RespClient } from '../../../src/resp/resp-client.js'
 
-export { hasMachines, Network, stopMachines } from '../../../../../test/integration/machines/machine.js'
+export { hasMachines, Network, stopMachines } from '../../../../../test/integration/support/machines/machine.js'
 
 /** What the image has in /app. */
 export const programFolder: string = fileURLToPath(new URL('../../../bin', import.meta.url))

@@ -1,0 +1,160 @@
+// The systems that the benchmarks of queues compare, and how their servers are started: on free ports of loopback, in a temporary folder.
+// It ends every process that it started, and measures nothing.
+import { execFileSync, fork, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
+import { cpus, tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { familyOf } from './processes.mjs'
+
+const PACKAGES = ['bullmq@6.7.12', 'ioredis@5', 'pg@8']
+const NOBODY = 65_534
+
+export const SYSTEMS = {
+  queue1: { title: '`cluster.queue`, one process', members: 1 },
+  queue3: { title: '`cluster.queue`, three', members: 3 },
+  bullmq1: { title: 'BullMQ on this, one process', members: 1, bullmq: true },
+  bullmq3: { title: 'BullMQ on this, three', members: 3, bullmq: true },
+  redis: { title: 'BullMQ on Redis, `always`', server: (directory) => redis('always', directory), bullmq: true },
+  everysec: { title: 'BullMQ on Redis, `everysec`', server: (directory) => redis('everysec', directory), bullmq: true },
+  postgres: { title: 'BullMQ on PostgreSQL', server: postgres, bullmq: true },
+}
+
+const folder = mkdtempSync(join(tmpdir(), 'helios-queue-bench-'))
+const children = new Set()
+const versions = new Set()
+process.on('exit', () => {
+  for (const child of children) killFamily(child)
+  rmSync(folder, { recursive: true, force: true, maxRetries: 5 })
+})
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
+
+/** Returns the folder that has BullMQ and its drivers. One that is `kept` is filled only once. */
+export function installBullmq(kept) {
+  const packages = kept === undefined ? folder : resolve(kept)
+  if (!PACKAGES.every((name) => existsSync(join(packages, 'node_modules', name.split('@')[0])))) {
+    console.error(`installing ${PACKAGES.join(', ')}`)
+    mkdirSync(packages, { recursive: true })
+    if (!existsSync(join(packages, 'package.json'))) writeFileSync(join(packages, 'package.json'), '{}')
+    execFileSync('npm', ['install', '--no-audit', '--no-fund', '--silent', ...PACKAGES], {
+      cwd: packages,
+      stdio: 'inherit',
+    })
+  }
+  versions.add(PACKAGES[0])
+  return packages
+}
+
+/** Gives `use` an empty directory, and afterwards ends all processes that were started. */
+export async function inDirectory(use) {
+  const directory = join(folder, 'data')
+  mkdirSync(directory)
+  const result = await use(directory)
+  await Promise.all([...children].map(kill))
+  rmSync(directory, { recursive: true, maxRetries: 5 })
+  return result
+}
+
+export const program = (url, settings) => followed(fork(url, [JSON.stringify(settings)], { execArgv: ['--expose-gc'] }))
+
+/** `kill -9`, also of the processes that it started. */
+export async function kill(child) {
+  if (!children.has(child)) return
+  killFamily(child)
+  await once(child, 'exit')
+}
+
+export async function memberAddresses(count) {
+  return Object.fromEntries((await freePorts(count)).map((port, at) => ['abc'[at], `127.0.0.1:${port}`]))
+}
+
+const conditions = () =>
+  [`${cpus().length} × ${cpus()[0].model}`, `Node.js ${process.versions.node}`, ...versions].join(', ')
+export const median = (values) => values.toSorted((one, other) => one - other)[values.length >> 1]
+export const shown = (value) => value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+
+export function printTable(names, rows) {
+  console.log(`${conditions()}\n`)
+  console.log(`| | ${names.map((name) => SYSTEMS[name].title).join(' | ')} |\n|---|${'---:|'.repeat(names.length)}`)
+  for (const cells of rows) console.log(`| ${cells.join(' | ')} |`)
+}
+
+async function redis(appendfsync, dir) {
+  const [port] = await freePorts(1)
+  versions.add(`Redis ${/(?<=v=)\S+/.exec(output('redis-server', ['--version']))}`)
+  const options = { port, bind: '127.0.0.1', dir, save: '', appendonly: 'yes', appendfsync }
+  const flags = Object.entries(options).flatMap(([name, value]) => [`--${name}`, `${value}`])
+  return { store: { redis: { host: '127.0.0.1', port } }, start: () => serve('redis-server', flags) }
+}
+
+/** With its defaults, which flush each commit. */
+async function postgres(parent) {
+  const directory = join(parent, 'postgres')
+  mkdirSync(directory)
+  const [port] = await freePorts(1)
+  versions.add(`PostgreSQL ${/\d\S+/.exec(output('postgres', ['--version']))}`)
+  // PostgreSQL refuses to run as root.
+  const user = process.getuid() === 0 ? { uid: NOBODY, gid: NOBODY, cwd: directory } : {}
+  if (user.uid !== undefined) {
+    for (const above of [folder, parent]) chmodSync(above, 0o711)
+    chownSync(directory, NOBODY, NOBODY)
+  }
+  output('initdb', ['-D', directory, '-U', 'bench', '--auth=trust', '--no-sync'], user)
+  const flags = ['-D', directory, '-h', '127.0.0.1', '-p', `${port}`, '-k', '']
+  return {
+    store: { postgres: { host: '127.0.0.1', port, user: 'bench', database: 'postgres', migrate: true } },
+    start: () => serve('postgres', flags, user),
+  }
+}
+
+function output(command, flags, options) {
+  try {
+    return execFileSync(command, flags, { ...options, encoding: 'utf8' })
+  } catch (error) {
+    if (error.code !== 'ENOENT') throw error
+    throw new Error(`${command} is not on the PATH: install it, or leave its system out with --systems`, {
+      cause: error,
+    })
+  }
+}
+
+function serve(command, flags, options) {
+  const server = followed(spawn(command, flags, options))
+  let said = ''
+  return new Promise((ready, reject) => {
+    const hear = (text) => {
+      said = `${said}${text}`.slice(-2_000)
+      if (/ready to accept/i.test(said)) ready(server)
+    }
+    server.stdout.on('data', hear)
+    server.stderr.on('data', hear)
+    server.once('exit', () => reject(new Error(`${command} ended before it was ready:\n${said}`)))
+  })
+}
+
+function followed(child) {
+  children.add(child)
+  child.once('exit', () => children.delete(child))
+  return child
+}
+
+/** PostgreSQL has a process for each connection. They are stopped from multiplying first, and then killed with their parent. */
+function killFamily(child) {
+  child.kill('SIGSTOP')
+  for (const pid of familyOf(child.pid)) {
+    try {
+      process.kill(pid, 'SIGKILL')
+    } catch (error) {
+      if (error.code !== 'ESRCH') throw error
+    }
+  }
+}
+
+async function freePorts(count) {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const ports = servers.map((server) => server.address().port)
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  return ports
+}

@@ -1,0 +1,44 @@
+// Writes the compiled library once more as CommonJS, for loaders whose `require` takes no ES modules: Jest, and Node.js before 22.12. All
+// others get the ES modules for `require`, too. scripts/ensure.mjs and scripts/prepare.mjs run it after the compiler.
+import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
+import { basename, join, posix } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { COMMONJS, COMMONJS_MARK } from './compiler.mjs'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const folder = join(root, 'dist', COMMONJS)
+const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+const entries = Object.values(exports).filter((entry) => entry.require !== undefined)
+
+/** The types are declared once, so that a class is the same one for both kinds of modules. */
+function declarationsOf(entry) {
+  const from = posix.relative(posix.dirname(entry.require.types), entry.default)
+  return `// @ts-ignore -- With "module": "node16" the compiler objects to an ES module here. Only its types are used.\nexport * from '${from}'\n`
+}
+
+async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
+  // What is compiled from now on may be missing.
+  const began = new Date()
+  rmSync(folder, { recursive: true, force: true })
+  const bundle = await rolldown({
+    input: Object.fromEntries(
+      entries.map((each) => [basename(each.require.default, '.cjs'), join(root, each.default)]),
+    ),
+    platform: 'node',
+    external: isPackage,
+    plugins: [movedTo(folder)],
+    onLog: failOnWarning,
+  })
+  const names = { entryFileNames: '[name].cjs', chunkFileNames: 'part-[name].cjs' }
+  await bundle.write({ dir: folder, format: 'cjs', esModule: true, keepNames: true, comments: false, ...names })
+  await bundle.close()
+  for (const entry of entries) writeFileSync(join(root, entry.require.types), declarationsOf(entry))
+  writeFileSync(COMMONJS_MARK, '')
+  utimesSync(COMMONJS_MARK, began, began)
+}
+
+// The bundler has no binary for some systems, where the ES modules still work.
+const bundler = await import('rolldown').catch((error) => {
+  console.error(`Jest can't load this build of helios-raft, because its CommonJS can't be made: ${error.message}`)
+})
+if (bundler !== undefined) await build(bundler, await import('./join-library.mjs'))

@@ -1,0 +1,12 @@
+// A note in node_modules: the digest of the lockfile that was installed there. It spares a second install of the same.
+import { createHash } from 'node:crypto'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+
+const lockfile = new URL('../../package-lock.json', import.meta.url)
+const note = new URL('../../node_modules/.helios-lock', import.meta.url)
+
+const digest = () => createHash('sha256').update(readFileSync(lockfile)).digest('hex')
+
+export const isInstalled = () => existsSync(note) && readFileSync(note, 'utf8') === digest()
+
+export const noteInstalled = () => writeFileSync(note, digest())

@@ -1,0 +1,101 @@
+// `npm run bullmq [-- RELEASE...]`: installs each release of BullMQ into a temporary folder, looks whether the backend has every method of
+// its interface, and runs the tests of the backend on it. Without a release it tries those of the table in
+// docs/reference/compatibility.md and the newest, and writes that table. Exit 1 at any `no`. Needs a built dist.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { bullmqBackend } from 'helios-raft/bullmq'
+import { openCluster } from 'helios-raft/cluster'
+import { putIntoPage, tableOf } from './runtimes/table.mjs'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+const RELEASES = ['6.2.0', devDependencies.bullmq, 'latest']
+const INTERFACE = 'dist/esm/interfaces/queue-backend.d.ts'
+const COLUMNS = [{ name: 'the backend has all its methods' }, { name: 'the tests of the backend pass' }]
+// What npm tells its scripts about this project must not reach the npm of another one.
+const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
+
+/** Returns BullMQ's folder. The test that moves jobs out of Redis needs ioredis installed next to it. */
+function install(release, folder) {
+  writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
+  const args = [
+    'install',
+    '--no-audit',
+    '--no-fund',
+    '--ignore-scripts',
+    '--loglevel=error',
+    `bullmq@${release}`,
+    'ioredis@5',
+  ]
+  execFileSync('npm', args, {
+    cwd: folder,
+    env,
+    shell: process.platform === 'win32',
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  return join(folder, 'node_modules/bullmq')
+}
+
+/** Null if none is missing. Optional ones aren't counted. */
+async function missingMethods(bullmq) {
+  const types = readFileSync(join(bullmq, INTERFACE), 'utf8')
+  const [declaration = ''] = /^export interface IQueueBackend\b[^]*?^\}/m.exec(types) ?? []
+  const methods = new Set(declaration.match(/(?<=^ {4})\w+(?=[(<])/gm))
+  if (methods.size === 0) return 'IQueueBackend was not found in its types'
+  const transport = new MemoryNetwork().transport('a')
+  const cluster = await openCluster({
+    id: 'a',
+    storage: memoryStorage(),
+    transport,
+    node: { logger: consoleLogger('error') },
+  })
+  const backend = bullmqBackend(cluster)('any', {})
+  // By `in`, because the backend answers an unknown name with a function that throws.
+  const missing = [...methods].filter((name) => !(name in backend))
+  await cluster.close()
+  return missing.length === 0 ? null : `missing: ${missing.join(', ')}`
+}
+
+/** Of those that import BullMQ. Null if all pass. */
+function failedTests(bullmq) {
+  const files = readdirSync(join(root, 'test'), { recursive: true })
+    .map((name) => join('test', name))
+    .filter((path) => path.endsWith('.test.ts') && readFileSync(join(root, path), 'utf8').includes(" from 'bullmq'"))
+  const args = ['node_modules/vitest/vitest.mjs', 'run', ...files]
+  const options = { cwd: root, env: { ...env, BULLMQ_FOLDER: bullmq }, stdio: ['ignore', process.stderr, 'inherit'] }
+  return spawnSync(process.execPath, args, options).status === 0 ? null : 'tests failed'
+}
+
+async function resultOf(release) {
+  const folder = realpathSync(mkdtempSync(join(tmpdir(), 'helios-raft-bullmq-')))
+  try {
+    console.error(`installing bullmq@${release} ...`)
+    const bullmq = install(release, folder)
+    const { version } = JSON.parse(readFileSync(join(bullmq, 'package.json'), 'utf8'))
+    const title = `BullMQ ${version}`
+    // A release that takes no backend would run the tests on whatever Redis it finds at its default port.
+    if (!existsSync(join(bullmq, INTERFACE))) return { title, problems: COLUMNS.map(() => `it has no ${INTERFACE}`) }
+    return { title, problems: [await missingMethods(bullmq), failedTests(bullmq)] }
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+const wanted = process.argv.slice(2)
+if (!wanted.every((release) => /^\w[\w.-]*$/.test(release))) {
+  console.error('usage: npm run bullmq [-- RELEASE...], such as latest or 6.2.0')
+  process.exit(wanted.includes('--help') ? 0 : 2)
+}
+const results = new Map()
+for (const release of wanted.length > 0 ? wanted : RELEASES) {
+  const result = await resultOf(release)
+  results.set(result.title, result)
+}
+const table = tableOf(COLUMNS, [...results.values()])
+console.log(table)
+if ([...results.values()].some(({ problems }) => problems.some((problem) => problem !== null))) process.exitCode = 1
+if (wanted.length === 0) putIntoPage(table, { script: 'bullmq', isCheck: false })

@@ -1,0 +1,77 @@
+// `npm run loaders [-- --check | NAME...]`: packs the package, installs it into an empty folder with test runners, compilers and bundlers,
+// and has each of them open a cluster and write to it, from ES modules and from CommonJS. Writes the table into docs/reference/compatibility.md.
+// With `--check` it only compares. With names, such as Jest, it tries these and prints the table. Exit 1 at any `no`. Needs a built dist.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { dirname, join, sep } from 'node:path'
+import { KINDS, LOADERS, titleOf, WRITTEN } from './loaders/list.mjs'
+import { packLibrary } from '../release/packed-library.mjs'
+import { putIntoPage, tableOf } from './runtimes/table.mjs'
+import { reasonIn } from './runtimes/trials.mjs'
+
+const PATIENCE_MS = 300_000
+const env = {
+  // What npm tells its scripts about this project must not reach the npm of another one.
+  ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))),
+  NO_COLOR: '1',
+  NEXT_TELEMETRY_DISABLED: '1',
+}
+
+async function install(folder, loaders) {
+  const { tarball } = await packLibrary(folder)
+  writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
+  const packages = new Set(loaders.flatMap((loader) => loader.packages))
+  const args = ['install', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error', tarball, ...packages]
+  execFileSync('npm', args, {
+    cwd: folder,
+    env,
+    shell: process.platform === 'win32',
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+}
+
+/** Null when it works, else the reason, one line. */
+function problemOf(loader, kind, folder) {
+  const cwd = mkdtempSync(join(folder, 'project-'))
+  for (const [name, text] of Object.entries({ 'package.json': `{ "type": "${kind.type}" }`, ...loader.files(kind) })) {
+    mkdirSync(dirname(join(cwd, name)), { recursive: true })
+    writeFileSync(join(cwd, name), text)
+  }
+  const installed = (word) =>
+    existsSync(join(folder, 'node_modules', word)) ? join(folder, 'node_modules', word) : word
+  for (const args of loader.commands(kind)) {
+    const options = { cwd, env, encoding: 'utf8', timeout: PATIENCE_MS }
+    const { status, signal, stdout, stderr } = spawnSync(process.execPath, args.map(installed), options)
+    if (status === 0) continue
+    // Node.js quotes the line that threw, which in a bundle is all of it.
+    console.error(`${stdout}${stderr}`.replaceAll(/^(.{300}).+$/gm, '$1 ...'))
+    return reasonIn(stderr + stdout, { code: status, signal }).replaceAll(folder + sep, '')
+  }
+  const read = existsSync(join(cwd, 'read')) ? readFileSync(join(cwd, 'read'), 'utf8') : 'nothing'
+  return read === WRITTEN ? null : `it has read ${read}`
+}
+
+const isCheck = process.argv[2] === '--check'
+const wanted = process.argv.slice(isCheck ? 3 : 2)
+const chosen = LOADERS.filter(({ name }) => wanted.length === 0 || wanted.some((each) => name.includes(each)))
+if (chosen.length === 0) {
+  console.error(`no tool is called ${wanted.join(' or ')}: ${LOADERS.map(({ name }) => name).join('; ')}`)
+  process.exit(2)
+}
+const folder = realpathSync(mkdtempSync(join(tmpdir(), 'helios-raft-loaders-')))
+try {
+  console.error('packing and installing ...')
+  await install(folder, chosen)
+  const results = chosen.map((loader) => {
+    const problems = KINDS.map((kind) => problemOf(loader, kind, folder))
+    console.error(`${loader.name}: ${problems.map((problem) => problem ?? 'works').join(', ')}`)
+    return { title: titleOf(loader), problems }
+  })
+  const table = tableOf(KINDS, results)
+  console.log(table)
+  if (results.some(({ problems }) => problems.some((problem) => problem !== null))) process.exitCode = 1
+  if (isCheck || chosen.length === LOADERS.length) putIntoPage(table, { script: 'loaders', isCheck })
+} finally {
+  rmSync(folder, { recursive: true, force: true })
+}

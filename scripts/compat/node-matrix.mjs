@@ -1,0 +1,34 @@
+// `npm run sim:matrix [-- SEEDS]`: the same seeds on several versions of Node, each brought by npm.
+// A simulation is decided by its seed alone, so the hash over all traces must be the same on each. Exit code 1 when it isn't.
+import { execFile } from 'node:child_process'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+import { binaryOf } from './runtimes/binaries.mjs'
+import { nodeOf } from './runtimes/list.mjs'
+
+const VERSIONS = ['20.20.2', '22.23.3', '24.21.0', '26.10.0']
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const run = promisify(execFile)
+
+async function tracesOf(version, seeds) {
+  const main = join(root, 'test/tools/dist/sim/sim-main.js')
+  const { stderr } = await run(await binaryOf(nodeOf(version)), [main, '--seeds', seeds], { cwd: root })
+  return /^traces: (\w+)/m.exec(stderr)?.[1] ?? 'none'
+}
+
+const seeds = process.argv[2] ?? '60'
+if (!/^[1-9]\d{0,5}$/.test(seeds)) {
+  console.error(`'${seeds}' is no number of seeds\nusage: npm run sim:matrix -- [SEEDS]`)
+  process.exit(2)
+}
+const hashes = new Set()
+for (const version of VERSIONS) {
+  const hash = await tracesOf(version, seeds)
+  hashes.add(hash)
+  console.error(`node ${version}: ${hash}`)
+}
+const isSame = hashes.size === 1 && !hashes.has('none')
+console.log(`versions=${VERSIONS.length} seeds=${seeds} traces=${[...hashes].join(',')} same=${isSame}`)
+process.exitCode = isSame ? 0 : 1

@@ -1,0 +1,32 @@
+// Programs of other runtimes, brought by npm into folders of their own below node_modules. They stay there for the next time.
+import { execFile } from 'node:child_process'
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { join, sep } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { promisify } from 'node:util'
+
+const cache = fileURLToPath(new URL('../../../node_modules/.cache/runtimes', import.meta.url))
+const run = promisify(execFile)
+
+/** Path of that version's program; installs it when it isn't there. Takes an entry of `RUNTIMES`. */
+export async function binaryOf({ package: name, version, binary }) {
+  const folder = join(cache, `${name}-${version}`)
+  const found = find(folder, binary)
+  if (found !== null) return found
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), '{ "private": true }\n')
+  console.error(`fetching ${name} ${version} ...`)
+  const args = ['install', '--no-audit', '--no-fund', '--no-save', '--ignore-scripts', `${name}@${version}`]
+  await run('npm', args, { cwd: folder, shell: process.platform === 'win32' })
+  const installed = find(folder, binary)
+  if (installed === null) throw new Error(`${name}@${version} has no program for this machine`)
+  return installed
+}
+
+function find(folder, binary) {
+  const modules = join(folder, 'node_modules')
+  if (!existsSync(modules)) return null
+  const paths = readdirSync(modules, { recursive: true }).map((path) => path.split(sep).join('/'))
+  const path = paths.find((each) => binary.test(each))
+  return path === undefined ? null : join(modules, path)
+}

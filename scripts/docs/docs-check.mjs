@@ -1,0 +1,70 @@
+// `npm run docs:check`: holds the documentation against the program. Its programs run, its links lead somewhere, its reference equals the
+// types, its figures and commands can be repeated. A line for each, with the file and line of each fault; exit code 1 if there is one.
+import { spawn } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { blocksNotRun, blocksOf } from './docs-check/blocks.mjs'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const TESTS = [
+  'test/unit/docs/',
+  'test/integration/docs',
+  'test/integration/docs/learn-raft-chapters.long.test.ts',
+  'test/integration/docs/api-examples.long.test.ts',
+  'test/integration/docs/cluster-guides.long.test.ts',
+  'test/integration/docs/bullmq-guide.long.test.ts',
+  'test/integration/docs/new-version.test.ts',
+  'test/integration/docs/shortest-program.test.ts',
+  'examples/atlas-kv/test/unit/raft-atlas.test.ts',
+  'examples/atlas-kv/test/unit/settings-page.test.ts',
+  'examples/atlas-kv/test/unit/library-pages.test.ts',
+  'examples/atlas-kv/test/integration/security-guide.long.test.ts',
+]
+
+/** Resolves with its exit code and what it printed. */
+function runTests(notes) {
+  const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...TESTS]
+  const env = { ...process.env, DOCS_CHECK_NOTES: notes, NO_COLOR: '1' }
+  const child = spawn(process.execPath, args, { cwd: root, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  let printed = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (printed += chunk))
+  return new Promise((resolve) => child.once('close', (code) => resolve({ code, printed })))
+}
+
+function report(kind, count, faults) {
+  const shown = count.toLocaleString('en-US')
+  console.log(faults.length === 0 ? `✓ ${kind}: ${shown}` : `✗ ${kind}: ${faults.length} of ${shown} do not`)
+  for (const fault of faults) console.log(`    ${fault}`)
+}
+
+if (process.argv.length > 2) {
+  console.error('usage: npm run docs:check (it has no options)')
+  process.exit(process.argv[2] === '--help' ? 0 : 2)
+}
+console.error('running the programs of the documentation; this takes some minutes ...')
+const directory = mkdtempSync(join(tmpdir(), 'helios-docs-check-'))
+try {
+  const file = join(directory, 'notes')
+  const { code, printed } = await runTests(file)
+  const notes = readFileSync(file, 'utf8')
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line))
+  const idle = blocksNotRun(root, notes).map(({ page, line }) => `${page}:${line} is run by no test`)
+  report('code blocks run', blocksOf(root).length, idle)
+  for (const kind of new Set(notes.flatMap((note) => note.kind ?? []))) {
+    const own = notes.filter((note) => note.kind === kind)
+    const count = own.reduce((sum, note) => sum + note.count, 0)
+    report(
+      kind,
+      count,
+      own.flatMap(({ faults }) => faults),
+    )
+  }
+  if (code !== 0) console.log(`\n${printed.slice(Math.max(0, printed.search(/^.*Failed (?:Tests|Suites)/m)))}`)
+  process.exitCode = code === 0 && idle.length === 0 ? 0 : 1
+} finally {
+  rmSync(directory, { recursive: true, force: true })
+}

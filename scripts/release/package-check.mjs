@@ -1,0 +1,135 @@
+// Looks at the package as those who install it will: packs it into a temporary directory, then asks what is in it, what
+// publint says of its package.json and what attw says of its types. Exit 1 when anything is wrong. Needs a built dist.
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, posix } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { publint } from 'publint'
+import { formatMessage } from 'publint/utils'
+import { COMMONJS } from '../build/compiler.mjs'
+import { problemsOfSize } from './package-size.mjs'
+import { JOINED } from '../build/join-library.mjs'
+import { LINK, packLibrary, unpack } from './packed-library.mjs'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const DEPENDENCIES_MAX = 4
+/** What the package may contain; everything else got there by mistake. */
+const WANTED = [
+  /^(package\.json|LICENSE|[A-Z]+\.md)$/,
+  /^docs\/.+\.(md|svg)$/,
+  /^examples\/[\w-]+\/README\.md$/,
+  /^examples\/quickstart\/src\/\w+\.ts$/,
+  /^dist\/.+\.(js|d\.ts)(\.map)?$/,
+  /^dist\/commonjs\/[\w-]+\.(cjs|d\.cts)$/,
+  /^src\/.+\.ts$/,
+  /^src\/.*(tsconfig\.json|README\.md)$/,
+]
+const UNWANTED = [/\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
+const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']
+/** Where the links of its pages may lead though it is not in the package: what only a clone has. The README has no such links. */
+const IN_CLONES = /^(test|scripts|benchmarks|examples|\.github|src\/testing)\/|^docs\/images\/.+\.webp$/
+
+function run(command, args) {
+  const isScript = process.platform === 'win32'
+  const result = spawnSync(command, args, { cwd: root, encoding: 'utf8', shell: isScript, maxBuffer: 64 * 1024 * 1024 })
+  if (result.error) throw result.error
+  return result
+}
+
+function problemsOfContents(contents, paths) {
+  const held = new Set(paths)
+  const isWanted = (path) => WANTED.some((pattern) => pattern.test(path)) && !UNWANTED.some((bad) => bad.test(path))
+  const sourceOf = (path) => path.replace(/^dist\//, 'src/').replace(/(\.d\.ts|\.js)(\.map)?$/, '.ts')
+  return [
+    ...paths.filter((path) => !isWanted(path)).map((path) => `${path} has no business in the package`),
+    ...NEEDED.filter((path) => !held.has(path)).map((path) => `${path} is missing`),
+    ...paths
+      .filter(
+        (path) =>
+          path.startsWith('dist/') && ![JOINED, COMMONJS].includes(path.split('/')[1]) && !held.has(sourceOf(path)),
+      )
+      .map((path) => `${path} is left over from a source that is gone: delete dist and build again`),
+    ...paths
+      .filter((path) => readFileSync(join(contents, path), 'utf8').includes(root.replace(/[\\/]$/, '')))
+      .map((path) => `${path} mentions the directory that it was built in`),
+  ]
+}
+
+/** What `files` of package.json leaves out must not be needed by the rest. */
+function problemsOfImports(contents, paths) {
+  const held = new Set(paths)
+  return paths.flatMap((path) => {
+    if (!/^dist\/.+(\.js|\.d\.ts)$/.test(path)) return []
+    const imports = readFileSync(join(contents, path), 'utf8').matchAll(/\b(?:from |import\()['"](\.[^'"\n]+\.js)['"]/g)
+    return [...imports]
+      .map(([, target]) => posix.join(posix.dirname(path), target))
+      .filter((target) => !held.has(target))
+      .map((target) => `${path} imports ${target}, which is not in the package`)
+  })
+}
+
+/** Who reads a page in node_modules must get on from there. */
+function problemsOfLinks(paths) {
+  const places = new Set(paths.flatMap((path) => [path, ...foldersOf(path)]))
+  return paths.flatMap((page) => {
+    if (!page.endsWith('.md')) return []
+    const text = readFileSync(join(root, page), 'utf8').replace(/```[^]*?```/g, '')
+    const targets = [...text.matchAll(LINK)].map(([, , , target]) => posix.join(posix.dirname(page), target))
+    return targets
+      .filter((target) => !places.has(target.replace(/\/$/, '')) && (page === 'README.md' || !IN_CLONES.test(target)))
+      .map((target) => `${page} leads to ${target}, which is not in the package: add it to files in package.json`)
+  })
+}
+
+function foldersOf(path) {
+  const parts = path.split('/').slice(0, -1)
+  return parts.map((_, at) => parts.slice(0, at + 1).join('/'))
+}
+
+function problemsOfManifest(manifest) {
+  const names = Object.keys(manifest.dependencies ?? {})
+  const loose = names.filter((name) => !/^\d+\.\d+\.\d+$/.test(manifest.dependencies[name]))
+  const tooMany = names.length > DEPENDENCIES_MAX ? [`${names.length} dependencies, at most ${DEPENDENCIES_MAX}`] : []
+  // `prepare` is not among them: it runs where the package is built from its sources, never for one from the registry.
+  const hooks = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts?.[name])
+  return [
+    ...tooMany,
+    ...loose.map((name) => `dependency ${name} is not pinned: ${manifest.dependencies[name]}`),
+    ...hooks.map((name) => `the script '${name}' would run on the machines of users`),
+  ]
+}
+
+async function problemsByPublint(tarball) {
+  const { buffer } = new Uint8Array(readFileSync(tarball))
+  const { messages, pkg } = await publint({ pack: { tarball: buffer }, strict: true, level: 'warning' })
+  return messages.map((message) => `publint: ${formatMessage(message, pkg, { color: false })}`)
+}
+
+function problemsByAttw(tarball) {
+  const attw = join(root, 'node_modules/@arethetypeswrong/cli/dist/index.js')
+  const args = [attw, tarball, '--no-color', '--no-emoji', '--format', 'ascii']
+  const { status, stdout, stderr } = run(process.execPath, args)
+  return status === 0 ? [] : [`attw ended with ${status}:\n${stdout}${stderr}`]
+}
+
+const directory = mkdtempSync(join(tmpdir(), 'helios-raft-package-'))
+try {
+  const { tarball, paths, sizeBytes } = await packLibrary(directory)
+  const contents = unpack(tarball, directory)
+  const manifest = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+  const problems = [
+    ...problemsOfContents(contents, paths),
+    ...problemsOfImports(contents, paths),
+    ...problemsOfLinks(paths),
+    ...problemsOfManifest(manifest),
+    ...problemsOfSize({ contents, manifest, packedBytes: sizeBytes }),
+    ...(await problemsByPublint(tarball)),
+    ...problemsByAttw(tarball),
+  ]
+  for (const problem of problems) console.error(problem)
+  console.log(`package: files=${paths.length} sizeBytes=${sizeBytes} problems=${problems.length}`)
+  process.exitCode = problems.length === 0 ? 0 : 1
+} finally {
+  rmSync(directory, { recursive: true, force: true })
+}

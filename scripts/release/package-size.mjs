@@ -1,0 +1,53 @@
+// How large the package is, and how much of its JavaScript each entry loads. Past a limit `npm run package:check` fails, so that growth is
+// decided: if it is worth the cost, raise the limit here.
+import { statSync } from 'node:fs'
+import { join } from 'node:path'
+import { filesOf } from '../build/join-library.mjs'
+
+/** Bytes of the packed file. A little above what it has today, as are the others. */
+const PACKED_MAX = 3_600_000
+/** Bytes of JavaScript, without the dependencies. */
+const LOADED_MAX = {
+  '.': 695_000,
+  './core': 145_000,
+  './level': 130_000,
+  './wal': 140_000,
+  './files': 43_000,
+  './tcp': 143_000,
+  './prometheus': 30_000,
+  './cluster': 1_200_000,
+  './bullmq': 345_000,
+  './status-page': 90_000,
+  './opentelemetry': 12_000,
+  './testing': 2_120_000,
+}
+
+/** The sum of the files that importing `entry` loads from the package; what it loads later, by `import()`, doesn't count. */
+const loadedBytes = (entry) => [...filesOf(entry)].reduce((sum, file) => sum + statSync(file).size, 0)
+
+/** What is too large, a sentence each. Prints all sizes. */
+export function problemsOfSize({ contents, manifest, packedBytes }) {
+  const entries = Object.entries(manifest.exports).filter(([, { default: file }]) => file !== undefined)
+  const sizes = [
+    ['the packed file', packedBytes, PACKED_MAX],
+    ...entries.map(([subpath, { default: file }]) => {
+      return [
+        join(manifest.name, subpath).replaceAll('\\', '/'),
+        loadedBytes(join(contents, file)),
+        LOADED_MAX[subpath] ?? 0,
+      ]
+    }),
+  ]
+  for (const [name, bytes, limit] of sizes) console.log(`${kilobytes(bytes)} of ${kilobytes(limit)}  ${name}`)
+  return sizes
+    .filter(([, bytes, limit]) => bytes > limit)
+    .map(
+      ([name, bytes, limit]) =>
+        `${name} has grown to ${bytes} bytes, and ${limit} are allowed. Make it smaller, or raise the limit in scripts/release/package-size.mjs if it is worth that`,
+    )
+}
+
+const kilobytes = (bytes) =>
+  `${Math.ceil(bytes / 1000)
+    .toLocaleString('en')
+    .padStart(6)} kB`

@@ -1,0 +1,46 @@
+// The package as it is published. `npm pack` makes one that does the same and starts more slowly.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { joinLibrary } from '../build/join-library.mjs'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+
+/** Links of Markdown that begin with no scheme and lead to another page. */
+export const LINK = /(!?)\[([^\]]*)\]\(([^)\s:#]+)(#[^)\s]*)?\)/g
+
+function run(command, args, cwd) {
+  const options = { cwd, encoding: 'utf8', shell: process.platform === 'win32', maxBuffer: 2 ** 26 }
+  const { status, stdout, stderr, error } = spawnSync(command, args, options)
+  if (error) throw error
+  if (status !== 0) throw new Error(`${command} ${args[0]} ended with ${status}: ${stderr}`)
+  return stdout
+}
+
+/** Packs the contents of `from`. */
+export function pack(from, directory) {
+  const args = ['pack', '--json', '--ignore-scripts', '--pack-destination', directory]
+  const [{ filename, files, size }] = JSON.parse(run('npm', args, from))
+  return { tarball: join(directory, filename), paths: files.map(({ path }) => path), sizeBytes: size }
+}
+
+/** Unpacks it into `directory/package`, where its files can be looked at. */
+export function unpack(tarball, directory) {
+  run('tar', ['-xzf', tarball, '-C', directory], directory)
+  return join(directory, 'package')
+}
+
+/** Needs a built dist. Returns the path of the file in `directory`, the paths in it, and its size. */
+export async function packLibrary(directory) {
+  const stage = mkdtempSync(join(tmpdir(), 'helios-raft-pack-'))
+  try {
+    const contents = unpack(pack(root, stage).tarball, stage)
+    await joinLibrary(contents)
+    mkdirSync(directory, { recursive: true })
+    return pack(contents, directory)
+  } finally {
+    rmSync(stage, { recursive: true, force: true })
+  }
+}

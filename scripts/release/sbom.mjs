@@ -1,0 +1,45 @@
+// `npm run sbom [-- FILE]`: the bill of materials of the package in CycloneDX: what an installation brings with it at run time, in the versions
+// of the lockfile, which the tests ran with. Prints it, or writes the file. npm makes it, in a folder that knows no workspaces and no tools.
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const {
+  workspaces: _,
+  devDependencies: __,
+  overrides: ___,
+  scripts: ____,
+  ...manifest
+} = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
+// What npm tells its scripts about this project must not reach the npm of another folder.
+const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
+const temporary = mkdtempSync(join(tmpdir(), 'helios-raft-sbom-'))
+// npm takes the name of the folder for that of the package.
+const folder = join(temporary, manifest.name)
+
+function npm(...args) {
+  const options = { cwd: folder, env, encoding: 'utf8', shell: process.platform === 'win32', maxBuffer: 2 ** 26 }
+  return execFileSync('npm', [...args, '--package-lock-only', '--omit=dev'], {
+    ...options,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+}
+
+try {
+  mkdirSync(folder)
+  writeFileSync(join(folder, 'package.json'), JSON.stringify(manifest))
+  cpSync(join(root, 'package-lock.json'), join(folder, 'package-lock.json'))
+  npm('install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error')
+  const sbom = npm('sbom', '--sbom-format=cyclonedx', '--sbom-type=library')
+  const names = new Set(JSON.parse(sbom).components.map(({ name }) => name))
+  const missing = Object.keys(manifest.dependencies).filter((name) => !names.has(name))
+  if (missing.length > 0) throw new Error(`npm left out ${missing.join(', ')}`)
+  const [, , file] = process.argv
+  if (file === undefined) process.stdout.write(sbom)
+  else writeFileSync(resolve(file), sbom)
+} finally {
+  rmSync(temporary, { recursive: true, force: true })
+}

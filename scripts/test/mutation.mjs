@@ -1,0 +1,104 @@
+// `npm run mutation`: how many small changes of the code its tests notice. The first run installs StrykerJS and the Node that it
+// needs in test/mutation, so that nobody else waits for them.
+import { spawnSync } from 'node:child_process'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { AREAS } from '../../test/mutation/areas.mjs'
+import { changedLines } from '../../test/mutation/choice.mjs'
+import { chosenMutants, scoreLines, survivorLines } from '../../test/mutation/score.mjs'
+
+const USAGE = `usage: npm run mutation -- [--area NAME] [--since COMMIT] [--sample PERCENT] [--seed S] [--concurrency N] [--force]
+  --area NAME       core (src/core, the default) or state (src/cluster/state)
+  --since COMMIT    only mutants that begin on a line that has changed since COMMIT
+  --sample PERCENT  only a random part of the mutants (default 100)
+  --seed S          draws another sample (default 1)
+  --concurrency N   how many processes judge mutants (default 2)
+  --force           judge all mutants again; otherwise the results for unchanged code and tests are kept`
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+const folder = join(root, 'test', 'mutation')
+const node = join(folder, 'node_modules', 'node', 'bin', 'node')
+const stryker = join(folder, 'node_modules', '@stryker-mutator', 'core', 'bin', 'stryker.js')
+
+function refuse(why) {
+  console.error(`${why}\n${USAGE}`)
+  process.exit(2)
+}
+
+function readOptions() {
+  const text = (value) => ({ type: 'string', default: value })
+  const flags = { force: { type: 'boolean' }, help: { type: 'boolean' }, since: { type: 'string' } }
+  const options = { ...flags, area: text('core'), sample: text('100'), seed: text('1'), concurrency: text('2') }
+  try {
+    return parseArgs({ options }).values
+  } catch (error) {
+    return refuse(error.message)
+  }
+}
+
+function linesSince(commit) {
+  const diff = ['diff', '--unified=0', '--no-color', '--no-ext-diff', '--dst-prefix=b/', '--end-of-options', commit]
+  const git = spawnSync('git', [...diff, '--', 'src'], { cwd: root, encoding: 'utf8', maxBuffer: 2 ** 28 })
+  if (git.status !== 0) refuse(`--since ${commit}: ${git.error?.message ?? git.stderr.trim()}`)
+  return changedLines(git.stdout)
+}
+
+/** A mutant that a partial run skipped has no result that the next run could keep. */
+function forgetSkipped(file) {
+  if (!existsSync(file)) return
+  const report = JSON.parse(readFileSync(file, 'utf8'))
+  for (const each of Object.values(report.files))
+    each.mutants = each.mutants.filter(({ status }) => status !== 'RuntimeError')
+  writeFileSync(file, JSON.stringify(report))
+}
+
+function run(command, args, cwd) {
+  const { status, error } = spawnSync(command, args, { cwd, stdio: 'inherit' })
+  if (error !== undefined) console.error(`${command} can't be run: ${error.message}`)
+  if (status !== 0) process.exit(status ?? 1)
+}
+
+const { area, since, sample, seed, concurrency, force = false, help } = readOptions()
+if (help) {
+  console.log(USAGE)
+  process.exit(0)
+}
+const percent = Number(sample)
+if (!Object.hasOwn(AREAS, area)) refuse(`unknown --area '${area}': use ${Object.keys(AREAS).join(' or ')}`)
+if (!(percent > 0 && percent <= 100)) refuse(`--sample must be above 0 and at most 100, not '${sample}'`)
+if (!/^[1-9]\d*$/.test(concurrency)) refuse(`--concurrency must be a whole number from 1, not '${concurrency}'`)
+const choice = { lines: since === undefined ? undefined : linesSince(since), percent, seed }
+
+const reports = join(folder, 'reports', area)
+const config = {
+  mutate: AREAS[area].mutate,
+  testRunner: 'loaded-once',
+  plugins: ['./test/mutation/runner.mjs'],
+  loadedOnce: { area, choice },
+  coverageAnalysis: 'perTest',
+  concurrency: Number(concurrency),
+  timeoutMS: 60_000,
+  ignorePatterns: ['**', '!package.json', '!src/**', '!test/{support,unit,paper,scenarios,golden}/**'],
+  ignoreStatic: true,
+  incremental: true,
+  incrementalFile: join(reports, 'incremental.json'),
+  force,
+  reporters: ['json', 'progress-append-only'],
+  jsonReporter: { fileName: join(reports, 'mutation.json') },
+  warnings: { unknownOptions: false },
+}
+
+if (!existsSync(node) || !existsSync(stryker)) {
+  console.error('installing StrykerJS ...')
+  run('npm', ['ci', '--no-audit', '--no-fund'], folder)
+}
+mkdirSync(reports, { recursive: true })
+forgetSkipped(config.incrementalFile)
+writeFileSync(join(reports, 'config.json'), JSON.stringify(config))
+run(node, [stryker, 'run', join(reports, 'config.json')], root)
+
+const mutants = chosenMutants(JSON.parse(readFileSync(config.jsonReporter.fileName, 'utf8')), choice)
+writeFileSync(join(reports, 'survivors.txt'), `${survivorLines(mutants).join('\n')}\n`)
+console.log(`The survivors are in ${join(reports, 'survivors.txt')}\n\n${scoreLines(mutants).join('\n')}`)

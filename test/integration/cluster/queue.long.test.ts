@@ -1,0 +1,116 @@
+// A queue in real processes with sockets and disks, which are killed, redeployed and upgraded. Timings are printed but
+// never asserted.
+import { readFileSync } from 'node:fs'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { poll } from '../../support/poll.js'
+import { Fleet } from './deployments/fleet.mjs'
+import { buildRelease, hasRevision, ROOT } from '../upgrade/release.mjs'
+
+const FOUNDERS = ['a', 'b', 'c']
+const JOBS = 10_000
+/** The first release with `openCluster`. It has no queues. */
+const EARLIER = 'c9dd51dd'
+
+async function founded(options: { readonly release?: string } = {}): Promise<{ fleet: Fleet; file: string }> {
+  const directory = await mkdtemp(join(tmpdir(), 'helios-queue-'))
+  const fleet = new Fleet(directory)
+  onTestFinished(async () => {
+    fleet.end()
+    // A killed process may still write its last file.
+    await rm(directory, { recursive: true, force: true, maxRetries: 5 })
+  })
+  await fleet.found(FOUNDERS, options)
+  return { fleet, file: join(directory, 'runs') }
+}
+
+function linesOf(file: string): { what: string; id: string; by: string; at: number }[] {
+  return readFileSync(file, 'utf8')
+    .trim()
+    .split('\n')
+    .map((line) => line.split(' '))
+    .map(([what = '', id = '', by = '', at]) => ({ what, id, by, at: Number(at) }))
+}
+
+/** Injects a fault, and resolves with the id of the killed process, if any. */
+type Harm = (fleet: Fleet, work: (id: string) => Promise<void>) => Promise<string | null>
+
+const killing =
+  (isLeader: boolean): Harm =>
+  async (fleet) => {
+    const { id: leader } = await fleet.until('a leader')
+    const killed = FOUNDERS.find((id) => (id === leader) === isLeader) ?? ''
+    await fleet.kill(killed)
+    return killed
+  }
+
+const deploying: Harm = async (fleet, work) => {
+  for (const old of FOUNDERS) {
+    await fleet.add(`new-${old}`)
+    await work(`new-${old}`)
+    await fleet.close(old)
+  }
+  return null
+}
+
+test.each([
+  ['a worker is killed', killing(false)],
+  ['the leader is killed', killing(true)],
+  ['all processes are replaced', deploying],
+])('all 10,000 jobs complete when %s', { timeout: 600_000 }, async (what, harm) => {
+  const { fleet, file } = await founded()
+  const work = (id: string): Promise<void> => fleet.ask(id, 'work', { file, jobMs: 40 })
+  const done = async (): Promise<number> =>
+    (await fleet.ask<{ done: number }>(fleet.running.at(-1) ?? '', 'counts')).done
+  for (let from = 0; from < JOBS; from += 500) {
+    await fleet.ask('a', 'add', { ids: Array.from({ length: 500 }, (_, at) => `job-${from + at}`) })
+  }
+  await Promise.all(FOUNDERS.map(work))
+  await poll(async () => (await done()) >= JOBS / 10)
+  const harmedAt = Date.now()
+  const killed = await harm(fleet, work)
+  expect(await done()).toBeLessThan(JOBS)
+  await poll(async () => (await done()) === JOBS)
+
+  const lines = linesOf(file)
+  const begun = lines.filter((line) => line.what === 'begun').sort((one, other) => one.at - other.at)
+  const first = new Map(begun.toReversed().map((line) => [line.id, line]))
+  const again = begun.filter((line) => first.get(line.id) !== line)
+  const longestPauseMs = Math.max(...begun.map(({ at }, place) => at - (begun[place - 1]?.at ?? at)))
+  const againAfterMs = Math.max(0, ...again.map(({ at }) => at - harmedAt))
+  console.log(
+    `${what}: done=${JOBS} begunTwice=${again.length} longestPauseMs=${longestPauseMs} againAfterMs=${againAfterMs}`,
+  )
+  expect(new Set(lines.filter((line) => line.what === 'done').map(({ id }) => id)).size).toBe(JOBS)
+  expect(again.filter(({ id }) => first.get(id)?.by !== killed)).toEqual([])
+})
+
+// A shallow clone doesn't have the earlier release.
+test.skipIf(!hasRevision(EARLIER))(
+  'queue.add fails with RAFT_VERSION, naming the outdated member, until all members are upgraded',
+  { timeout: 600_000 },
+  async () => {
+    const { fleet, file } = await founded({ release: buildRelease(EARLIER).folder })
+    const upgrade = async (id: string): Promise<void> => {
+      await fleet.close(id)
+      await fleet.start(id, { release: ROOT })
+    }
+    await upgrade('a')
+    await upgrade('b')
+    await fleet.ask('b', 'work', { file, jobMs: 0 })
+    await expect(fleet.ask('a', 'add', { ids: ['early'] })).rejects.toMatchObject({
+      code: 'RAFT_VERSION',
+      message: expect.stringContaining("knows them, and 'c' runs an older release"),
+    })
+    await upgrade('c')
+    await fleet.ask('a', 'add', { ids: ['later'] })
+    await poll(async () => (await fleet.ask<{ done: number }>('c', 'counts')).done === 1)
+    expect({
+      lost: await fleet.lost(),
+      refusals: fleet.refusals,
+      warnings: fleet.warnings.filter((line) => line.startsWith('error')),
+    }).toEqual({ lost: 0, refusals: [], warnings: [] })
+  },
+)

@@ -1,0 +1,80 @@
+// The option `signals` of openCluster, in processes that get real signals.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { fileURLToPath } from 'node:url'
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+import { afterEach, describe, expect, it } from 'vitest'
+import { poll } from '../../support/poll.js'
+import { cleanUp, follow } from '../docs/samples.js'
+
+afterEach(cleanUp)
+
+async function started(how = '') {
+  const child = spawn(process.execPath, [fileURLToPath(new URL('signals.mjs', import.meta.url)), how])
+  follow(child)
+  let printed = ''
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (printed += chunk.toString()))
+  const ended = once(child, 'close').then(([code, signal]) => ({ by: (signal ?? code) as unknown, printed }))
+  const says = (text: string) => poll(async () => printed.includes(text) || child.exitCode !== null)
+  await says('runs')
+  return { child, ended, says }
+}
+
+describe.skipIf(process.platform === 'win32')('signals: true', () => {
+  it.each(['SIGTERM', 'SIGINT'] as const)(
+    'on %s, all clusters are closed and the process then terminates by that signal',
+    async (signal) => {
+      const { child, ended } = await started()
+      child.kill(signal)
+      expect(await ended).toEqual({ by: signal, printed: 'runs\na is closed\nb is closed\n' })
+    },
+  )
+
+  it('a process with its own signal listener still exits, and the listener is called once', async () => {
+    const { child, ended } = await started('listens')
+    child.kill('SIGTERM')
+    expect(await ended).toEqual({ by: 143, printed: 'runs\nheard\na is closed\nb is closed\n' })
+  })
+
+  it('a `signals` callback runs while all clusters are still open, and they are closed even if it throws', async () => {
+    const { child, ended } = await started('finishes')
+    child.kill('SIGINT')
+    const { by, printed } = await ended
+    expect(by).toBe('SIGINT')
+    expect(printed).toContain('The function of the option signals failed')
+    expect(printed.match(/^(finished|. is closed)$/gm)).toEqual(['finished', 'a is closed', 'b is closed'])
+  })
+
+  it('two signals in quick succession count as one', async () => {
+    const { child, ended } = await started()
+    // Both signals stay pending while the process is paused, and are delivered together.
+    for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const) child.kill(signal)
+    expect((await ended).printed).toBe('runs\na is closed\nb is closed\n')
+  })
+
+  it('a later signal terminates the process even though a cluster has not finished closing', async () => {
+    const { child, ended, says } = await started('hangs')
+    child.kill('SIGTERM')
+    await says('a is closed')
+    await poll(async () => !child.kill('SIGINT'))
+    expect(await ended).toEqual({ by: 'SIGINT', printed: 'runs\na is closed\n' })
+  })
+
+  it('signal listeners are installed only on request, and removed when the last cluster closes', async () => {
+    const listeners = (): number => process.listenerCount('SIGTERM') + process.listenerCount('SIGINT')
+    const open = (signals?: boolean) => {
+      const transport = new MemoryNetwork().transport('a')
+      return openCluster({ storage: memoryStorage(), transport, signals, node: { logger: consoleLogger('silent') } })
+    }
+    const before = listeners()
+    const plain = await open()
+    expect(listeners()).toBe(before)
+    const [one, other] = [await open(true), await open(true)]
+    await one.close()
+    expect(listeners()).toBe(before + 2)
+    await other.close()
+    expect(listeners()).toBe(before)
+    await plain.close()
+  })
+})

@@ -1,0 +1,151 @@
+// `socketIoAdapter` with the real servers and clients of Socket.IO.
+import { fork } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { type ClusterOptions, openCluster, type SocketIoAdapterOptions, socketIoAdapter } from 'helios-raft/cluster'
+import { Server } from 'socket.io'
+import { Adapter, ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
+import { io as dial, type Socket } from 'socket.io-client'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { freeAddresses } from '../../support/free-addresses.js'
+import { poll } from '../../support/poll.js'
+
+const next = (socket: Socket, event: string): Promise<unknown[]> =>
+  new Promise((resolve) => socket.once(event, (...values: unknown[]) => resolve(values)))
+
+async function clientAt(port: number, namespace = '/'): Promise<Socket> {
+  const options = { transports: ['websocket'], reconnection: false, forceNew: true }
+  const socket = dial(`http://127.0.0.1:${port}${namespace}`, options)
+  onTestFinished(() => void socket.close())
+  await next(socket, 'connect')
+  return socket
+}
+
+async function serve(place: ClusterOptions, options?: SocketIoAdapterOptions) {
+  const node = { logger: consoleLogger('silent'), electionTimeoutMs: 300, heartbeatIntervalMs: 50 }
+  const cluster = await openCluster({ storage: memoryStorage(), node, ...place })
+  const http = createServer().listen(0, '127.0.0.1')
+  const io = new Server(http, { adapter: socketIoAdapter(cluster, ClusterAdapterWithHeartbeat, options) })
+  onTestFinished(async () => {
+    await io.close()
+    await cluster.node.stop({ transferMs: 0 })
+    await cluster.close()
+  })
+  await once(http, 'listening')
+  const { port } = http.address() as AddressInfo
+  return { cluster, io, port, client: await clientAt(port) }
+}
+
+const knows = (io: Server, count: number): Promise<void> =>
+  poll(async () => (await io.of('/').adapter.serverCount()) === count)
+
+/**
+ * Starts two servers whose heartbeat interval exceeds any test's duration, so they must discover each other without
+ * heartbeats.
+ */
+async function two() {
+  const network = new MemoryNetwork()
+  const rare = { heartbeatInterval: 3_600_000, heartbeatTimeout: 7_200_000 }
+  const start = (id: string) => serve({ id, members: { a: 'a', b: 'b' }, transport: network.transport(id) }, rare)
+  const [a, b] = await Promise.all([start('a'), start('b')])
+  await Promise.all([knows(a.io, 2), knows(b.io, 2)])
+  return { network, a, b }
+}
+
+describe('socketIoAdapter', () => {
+  it('socketIoAdapter delivers the same payload to clients of another process as to local clients', async () => {
+    const { a, b } = await two()
+    class Order {
+      readonly at = new Date(0)
+      readonly picture = Buffer.from([1, 2])
+      readonly note = undefined
+    }
+    const ofClient: unknown = JSON.parse('{"__proto__":"\\ud800"}')
+    const heard = Promise.all([next(a.client, 'news'), next(b.client, 'news')])
+    a.io.emit('news', new Order(), [Uint16Array.of(1, 2).subarray(1), new ArrayBuffer(1)], ofClient, undefined)
+    const [own, other] = await heard
+    expect(other).toEqual(own)
+    expect(other[0]).toEqual({ at: '1970-01-01T00:00:00.000Z', picture: Buffer.from([1, 2]) })
+  })
+
+  it('socketIoAdapter respects rooms and namespaces, and returns acknowledgements', async () => {
+    const { a, b } = await two()
+    for (const { io } of [a, b]) io.of('/admin')
+    const [admin, member] = [await clientAt(b.port, '/admin'), await clientAt(b.port)]
+    for (const [name, socket] of Object.entries({ admin, member, other: b.client })) {
+      socket.on('who', (answer: (name: string) => void) => answer(name))
+    }
+    a.io.in(member.id!).socketsJoin('lobby')
+    expect(await a.io.to('lobby').timeout(20_000).emitWithAck('who')).toEqual(['member'])
+    expect(await a.io.of('/admin').timeout(20_000).emitWithAck('who')).toEqual(['admin'])
+  })
+
+  it("socketIoAdapter emits 'missed' when packets are lost", async () => {
+    const { network, a, b } = await two()
+    const told = once(b.io.of('/').adapter, 'missed')
+    // Make sure that no startup message is lost along with the packet.
+    await Promise.all([a.cluster.node.ready(), b.cluster.node.ready()])
+    await b.io.fetchSockets()
+    network.partition(['a'], ['b'])
+    a.io.emit('news', 1)
+    await new Promise(setImmediate)
+    network.heal()
+    expect(await told).toEqual([{ from: 'a', missed: 1 }])
+  })
+
+  it('socketIoAdapter warns about an oversized packet or a throwing listener, and keeps working', async () => {
+    const { a, b } = await two()
+    b.io.on('order', () => {
+      throw new Error('out of stock')
+    })
+    const warning = async (): Promise<string> => String((await once(process, 'warning'))[0])
+    a.io.to('nobody').emit('news', 'x'.repeat(1_000_000))
+    expect(await warning()).toMatch(/was not sent: .*carries up to 1000000/)
+    a.io.serverSideEmit('order')
+    expect(await warning()).toMatch(/was not handled: .*out of stock/)
+    expect(await a.io.fetchSockets()).toHaveLength(2)
+  })
+
+  it('socketIoAdapter rejects the wrong adapter class, and a heartbeatInterval that is not below heartbeatTimeout', async () => {
+    const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
+    expect(() => socketIoAdapter(cluster, Adapter)).toThrow(/give ClusterAdapterWithHeartbeat/)
+    const late = { heartbeatInterval: 10_000 }
+    expect(() => socketIoAdapter(cluster, ClusterAdapterWithHeartbeat, late)).toThrow(/more than heartbeatInterval/)
+  })
+
+  it('socketIoAdapter points out a missing await when it is given a promise', () => {
+    expect(() => socketIoAdapter(Promise.resolve() as never, ClusterAdapterWithHeartbeat)).toThrow(/await openCluster/)
+  })
+
+  it('socketIoAdapter warns about connectionStateRecovery once, not once per namespace', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    const { cluster } = await serve({ id: 'a', transport: new MemoryNetwork().transport('a') })
+    const adapter = socketIoAdapter(cluster, ClusterAdapterWithHeartbeat)
+    const io = new Server(createServer(), { adapter, connectionStateRecovery: {} })
+    io.of('/other')
+    await io.close()
+    expect(warn.mock.calls).toEqual([[expect.stringContaining('connectionStateRecovery'), 'HeliosRaftWarning']])
+  })
+
+  it("fetchSockets returns the remaining processes' sockets when one process crashes during the call", async () => {
+    const [a = '', b = ''] = await freeAddresses(2)
+    const heartbeats = { heartbeatInterval: 100, heartbeatTimeout: 2_000 }
+    const servers = await Promise.all(['a', 'b'].map((id) => serve({ id, members: { a, b } }, heartbeats)))
+    const { io } = servers[0]!
+    const child = fork(new URL('./socket-io-server.mjs', import.meta.url), [
+      JSON.stringify({ place: { id: 'c', join: a }, heartbeats }),
+    ])
+    onTestFinished(() => void child.kill('SIGKILL'))
+    const doomed = await clientAt((await once(child, 'message'))[0] as number)
+    await knows(io, 3)
+    expect(await io.timeout(20_000).fetchSockets()).toHaveLength(3)
+
+    await doomed.emitWithAck('doom')
+    const [sockets, [, signal]] = await Promise.all([io.timeout(20_000).fetchSockets(), once(child, 'exit')])
+    expect(signal).toBe('SIGKILL')
+    expect(sockets.map(({ id }) => id)).toEqual(servers.map(({ client }) => client.id))
+  })
+})

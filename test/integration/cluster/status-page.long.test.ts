@@ -1,0 +1,60 @@
+// The status page of `openCluster` in a browser: its colours, its queue table, and what it shows when its server hangs.
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+import { statusPage } from 'helios-raft/status-page'
+import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { CHROMIUM, closeBrowser, closePages, open } from '../support/browser.js'
+
+afterEach(closePages)
+afterAll(closeBrowser)
+
+async function serve() {
+  const cluster = await openCluster({
+    id: 'a',
+    storage: memoryStorage(),
+    transport: new MemoryNetwork().transport('a'),
+  })
+  await cluster.node.ready()
+  const [handler, state] = [statusPage(cluster), { isFrozen: false }]
+  const server = createServer((request, response) => {
+    if (!state.isFrozen) void handler(request, response)
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(async () => {
+    server.close().closeAllConnections()
+    await cluster.close()
+  })
+  return { cluster, state, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/` }
+}
+
+describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 120_000 }, () => {
+  it('the status page is green while the cluster is healthy, and its queue table fits a phone screen', async () => {
+    const { cluster, url } = await serve()
+    await cluster.queue('a-queue-with-a-name-that-is-too-long-for-a-phone').add({})
+    const { page, complaints } = await open(url, { viewport: { width: 360, height: 800 } })
+    await page.getByText('The cluster is healthy').waitFor()
+    const colour = await page.locator('.verdict').evaluate((verdict) => getComputedStyle(verdict).color)
+    const [red = 0, green = 0, blue = 0] = colour.match(/\d+/g)?.map(Number) ?? []
+    expect(green).toBeGreaterThan(Math.max(red, blue))
+    const row = await page.locator('#queues ~ table tbody tr').innerText()
+    expect(row.replace(/\s+/g, ' ')).toContain('Workers none jobs wait until a process calls work() Waiting 1 ')
+    const { scrollWidth, clientWidth } = await page.evaluate(() => {
+      return { scrollWidth: document.documentElement.scrollWidth, clientWidth: document.documentElement.clientWidth }
+    })
+    expect(scrollWidth).toBe(clientWidth)
+    expect(complaints).toEqual([])
+  })
+
+  it("the status page shows 'No answer' and the time of its last update while its server hangs", async () => {
+    const { state, url } = await serve()
+    const { page } = await open(url)
+    state.isFrozen = true
+    await page.getByText('No answer from a.').waitFor()
+    const time = await page.locator('main').getAttribute('data-time')
+    expect(await page.locator('#live').innerText()).toContain(`This is the state at ${time}.`)
+    expect(await page.title()).toBe('No answer – a')
+  })
+})

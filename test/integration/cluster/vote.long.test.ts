@@ -1,0 +1,111 @@
+// Two servers and `helios-raft vote`, each on a machine of its own.
+import { mkdtempSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import type { RaftStatus } from 'helios-raft'
+import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { poll } from '../../support/poll.js'
+import { cleanUp, removeLater, root } from '../docs/samples.js'
+import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
+
+const TWO = { a: 'a:7100', b: 'b:7100' }
+const VOTE = ['node', join(root, 'dist/try-out/try-main.js'), 'vote', '--directory', 'data', '--alive-ms', '2000']
+const JOIN = [...VOTE, '--secret-file', '/secret/cluster', '--join', 'servers:7100']
+const FOUND = [...VOTE, '--secret-file', '/secret/cluster', '--members', 'a=a:7100,b=b:7100,vote=vote:7100']
+const secret = 'known to the processes of these tests'
+
+let machines: Record<'a' | 'b' | 'vote', Machine>
+
+beforeEach(() => {
+  const network = new Network(removeLater(mkdtempSync(join(tmpdir(), 'helios-vote-'))))
+  const folders = { '/secret': join(network.directory, 'secret') }
+  const named = (name: string): Machine => {
+    const machine = new Machine({ network, name, folders })
+    network.publish(name, machine.address)
+    return machine
+  }
+  machines = { a: named('a'), b: named('b'), vote: named('vote') }
+  network.publish('servers', [machines.a.address, machines.b.address])
+  writeFileSync(join(folders['/secret'], 'cluster'), `${secret}\n`, { mode: 0o600 })
+})
+
+afterEach(async () => {
+  await stopMachines()
+  await cleanUp()
+})
+
+function startServer(id: 'a' | 'b', members: object, ...state: string[]): void {
+  const options = JSON.stringify({ id, members, directory: 'data', secret, aliveMs: 2_000 })
+  machines[id].start(['node', join(root, 'test/integration/cluster/vote-server.mjs'), options, ...state])
+}
+
+async function startServers(members: object, ...state: string[]): Promise<void> {
+  startServer('a', members, ...state)
+  startServer('b', members, ...state)
+  for (const id of ['a', 'b'] as const) await machines[id].ready(8080, '/write')
+}
+
+async function ask<T>(id: 'a' | 'b', path: string): Promise<T> {
+  return (await (await fetch(`http://${machines[id].address}:8080${path}`)).json()) as T
+}
+
+const statusOf = (id: 'a' | 'b'): Promise<RaftStatus> => ask(id, '/status')
+const membersOf = async (id: 'a' | 'b') => (await statusOf(id)).configuration.members.map((member) => member.id)
+
+describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
+  it('with a tiebreaker, one server keeps writing and becomes leader when the other is killed', async () => {
+    await startServers(TWO)
+    machines.vote.start(JOIN)
+    await machines.vote.says(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
+    // The tiebreaker restarts on another port.
+    await machines.vote.stop('SIGTERM')
+    machines.vote.output = ''
+    machines.vote.start(JOIN)
+    await machines.vote.says(/'vote' votes\. 3 of 3/)
+
+    const [killed, left] = (await statusOf('a')).role === 'leader' ? (['a', 'b'] as const) : (['b', 'a'] as const)
+    const before = await ask<number>(killed, '/write')
+    await machines[killed].stop('SIGKILL')
+    for (const more of [1, 2, 3]) expect(await ask(left, '/write')).toBe(before + more)
+    await poll(async () => (await statusOf(left)).role === 'leader')
+    await machines.vote.says(new RegExp(`none may fail\\. Missing: '${killed}'`))
+  })
+
+  it('helios-raft vote refuses to join a cluster with custom states, and names them', async () => {
+    await startServers(TWO, 'orders')
+    const { configuration } = await statusOf('a')
+    const { code, output } = await machines.vote.run(JOIN)
+    expect(output).toMatch(
+      /^This cluster has states of its own \(orders\).* It has not joined\. Run the program[^\n]*\n$/,
+    )
+    expect(code).toBe(1)
+    expect(await ask('a', '/state')).toBe('applied')
+    expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
+  })
+
+  it('a tiebreaker bootstraps with the servers, keeps voting while they gain custom states one by one, then leaves', async () => {
+    const members = { ...TWO, vote: 'vote:7100' }
+    const ended = machines.vote.run(FOUND)
+    await startServers(members)
+    for (const [id, other] of [
+      ['a', 'b'],
+      ['b', 'a'],
+    ] as const) {
+      await machines[id].stop('SIGTERM')
+      expect(await ask(other, '/write')).toBeTypeOf('number')
+      startServer(id, members, 'orders')
+      await machines[id].ready(8080, '/write')
+    }
+    expect(await ended).toEqual({ code: 1, output: expect.stringMatching(/\(orders\).* It has left\./) })
+    await machines.a.ready(8080, '/state')
+    // A supervisor starts it again.
+    expect(await machines.vote.run(FOUND)).toEqual({ code: 1, output: expect.stringContaining('It has not joined') })
+    expect(await membersOf('a')).toEqual(['a', 'b'])
+  })
+
+  it('helios-raft vote reports an invalid option in one line and exits with 1', async () => {
+    const { code, output } = await machines.vote.run([...VOTE, '--join', 'a:7100', '--secret-file', 'missing'])
+    expect(output).toMatch(/^[^\n]*missing[^\n]*\n$/)
+    expect(code).toBe(1)
+  })
+})

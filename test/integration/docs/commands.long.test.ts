@@ -1,0 +1,37 @@
+// Checks the project commands in the documentation against the programs: every script and every option exists.
+import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { expectFaultless } from '../../unit/docs/checked.js'
+import { pages, placeOf } from '../../unit/docs/pages.js'
+import { root } from './samples.js'
+
+const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }
+/** Scripts that support `--help`. Others might ignore the flag and run. */
+const TALKATIVE = ['sim', 'bugs', 'modelcheck', 'crash', 'fuzz', 'chaos', 'bench', 'bench:peers', 'replay', 'demo']
+const helps = new Map(TALKATIVE.map((name) => [name, helpOf(name)]))
+
+/** Runs through npm, which builds anything missing: a fresh clone has no compiled benchmarks. */
+function helpOf(name: string): string {
+  return spawnSync('npm', ['run', '--silent', name, '--', '--help'], { cwd: root, encoding: 'utf8' }).stdout
+}
+
+it('every npm script and option that the docs mention exists', () => {
+  const commands = pages.flatMap((page) => {
+    const found = readFileSync(join(root, page), 'utf8').matchAll(
+      /\bnpm run (?!build\b)([a-z]+(?:[:-][a-z]+)*)( -- [^`|#\n]*)?/g,
+    )
+    return [...found].map(([text, name = '', options = '']) => ({ page, text, name, options }))
+  })
+  const faults = commands.flatMap(({ page, text, name, options }) => {
+    const place = placeOf(page, text)
+    if (!(name in scripts)) return [`${place}: package.json has no script '${name}'`]
+    const help = helps.get(name)
+    const named = options.slice(' -- '.length).match(/--(?!help)[a-z][a-z-]*/g) ?? []
+    const unknown = help === undefined ? [] : named.filter((option) => !help.includes(option))
+    return unknown.map((option) => `${place}: npm run ${name} has no ${option}`)
+  })
+  expect([...helps].filter(([, help]) => !help.includes('npm run'))).toEqual([])
+  expectFaultless('commands exist', commands.length, faults)
+}, 360_000)

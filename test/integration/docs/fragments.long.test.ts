@@ -1,0 +1,126 @@
+// Code fragments from the documentation. Each runs unmodified, between the setup that its page assumes and a check of
+// the result.
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { noteRun } from '../../unit/docs/checked.js'
+import { cleanUp, freePorts, removeLater, root, run } from './samples.js'
+
+afterEach(cleanUp)
+
+/** The addresses are replaced with free loopback ports. */
+const NODES = `
+import { consoleLogger, memoryStorage, RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+const logger = consoleLogger('silent')
+const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
+const founders = [
+  { id: 'node-1', address: '10.0.0.1:7000' },
+  { id: 'node-2', address: '10.0.0.2:7000' },
+  { id: 'node-3', address: '10.0.0.3:7000' },
+]
+const start = async ({ id, address }, options) => {
+  const transport = new TcpTransport({ listen: address })
+  const started = new RaftNode({ id, stateMachine, transport, logger, ...memoryStorage(), ...options })
+  await started.start()
+  return started
+}
+`
+
+const CLUSTER = `
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+const [transport, node] = [new MemoryNetwork().transport('a'), { logger: consoleLogger('silent') }]
+const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport, node })
+`
+
+interface Fragment {
+  readonly page: string
+  /** Text that occurs in only one code block of the page. */
+  readonly part: string
+  readonly before: string
+  readonly after: string
+  readonly printed: RegExp
+}
+
+const fragments: readonly Fragment[] = [
+  {
+    page: 'docs/how-to/find-what-is-wrong.md',
+    part: 'diagnose(statuses)',
+    before: `${NODES}
+const bootstrap = founders.slice(0, 2)
+const nodes = await Promise.all(bootstrap.map((member) => start(member, { bootstrap })))
+await Promise.all(nodes.map((each) => each.ready()))`,
+    after: '',
+    printed: /^advice: There are two voters/,
+  },
+  {
+    page: 'docs/how-to/lock-without-redis.md',
+    part: 'tryAcquire()',
+    before: CLUSTER,
+    after: "console.log('was free', held !== null, 'is free', cluster.lock('report').holder === null)",
+    printed: /^was free true is free true\n$/,
+  },
+  {
+    page: 'docs/how-to/run-jobs-in-the-background.md',
+    part: 'placeOrder',
+    before: CLUSTER,
+    after: `const order = { id: '7', email: 'ada@example.com' }
+console.log(await placeOrder(cluster, order), await placeOrder(cluster, order), cluster.queue('mails').counts.waiting)`,
+    printed: /^true false 1\n$/,
+  },
+  {
+    page: 'docs/how-to/back-up-and-restore.md',
+    part: 'dryRun: true',
+    before: `${NODES}
+import { levelStorage as storageOf } from 'helios-raft/level'
+const [lone] = founders
+const survivor = await start(lone, { bootstrap: [lone], ...storageOf({ directory: './data' }) })
+await survivor.propose(1)
+await survivor.stop()`,
+    after: '',
+    printed: /clusterId: '.+'[^]*lastIndex: \d+[^]*lastTerm: \d+[^]*snapshotIndex: \d+[^]*previous: /,
+  },
+  {
+    page: 'docs/how-to/change-the-members.md',
+    part: 'node.updateMember(',
+    before: `${NODES}
+const bootstrap = founders
+const [node] = await Promise.all(bootstrap.map((member) => start(member, { bootstrap })))
+const [fourth, spare] = [{ id: 'node-4', address: '10.0.0.4:7000' }, { id: 'spare', address: '10.0.0.9:7000' }]
+await Promise.all([start(fourth), start(spare)])
+const members = [bootstrap[0], fourth, spare]`,
+    after: 'console.log(node.status().configuration.members.map(({ id }) => id).join())',
+    printed: /^node-1,node-4,spare\n$/,
+  },
+  {
+    page: 'docs/how-to/change-the-members.md',
+    part: "join: '10.0.0.1:7000'",
+    before: `${NODES}
+await start(founders[0], { bootstrap: founders.slice(0, 1) })
+const transport = new TcpTransport({ listen: '10.0.0.4:7000' })
+const storage = { ...memoryStorage(), logger }`,
+    after: 'console.log(node.status().role)',
+    printed: /^(follower|leader)\n$/,
+  },
+]
+
+it.each(fragments)('$page: $part', async ({ page, part, before, after, printed }) => {
+  // Inside the package, so that importing its name resolves to the built package.
+  mkdirSync(join(root, 'data'), { recursive: true })
+  const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
+  const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^ *```js\n([^]*?)^ *```/gm)
+  const [code = '', ...others] = [...blocks].map(([, text = '']) => text).filter((text) => text.includes(part))
+  expect(others).toEqual([])
+  const program = `${before}\n${code}\n${after}\nprocess.exit()\n`
+  writeFileSync(join(directory, 'fragment.mjs'), await onLoopback(program))
+  const result = await run(directory, ['fragment.mjs'])
+  expect(result).toEqual({ code: 0, printed: expect.stringMatching(printed) })
+  noteRun(page, code)
+})
+
+async function onLoopback(program: string): Promise<string> {
+  const addresses = [...new Set(program.match(/10\.0\.0\.\d:7000/g))]
+  const ports = await freePorts(addresses.length)
+  return addresses.reduce((text, address, at) => text.replaceAll(address, `127.0.0.1:${ports[at]}`), program)
+}

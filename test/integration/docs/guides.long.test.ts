@@ -1,0 +1,367 @@
+// Runs the documentation samples against the built package, unmodified except for ports. A JavaScript block that starts
+// with `// name.mjs` becomes that file, and the files of one page share a directory.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { afterEach, describe, expect, it } from 'vitest'
+import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './drills.js'
+import { cleanUp, follow, freePorts, root, run, samplesOf } from './samples.js'
+
+afterEach(cleanUp)
+
+describe('documentation samples', () => {
+  it('the sample in the events reference prints the documented output', async () => {
+    const page = 'docs/reference/events-and-status.md'
+    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
+    expect(await run(samplesOf(page), ['events.mjs'])).toEqual({ code: 0, printed: expected })
+  })
+
+  it('the samples in the state machine reference print the documented output', async () => {
+    const page = 'docs/reference/state-machine.md'
+    const expected = [...readFileSync(join(root, page), 'utf8').matchAll(/```text\n([^]*?)```/g)]
+    const directory = samplesOf(page)
+    const runs = [await run(directory, ['combined.mjs']), await run(directory, ['offers.mjs'])]
+    expect(runs).toEqual(expected.map(([, printed]) => ({ code: 0, printed })))
+  })
+
+  it('the lock sample rejects a write with a stale token, and the scheduler sample never runs a job twice', async () => {
+    const page = 'docs/how-to/write-a-lock-or-scheduler.md'
+    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
+    const directory = samplesOf(page)
+    writeFileSync(join(directory, 'lock-drill.mjs'), LOCK_DRILL)
+    writeFileSync(join(directory, 'scheduler-drill.mjs'), SCHEDULER_DRILL)
+    expect(await run(directory, ['late.mjs'])).toEqual({ code: 0, printed: expected })
+    expect(await run(directory, ['lock-drill.mjs'])).toEqual({ code: 0, printed: LOCK_DRILL_PRINTS })
+    expect(await run(directory, ['scheduler-drill.mjs'])).toEqual({ code: 0, printed: 'ran twice: none\n' })
+  })
+
+  it("the monitoring sample prints its node's metrics", async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/watch-a-cluster.md'), ['metrics.mjs'])
+    expect(code).toBe(0)
+    expect(printed).toContain('raft_state{node="a",cluster="orders"} 2\n')
+    expect(printed).toContain('raft_leader_elections_total{node="a",cluster="orders"} 1\n')
+    expect(printed).toContain('raft_commits_total{node="a",cluster="orders"} 3\n')
+  })
+
+  it("the tracing sample prints the spans of a write within the caller's trace", async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/trace-a-write.md'), ['traced.mjs'])
+    const spans = [...printed.matchAll(/^ {2}traceId: '(\w+)',$[^]*?^ {2}name: '(.+)',$/gm)]
+    const [, order] = spans.find(([, , name]) => name === 'order') ?? []
+    const names = spans.filter(([, trace]) => trace === order).map(([, , name]) => name)
+    expect([code, names.sort().join(' ')]).toEqual([
+      0,
+      'order raft.append raft.apply raft.commit raft.propose raft.queue raft.write',
+    ])
+  })
+
+  it('the status page sample shows the whole cluster from one node', async () => {
+    const directory = samplesOf('docs/how-to/see-the-cluster.md')
+    writeFileSync(join(directory, 'main.mjs'), PAGES)
+    const ports = (await freePorts(3)).map(String)
+    expect(await run(directory, ['main.mjs', ...ports])).toEqual({ code: 0, printed: 'all 3 members take part\n' })
+  })
+
+  it('the shared settings samples replicate settings to all processes, watch for changes, and cache values', async () => {
+    const directory = samplesOf('docs/how-to/share-settings.md')
+    writeFileSync(join(directory, 'main.mjs'), MAPS)
+    expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: 'b,2 online,here and a cached value\n' })
+    const main = join(root, 'dist/try-out/try-main.js')
+    const child = spawn(process.execPath, [main, 'try', 'settings.mjs'], {
+      cwd: directory,
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
+    follow(child)
+    const greeted = new Set<string>()
+    for await (const line of createInterface({ input: child.stdout })) {
+      const [, id] = /^([abc]) \| Hello$/.exec(line) ?? []
+      if (id !== undefined) greeted.add(id)
+      if (greeted.size === 3) child.kill('SIGINT')
+    }
+    expect(greeted.size).toBe(3)
+  })
+
+  it('the SimulatedCluster sample inspects all nodes before and after an election', async () => {
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['moments.mjs'])
+    expect([code, printed]).toEqual([
+      0,
+      expect.stringMatching(/^Set\(2\) \{ 'n\d in term 2', 'n\d in term 3' \} null\n$/),
+    ])
+  })
+
+  it('the sample log store passes the conformance suite', async () => {
+    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const { code, printed } = await run(directory, ['--test', 'file-log-store.test.mjs'])
+    expect(printed).toMatch(/^# fail 0$/m)
+    expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 25)])
+  })
+
+  it('the sample tests in the application testing guide pass', async () => {
+    const { code, printed } = await run(samplesOf('docs/how-to/test-an-application.md'), ['--test'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^# pass 2$/m)])
+  })
+
+  it('the sample transport passes the conformance suite', async () => {
+    const directory = samplesOf('docs/how-to/write-a-log-store.md')
+    const { code, printed } = await run(directory, ['--test', 'socket-transport.test.mjs'])
+    expect(printed).toMatch(/^# fail 0$/m)
+    expect([code, Number(/^# pass (\d+)$/m.exec(printed)?.[1])]).toEqual([0, expect.toSatisfy((count) => count > 15)])
+  })
+
+  it('the embedding sample starts, proposes and reads, with both built-in and sample stores and transports', async () => {
+    const directory = samplesOf('docs/how-to/embed.md')
+    samplesOf('docs/how-to/write-a-log-store.md', directory)
+    writeFileSync(join(directory, 'main.mjs'), CLUSTER)
+    const { code, printed } = await run(directory, ['main.mjs'])
+    // Filter out the log lines that nodes write when their peers stop.
+    const results = printed.split('\n').filter((line) => /^\w+: /.test(line))
+    expect([code, results]).toEqual([0, ['wal: 7 7 7 7', 'own: 7 7 7 7']])
+  })
+
+  it('the embedding sample exits on a signal even with other handles open', async () => {
+    const directory = samplesOf('docs/how-to/embed.md')
+    const [port] = await freePorts(1)
+    writeFileSync(join(directory, 'signal.mjs'), SIGNALLED)
+    expect(await run(directory, ['signal.mjs', String(port)])).toEqual({ code: 0, printed: 'started\n' })
+  }, 90_000)
+
+  it('the backup sample restores all acknowledged writes, and a new member can then join', async () => {
+    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    writeFileSync(join(directory, 'drill.mjs'), DRILL)
+    const printed = 'restored index 4, acknowledged 4\nsum 7\nsum 7 on the second member\n'
+    expect(await run(directory, ['drill.mjs'])).toEqual({ code: 0, printed })
+  })
+
+  it('the log check sample lists the entries that walStorage wrote', async () => {
+    const directory = samplesOf('docs/how-to/back-up-and-restore.md')
+    expect(await run(directory, ['check-log.mjs', 'none'])).toMatchObject({ code: 1 })
+    writeFileSync(join(directory, 'write.mjs'), WRITTEN)
+    expect(await run(directory, ['write.mjs'])).toEqual({ code: 0, printed: '' })
+    const printed = '1 noop 0\n2 command 5\n'
+    expect(await run(directory, ['check-log.mjs', 'data'])).toEqual({ code: 0, printed })
+  })
+
+  it('the exactly-once sample completes an in-doubt request on another node, applying it once', async () => {
+    const page = 'docs/how-to/exactly-once-clients.md'
+    const expected = /```text\n([^]*?)```/.exec(readFileSync(join(root, page), 'utf8'))?.[1]
+    expect(await run(samplesOf(page), ['drill.mjs'])).toEqual({ code: 0, printed: expected })
+  })
+
+  it('the incident recording sample replays what a node did', async () => {
+    const page = 'docs/how-to/record-an-incident.md'
+    const expected = /^console\.log\(.* \/\/ (.+\n)/m.exec(readFileSync(join(root, page), 'utf8'))?.[1]
+    const directory = samplesOf(page)
+    expect(await run(directory, ['recorded.mjs'])).toEqual({ code: 0, printed: expected })
+    expect(await run(directory, ['recorded.mjs', 'a.flight'])).toEqual({ code: 0, printed: expected })
+  })
+
+  it('in the three-process tutorial, acknowledged writes survive killing the leader', async () => {
+    const directory = samplesOf('docs/tutorial/first-cluster.md')
+    const ports = await freePorts(3)
+    const program = readFileSync(join(directory, 'node.mjs'), 'utf8')
+    const moved = ports.reduce((text, port, at) => text.replace(String(7201 + at), String(port)), program)
+    writeFileSync(join(directory, 'node.mjs'), moved)
+    const nodes = ['a', 'b', 'c'].map((id) => new Terminal(id, directory))
+    for (const node of nodes) await node.answers('get bolts', /^0$/m)
+    await nodes[0]?.answers('add bolts 5', /^\{ ok: true, count: 5 \}$/m)
+    await nodes[1]?.answers('take bolts 7', /^\{ ok: false, count: 5 \}$/m)
+    const [, leader] = (await nodes[2]?.answers('status', /^ready, the leader is (\w)$/m)) ?? []
+    nodes.find(({ id }) => id === leader)?.child.kill('SIGKILL')
+    const rest = nodes.filter(({ id }) => id !== leader)
+    for (const node of rest) await node.answers('get bolts', /^5$/m)
+    for (const { child } of rest) {
+      child.stdin?.end()
+      expect(await once(child, 'exit')).toEqual([0, null])
+    }
+  })
+})
+
+/** Backs a node up with the functions of the guide, restores it, and adds a second member. */
+const DRILL = `
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+import { levelStorage } from 'helios-raft/level'
+import { backUp, restore } from './backup.mjs'
+
+const start = async (id, network, options) => {
+  let sum = 0
+  const stateMachine = {
+    apply: (n) => (sum += n),
+    async *snapshot() { yield Uint8Array.of(sum) },
+    async restore(chunks) { for await (const chunk of chunks) sum = chunk[0] },
+  }
+  const node = new RaftNode({ id, stateMachine, transport: network.transport(id), ...options })
+  await node.start()
+  return [node, async () => (await node.read(() => sum)).value]
+}
+const member = { id: 'a', address: 'a' }
+const [old] = await start('a', new MemoryNetwork(), { bootstrap: [member], ...memoryStorage() })
+await old.propose(3)
+const { index } = await old.propose(4)
+await backUp(old, 'state.backup')
+await old.stop()
+
+const { lastIncludedIndex } = await restore('state.backup', './restored', member)
+console.log('restored index ' + lastIncludedIndex + ', acknowledged ' + index)
+const network = new MemoryNetwork()
+const [a, sumOfA] = await start('a', network, levelStorage({ directory: './restored' }))
+const [b, sumOfB] = await start('b', network, memoryStorage())
+await a.ready()
+console.log('sum', await sumOfA())
+await a.addMember({ id: 'b', address: 'b' })
+console.log('sum', await sumOfB(), 'on the second member')
+await a.stop()
+await b.stop()
+`
+
+/** A log of two entries, one of them a command. */
+const WRITTEN = `
+import { walStorage } from 'helios-raft/wal'
+const { logStore } = walStorage({ directory: 'data' })
+const entry = (index, type, size) => ({ index, term: 3, type, timestamp: 0, data: new Uint8Array(size) })
+await logStore.open()
+await logStore.write({ hardState: { currentTerm: 3, votedFor: null }, entries: [entry(1, 'noop', 0), entry(2, 'command', 5)] })
+await logStore.close()
+`
+
+/**
+ * Runs the guide's functions on two clusters: one with the built-in stores and transports, one with those from the
+ * guides.
+ */
+const CLUSTER = `
+import { MemorySnapshotStore, RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { proposeUntil } from './commands.mjs'
+import { FileLogStore } from './file-log-store.mjs'
+import { readAfter, readFresh, readLocal, readRecent } from './reads.mjs'
+import { startNode } from './service.mjs'
+import { SocketTransport } from './socket-transport.mjs'
+
+const summing = () => {
+  const machine = { sum: 0, apply: (n) => (machine.sum += n), async *snapshot() {}, async restore() {} }
+  return machine
+}
+async function use(name, nodes, machines) {
+  await proposeUntil(nodes[0], 3)
+  const { index } = await proposeUntil(nodes[1], 4)
+  const sum = (at) => () => machines[at].sum
+  const read = [await readFresh(nodes[2], sum(2)), await readAfter(nodes[0], sum(0), index)]
+  await nodes[1].ready()
+  console.log(name + ':', ...read, await readLocal(nodes[1], sum(1)), await readRecent(nodes[1], sum(1), 60_000))
+  for (const node of nodes) await node.stop()
+}
+
+const ids = ['a', 'b', 'c']
+const probes = ids.map(() => new TcpTransport({ listen: '127.0.0.1:0' }))
+const addresses = {}
+for (const [at, id] of ids.entries()) addresses[id] = await probes[at].listen()
+for (const probe of probes) await probe.stop()
+const machines = ids.map(summing)
+const start = (id, at) => startNode({ id, addresses, directory: './wal-' + id, stateMachine: machines[at] })
+await use('wal', await Promise.all(ids.map(start)), machines)
+
+const transports = ids.map(() => new SocketTransport())
+const bootstrap = []
+for (const [at, id] of ids.entries()) bootstrap.push({ id, address: '127.0.0.1:' + (await transports[at].listen(0)) })
+const others = ids.map(summing)
+const nodes = ids.map((id, at) => {
+  const stores = { logStore: new FileLogStore('./own-' + id), snapshotStore: new MemorySnapshotStore() }
+  return new RaftNode({ id, stateMachine: others[at], transport: transports[at], bootstrap, ...stores })
+})
+for (const node of nodes) await node.start()
+await use('own', nodes, others)
+`
+
+/** Serves the status page from three nodes, and prints the summary that one of them shows. */
+const PAGES = `
+import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+import { servePage } from './page.mjs'
+
+const pages = Object.fromEntries(process.argv.slice(2).map((port, at) => ['abc'[at], 'http://127.0.0.1:' + port + '/']))
+const [bootstrap, network] = [Object.keys(pages).map((id) => ({ id, address: id })), new MemoryNetwork()]
+const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
+const nodes = bootstrap.map(({ id }) => {
+  return new RaftNode({ id, bootstrap, stateMachine, transport: network.transport(id), ...memoryStorage() })
+})
+const servers = nodes.map((node) => servePage(node, pages))
+await Promise.all(nodes.map((node) => node.start()))
+await Promise.all(nodes.map((node) => node.ready()))
+const text = await (await fetch(pages.b)).text()
+console.log(/all 3 members take part/.exec(text)?.[0] ?? text)
+await Promise.all(nodes.map((node) => node.stop()))
+for (const server of servers) server.close()
+for (const server of servers) server.closeAllConnections()
+`
+
+const SIGNALLED = `
+import { startNode } from './service.mjs'
+
+const stateMachine = { apply: (n) => n, async *snapshot() {}, async restore() {} }
+setInterval(() => {}, 1_000_000)
+await startNode({ id: 'a', addresses: { a: '127.0.0.1:' + process.argv[2] }, directory: './signalled', stateMachine })
+console.log('started')
+process.kill(process.pid, 'SIGINT')
+`
+
+/** How long to retry a query to a tutorial node. */
+const PATIENCE_MS = 10_000
+
+/** One process of the tutorial, and what it prints. */
+class Terminal {
+  readonly id: string
+  readonly child: ChildProcess
+  #printed = ''
+
+  constructor(id: string, cwd: string) {
+    this.id = id
+    this.child = spawn(process.execPath, ['node.mjs', id], { cwd, stdio: ['pipe', 'pipe', 'pipe'] })
+    follow(this.child)
+    for (const stream of [this.child.stdout, this.child.stderr]) {
+      stream?.on('data', (chunk: Buffer) => {
+        this.#printed += chunk.toString()
+      })
+    }
+  }
+
+  /**
+   * Types a line and waits for the reply. Queries are retried while an election is in progress or the node has not yet
+   * learned that the cluster is bootstrapped; commands are not retried.
+   */
+  async answers(line: string, due: RegExp): Promise<RegExpExecArray> {
+    const until = /^(get|status)/.test(line) ? performance.now() + PATIENCE_MS : 0
+    do {
+      this.#printed = ''
+      this.child.stdin?.write(`${line}\n`)
+      while (!/^(?!\w is \w+ in term)./m.test(this.#printed)) await once(this.child.stdout ?? this.child, 'data')
+      const match = due.exec(this.#printed)
+      if (match !== null) return match
+    } while (performance.now() < until)
+    throw new Error(`${this.id} was told '${line}' and printed: ${this.#printed}`)
+  }
+}
+
+const MAPS = `
+import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
+import { openCluster } from 'helios-raft/cluster'
+import { cacheIn } from './cache.mjs'
+import { follow } from './follow.mjs'
+import { showPresence } from './presence.mjs'
+
+const transport = new MemoryNetwork().transport('a')
+const cluster = await openCluster({ id: 'a', storage: memoryStorage(), transport, node: { logger: consoleLogger('silent') } })
+const [map, copy] = [cluster.map('settings'), new Map()]
+const following = follow(map, copy)
+await map.set('a', 1)
+await map.set('b', 2)
+await map.delete('a')
+const shown = showPresence(map, 'online', 'here')
+while (!map.has('online')) await map.set('b', 2)
+await map.delete('online')
+while (!map.has('online')) await map.set('b', 2)
+const cache = cacheIn(cluster)
+await cache.set('key', { text: 'a cached value' })
+const { text } = await cache.get('key')
+await cluster.close()
+await Promise.all([following, shown])
+console.log([...copy].join(' '), 'and', text)
+`

@@ -1,0 +1,245 @@
+// Tests the playground in a browser: with mouse and keyboard, on a phone, in dark mode, from a file and from a server.
+// Running this file with `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of
+// docs/how-to/use-the-playground.md.
+import { execFile } from 'node:child_process'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { promisify } from 'node:util'
+import type { Page } from 'playwright-core'
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { CHROMIUM, closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
+const PICTURES = new URL('../../../docs/images/', import.meta.url)
+const TAKES_PICTURES = process.env['UPDATE_SCREENSHOTS'] !== undefined
+const DESK = { width: 1180, height: 900 }
+
+let directory = ''
+let server: Server | undefined
+let site = ''
+const asked: string[] = []
+
+beforeAll(async () => {
+  if (CHROMIUM === null) return
+  directory = await mkdtemp(join(tmpdir(), 'playground-'))
+  await promisify(execFile)(process.execPath, [join(ROOT, 'playground/build.mjs'), join(directory, 'playground.html')])
+  server = createServer((request, response) => {
+    const name = (request.url ?? '').slice(1)
+    asked.push(name)
+    readFile(join(directory, name)).then(
+      (content) => response.setHeader('Content-Type', name.endsWith('.html') ? 'text/html' : 'text/plain').end(content),
+      () => response.writeHead(404).end(),
+    )
+  })
+  await new Promise<void>((resolve) => server?.listen(0, '127.0.0.1', resolve))
+  site = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
+})
+afterEach(closePages)
+afterAll(async () => {
+  await closeBrowser()
+  await new Promise((resolve) => (server === undefined ? resolve(null) : server.close(resolve)))
+  if (directory !== '') await rm(directory, { recursive: true })
+})
+
+/** With reduced motion, the simulation advances only when stepped. */
+const STILL = { reducedMotion: 'reduce', viewport: DESK } as const
+
+const playground = (hash: string, options: Parameters<typeof open>[1] = STILL): Promise<OpenPage> =>
+  open(`${pathToFileURL(join(directory, 'playground.html')).href}${hash}`, options)
+
+/** Clicks a button, and waits for the next frame, in which the result is drawn. */
+async function press(page: Page, name: string): Promise<void> {
+  await page.getByRole('button', { name }).click()
+  await page.evaluate(() => new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve))))
+}
+
+const headline = (page: Page): Promise<string> => page.locator('.headline').innerText()
+
+async function stepUntil(page: Page, text: RegExp): Promise<void> {
+  for (let steps = 0; !text.test(await page.locator('.story').innerText()); steps++) {
+    expect(steps, `steps until ${text}`).toBeLessThan(80)
+    await press(page, 'Step')
+  }
+}
+
+async function take(page: Page, name: string): Promise<void> {
+  if (!TAKES_PICTURES) return
+  const session = await page.context().newCDPSession(page)
+  const { cssContentSize } = await session.send('Page.getLayoutMetrics')
+  const clip = { ...cssContentSize, height: Math.min(cssContentSize.height, 1_060), scale: 1 }
+  const shot = { format: 'webp', quality: 85, captureBeyondViewport: true, clip } as const
+  const { data } = await session.send('Page.captureScreenshot', shot)
+  await writeFile(new URL(`${name}.webp`, PICTURES), Buffer.from(data, 'base64'))
+}
+
+describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_000 }, () => {
+  it('the playground runs from a file with only the keyboard: a leader is elected, killed and replaced', async () => {
+    const { page, complaints } = await playground('')
+    await stepUntil(page, /leads term 1/)
+    const leader = /^(n\d) leads term 1/.exec(await headline(page))?.[1] ?? ''
+    const node = page.getByRole('button', { name: new RegExp(`^${leader}: leader`) })
+    for (let tabs = 0; !(await node.evaluate((element) => element === document.activeElement)); tabs++) {
+      expect(tabs, 'tabs to the leader').toBeLessThan(40)
+      await page.keyboard.press('Tab')
+    }
+    const ring = await node.locator('.halo').evaluate((halo) => getComputedStyle(halo).strokeWidth)
+    expect(ring).toBe('3.5px')
+    await page.keyboard.press('Enter')
+    const kill = page.getByRole('button', { name: `Kill ${leader}` })
+    for (let tabs = 0; !(await kill.evaluate((element) => element === document.activeElement)); tabs++) {
+      expect(tabs, 'tabs to the button').toBeLessThan(40)
+      await page.keyboard.press('Tab')
+    }
+    await page.keyboard.press('Enter')
+    // The change is announced to screen readers.
+    await page.getByRole('status').getByText(`${leader} is down.`).waitFor({ state: 'attached' })
+    // The same button now restarts the node, and keeps the focus.
+    expect(await page.evaluate(() => document.activeElement?.textContent)).toBe(`Restart ${leader}`)
+    await stepUntil(page, /leads term [2-9]/)
+    expect(await headline(page)).not.toContain(`${leader} leads`)
+    expect(complaints).toEqual([])
+  })
+
+  it('the playground shows a command being replicated and committed', async () => {
+    const { page, complaints } = await playground('#scene=election')
+    await stepUntil(page, /Entry 1 is committed/)
+    await page.getByRole('textbox', { name: 'Command' }).fill('<b>7</b>')
+    await press(page, 'Send to the leader')
+    await stepUntil(page, /Entry 2 is committed/)
+    expect(await page.locator('.logs tbody').innerText()).toContain('<b>7</b>')
+    expect(await page.locator('.logs .known', { hasText: '<b>7</b>' }).count()).toBe(1)
+    expect(complaints).toEqual([])
+  })
+
+  it('the playground disables sending to a node that is down', async () => {
+    const { page } = await playground('#scene=election')
+    await stepUntil(page, /Entry 1 is committed/)
+    await press(page, 'n1: ')
+    await press(page, 'Kill n1')
+    expect(await page.getByRole('button', { name: 'Can’t send: n1 is down' }).isDisabled()).toBe(true)
+    await press(page, 'Restart n1')
+    expect(await page.getByRole('button', { name: 'Send to n1' }).isEnabled()).toBe(true)
+  })
+
+  it('the playground shows placeholder text in empty panels, and describes a scene with its rule on and off', async () => {
+    const { page } = await playground('#scene=figure-8')
+    expect(await page.locator('.story').innerText()).toContain('Elections, commits and failures will be listed here')
+    expect(await page.locator('.about').innerText()).toMatch(/still doesn’t commit[^]*Rule on:[^]*Switch the rule off/)
+    expect(await page.locator('.logs').innerText()).toContain('permanent')
+    await page.getByRole('checkbox', { name: 'Rule on' }).click()
+    await page.getByText('Rule off:').waitFor()
+    expect(await page.locator('.about').innerText()).toMatch(/a committed write is lost[^]*Switch the rule on/)
+    expect(await page.locator('.logs').innerText()).not.toContain('permanent')
+    await stepUntil(page, /A rule is broken/)
+    expect(await headline(page)).toMatch(/^A rule is broken\s+n5 leads term \d without entry/)
+  })
+
+  it('the playground starts running automatically unless reduced motion is preferred', async () => {
+    const time = (page: Page): Promise<string> => page.locator('.clock').innerText()
+    const moving = await playground('', { viewport: DESK })
+    await moving.page.waitForFunction(() => Number.parseInt(document.querySelector('.clock')?.textContent ?? '') > 20)
+    await press(moving.page, 'Pause')
+    const still = await playground('')
+    expect(await time(still.page)).toBe('0 ms')
+    expect(await still.page.getByRole('button', { name: '▶ Run' }).count()).toBe(1)
+  })
+
+  it('the playground loads the trace of a seeded bug from a URL, and jumps to the violation', async () => {
+    await tracedBug('any-log-may-lead', join(directory, 'run.ndjson'))
+    for (const colorScheme of ['light', 'dark'] as const) {
+      const { page, complaints } = await open(`${site}playground.html#run=run.ndjson`, { ...STILL, colorScheme })
+      await press(page, 'Go to the broken rule')
+      const story = await page.locator('.story').innerText()
+      expect(story).toMatch(/A rule is broken: n\d: it leads term \d+ without entry \d+/)
+      expect(story).toContain('The rule: a new leader holds all that was committed in earlier terms.')
+      expect(await page.locator('.side').innerText()).toMatch(
+        /The core in this page replayed the events and took the same \d+ steps/,
+      )
+      await take(page, `playground-planted-bug-${colorScheme}`)
+      expect(complaints).toEqual([])
+    }
+  })
+
+  it('the playground opens a run that it saved, and shows an error for an invalid file', async () => {
+    const { page, complaints } = await playground('#scene=forgotten-vote')
+    await stepUntil(page, /A rule is broken/)
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('button', { name: 'Save this run' }).click(),
+    ])
+    const file = page.locator('input[type=file]')
+    await file.setInputFiles({
+      name: '<img src=x>',
+      mimeType: 'text/plain',
+      buffer: Buffer.from('<script>alert(1)</script>'),
+    })
+    expect(await page.getByRole('alert').innerText()).toMatch(
+      /^'<img src=x>' can’t be played: it is not a trace of the simulator/,
+    )
+    await file.setInputFiles(await download.path())
+    await page.getByRole('heading', { name: 'A recorded run' }).waitFor()
+    expect(await page.locator('.side').innerText()).toMatch(/n1 and n2 both lead term 1/)
+    expect(complaints).toEqual([])
+  })
+
+  it('the playground fetches only URLs that the user entered', async () => {
+    asked.length = 0
+    const { page } = await open(`${site}playground.html#scene=nowhere`, STILL)
+    expect(await page.getByRole('alert').innerText()).toContain(`no scene called 'nowhere'`)
+    await press(page, 'Step')
+    expect(asked).toEqual(['playground.html'])
+    await page.getByLabel('URL of a run').fill('missing.ndjson')
+    await page.getByRole('button', { name: 'Open a URL' }).click()
+    await page.getByText('returned 404').waitFor()
+    expect(asked).toEqual(['playground.html', 'missing.ndjson'])
+  })
+
+  it('the playground fits a phone screen and follows the dark color scheme', async () => {
+    const phone = { ...STILL, viewport: { width: 360, height: 740 }, colorScheme: 'dark' } as const
+    const { page } = await playground('#scene=diverged-log', phone)
+    await stepUntil(page, /leads term 8/)
+    await page.getByText('Network', { exact: true }).click()
+    const widths = await page.evaluate(() => [
+      document.documentElement.scrollWidth,
+      document.documentElement.clientWidth,
+    ])
+    expect(widths[0]).toBe(widths[1])
+    const newest = await page.locator('.logs thead th').last().boundingBox()
+    expect((newest?.x ?? 0) + (newest?.width ?? 360), 'the newest entry is in view').toBeLessThan(360)
+    expect(await page.evaluate(() => getComputedStyle(document.body).backgroundColor)).toBe('rgb(17, 20, 26)')
+  })
+
+  it.runIf(TAKES_PICTURES)('takes the documentation screenshots of the playground in light and dark mode', async () => {
+    for (const colorScheme of ['light', 'dark'] as const) {
+      const { page } = await playground('#scene=replication', { viewport: DESK, colorScheme })
+      // Paused from inside the page, while the last two commands are in flight.
+      await page.waitForFunction(() => {
+        const isTime = Number.parseInt(document.querySelector('.clock')?.textContent ?? '') >= 355
+        if (isTime) document.querySelector<HTMLElement>('button.main')?.click()
+        return isTime
+      })
+      await page.getByRole('button', { name: '▶ Run' }).waitFor()
+      await take(page, `playground-${colorScheme}`)
+    }
+  })
+})
+
+/** Writes the trace of the first seed that finds the bug, using the simulator's command line. */
+async function tracedBug(bug: string, file: string): Promise<void> {
+  const simulator = join(ROOT, 'test/tools/dist/sim/sim-main.js')
+  const simulate = (...flags: readonly string[]): Promise<string> =>
+    promisify(execFile)(process.execPath, [simulator, '--bug', bug, ...flags]).then(
+      () => '',
+      // The simulator exits with 1 after a violation.
+      ({ stderr }: { readonly stderr: string }) => stderr,
+    )
+  for (let first = 1; first < 100; first += 10) {
+    const [, seed] = /violation in seed (\d+)/.exec(await simulate('--seed', String(first), '--seeds', '10')) ?? []
+    if (seed !== undefined) return expect(await simulate('--seed', seed, '--trace', file)).toContain('violation')
+  }
+  throw new Error(`no seed up to 100 finds ${bug}`)
+}

@@ -1,0 +1,74 @@
+// More documentation samples: the test tools and some small modules, each used once as its page describes.
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import { cleanUp, run, samplesOf } from './samples.js'
+
+afterEach(cleanUp)
+
+describe('documentation samples', () => {
+  it('the linearizability checker sample detects a stale read', async () => {
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['stale.mjs'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^illegal\n[^]*get/)])
+  })
+
+  it('the model checker sample finds an election safety violation when a message is sent before its state is durable', async () => {
+    const { code, printed } = await run(samplesOf('docs/reference/testing.md'), ['model-check.mjs'])
+    expect([code, printed]).toEqual([0, expect.stringMatching(/^true null\nelection safety\n/)])
+  }, 180_000)
+
+  it('the scheduled store sample commits under every order of writes', async () => {
+    expect(await run(samplesOf('docs/reference/testing.md'), ['scheduled.mjs'])).toEqual({ code: 0, printed: '' })
+  }, 180_000)
+
+  it('the tuning sample limits the command size of a running node, and switches it to WAN timings and back', async () => {
+    const directory = samplesOf('docs/how-to/tune.md')
+    writeFileSync(join(directory, 'main.mjs'), CHANGED)
+    const { code, printed } = await run(directory, ['main.mjs'])
+    expect([code, printed.match(/Options changed/g)?.length, printed.split('\n').at(-2)]).toEqual([
+      0,
+      5,
+      'RAFT_TOO_LARGE',
+    ])
+  })
+
+  it("the digest in the deployment guide's sample changes with the state", async () => {
+    const directory = samplesOf('docs/how-to/deploy-a-new-version.md')
+    writeFileSync(join(directory, 'main.mjs'), DIGESTED)
+    expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '0 then 30\n' })
+  })
+})
+
+const NODE = `
+import { consoleLogger, MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
+const start = async (stateMachine, level) => {
+  const [transport, logger] = [new MemoryNetwork().transport('a'), consoleLogger(level)]
+  const bootstrap = [{ id: 'a', address: 'a' }]
+  const node = new RaftNode({ id: 'a', bootstrap, stateMachine, transport, logger, ...memoryStorage() })
+  await node.start()
+  await node.ready()
+  return node
+}
+`
+
+const CHANGED = `${NODE}
+import { toLan, toWan } from './timings.mjs'
+import { tune } from './tune.mjs'
+const node = await start({ apply: (text) => text.length, async *snapshot() {}, async restore() {} }, 'info')
+tune(node)
+toWan([node])
+toLan([node])
+const { code } = await node.propose('x'.repeat(300 * 1024)).catch((error) => error)
+await node.stop()
+console.log(code)
+`
+
+const DIGESTED = `${NODE}
+import { Orders } from './orders-3.mjs'
+const orders = new Orders()
+const node = await start(orders, 'silent')
+const before = orders.digest()
+await node.propose({ cents: 30 })
+console.log(before, 'then', orders.digest())
+await node.stop()
+`

@@ -1,0 +1,105 @@
+// Extracts the documentation samples into files, and runs them.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { expect } from 'vitest'
+import { note } from '../../unit/docs/checked.js'
+
+export const root = fileURLToPath(new URL('../../..', import.meta.url))
+const children: ChildProcess[] = []
+const groups: ChildProcess[] = []
+const directories: string[] = []
+
+// `npm run docs:check` tracks which samples are run, so every program started from here reports the files it loads.
+if (process.env['DOCS_CHECK_NOTES'] !== undefined) {
+  const noteLoads = new URL('../../../scripts/docs/docs-check/note-loads.mjs', import.meta.url).href
+  process.env['NODE_OPTIONS'] = `--import=${noteLoads}`
+}
+
+/** For afterEach. */
+export async function cleanUp(): Promise<void> {
+  for (const child of children.splice(0)) {
+    if (child.exitCode !== null || child.signalCode !== null) continue
+    child.kill('SIGKILL')
+    await once(child, 'exit')
+  }
+  for (const { pid } of groups.splice(0)) {
+    try {
+      process.kill(-(pid ?? Number.NaN), 'SIGKILL')
+    } catch {
+      // The whole process group has already exited.
+    }
+  }
+  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
+}
+
+/** Registers a child process for `cleanUp` to kill if it is still running. */
+export function follow(child: ChildProcess): void {
+  children.push(child)
+}
+
+/** Registers a directory for `cleanUp` to remove. */
+export function removeLater(directory: string): string {
+  directories.push(directory)
+  return directory
+}
+
+/**
+ * Writes a page's samples to a directory inside the package, where importing its name resolves to the built package.
+ */
+export function samplesOf(page: string, into?: string): string {
+  mkdirSync(join(root, 'data'), { recursive: true })
+  const directory = into ?? mkdtempSync(join(root, 'data', 'docs-'))
+  if (into === undefined) directories.push(directory)
+  const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/```js\n(\/\/ (\S+\.mjs)\n[^]*?)```/g)]
+  expect(blocks.length).toBeGreaterThan(0)
+  for (const [, body = '', name = ''] of blocks) writeFileSync(join(directory, name), body)
+  note({ page, directory })
+  return directory
+}
+
+/** Imports one sample of a page, so that tests can use its exports. */
+export async function importSample(page: string, name: string): Promise<unknown> {
+  const sample = pathToFileURL(join(samplesOf(page), name)).href
+  note({ loaded: sample })
+  return import(sample)
+}
+
+export async function run(cwd: string, args: readonly string[]): Promise<{ code: number | null; printed: string }> {
+  const options = args.includes('--test') ? ['--test-reporter=tap'] : []
+  const env = { ...process.env }
+  // Set by an enclosing test runner; the child would report to that runner instead of printing.
+  delete env['NODE_TEST_CONTEXT']
+  const child = spawn(process.execPath, [...options, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
+  follow(child)
+  let printed = ''
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.on('data', (chunk: Buffer) => {
+      printed += chunk.toString()
+    })
+  }
+  const [code] = (await once(child, 'close')) as [number | null]
+  return { code, printed }
+}
+
+/** Returns the shell code blocks of a page. */
+export function commandsOf(page: string): readonly string[] {
+  return [...readFileSync(join(root, page), 'utf8').matchAll(/```sh\n([^]*?)```/g)].map(([, text = '']) => text)
+}
+
+/**
+ * Runs the commands that a reader would type in a clone, in `cwd`. `npx` is stripped, because it would look for the
+ * programs in that directory.
+ */
+export function typed(commands: string, cwd: string): ChildProcess {
+  const env = { ...process.env, PATH: join(root, 'node_modules/.bin') + delimiter + process.env['PATH'] }
+  const text = commands.replace(/(^|\s)npx /g, '$1')
+  // Use a separate process group, because programs started with & outlive their shell.
+  const child = spawn('sh', ['-c', text], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'], detached: true })
+  groups.push(child)
+  return child
+}
+
+export { freePorts } from '../../support/free-addresses.js'

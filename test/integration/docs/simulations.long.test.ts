@@ -1,0 +1,49 @@
+// The slow documentation samples: simulations, and property tests of a state machine.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, describe, expect, it } from 'vitest'
+import { cleanUp, root, run, samplesOf } from './samples.js'
+
+afterEach(cleanUp)
+
+describe('documentation samples', () => {
+  it('the simulator sample passes, and fails once its apply is made nondeterministic', async () => {
+    const directory = samplesOf('docs/how-to/run-the-simulator.md')
+    const good = await run(directory, ['stock-simulation.mjs'])
+    expect([good.code, good.printed.split('\n').length]).toEqual([0, 21])
+    const sample = readFileSync(join(directory, 'stock-simulation.mjs'), 'utf8')
+    const changed = sample.replace('return { ok: true, count }', 'return { ok: true, count, id: Math.random() }')
+    writeFileSync(join(directory, 'bad.mjs'), changed)
+    const bad = await run(directory, ['bad.mjs'])
+    expect(bad.code).toBe(1)
+    expect(bad.printed).toMatch(
+      /SimulationFailure: `apply` reads random numbers \(Math.random\).* the state machines differ/,
+    )
+  }, 360_000)
+
+  it("the state machine testing guide's suite, properties and model pass, and its failure output is accurate", async () => {
+    const page = 'docs/how-to/test-your-state-machine.md'
+    const directory = samplesOf(page)
+    const suite = await run(directory, ['--test', 'stock.test.mjs'])
+    expect(suite.printed).toMatch(/^# fail 0$/m)
+    expect([suite.code, Number(/^# pass (\d+)$/m.exec(suite.printed)?.[1])]).toEqual([0, 16])
+    expect((await run(directory, ['faults.mjs'])).printed).toBe('the stock survives\n')
+    expect((await run(directory, ['model.mjs'])).printed).toBe('the stock is what the model says\n')
+    expect((await run(directory, ['by-hand.mjs'])).printed).toBe('true { ok: false, count: 5 }\n')
+    const sample = readFileSync(join(directory, 'stock.mjs'), 'utf8')
+    const lazy = 'for (const pair of this.items) yield new TextEncoder().encode(`${JSON.stringify(pair)} `)'
+    const restore = "JSON.parse(`[${Buffer.concat(bytes).toString().trim().replaceAll('] [', '],[')}]`)"
+    const changed = sample
+      .replace(/yield new TextEncoder.*/, lazy)
+      .replace('JSON.parse(Buffer.concat(bytes).toString())', restore)
+    writeFileSync(join(directory, 'stock.mjs'), changed)
+    const once = readFileSync(join(directory, 'stock.test.mjs'), 'utf8')
+      .replace("import test from 'node:test'\n", '')
+      .replace('testStateMachine(() => new Stock(), { command }, test)', 'ONCE')
+    const body =
+      'await testStateMachine(() => new Stock(), { command, seed: 1 }).catch(({ message }) => console.log(message))'
+    writeFileSync(join(directory, 'once.mjs'), once.replace('ONCE', body))
+    const [, failure] = /```text\n(StateMachine: [^]*?)```/.exec(readFileSync(join(root, page), 'utf8')) ?? []
+    expect((await run(directory, ['once.mjs'])).printed).toBe(failure)
+  }, 360_000)
+})

@@ -1,0 +1,60 @@
+// Code that readers copy into a strict TypeScript project compiles against the built package. One compiler run covers
+// all of it.
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, removeLater, root, run } from './samples.js'
+
+afterEach(cleanUp)
+
+/** Includes the DOM types, like any project that doesn't set `lib`. */
+const compilerOptions = {
+  target: 'es2023',
+  module: 'nodenext',
+  strict: true,
+  types: ['node'],
+  noEmit: true,
+  skipLibCheck: true,
+}
+
+/**
+ * Returns the `code` group of each match of `pattern` in the pages of these folders, with a file name that identifies
+ * its page and line.
+ */
+function partsOf(folders: readonly string[], pattern: RegExp): (readonly [name: string, code: string])[] {
+  return folders.flatMap((folder) =>
+    readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).flatMap((page) => {
+      const text = page.endsWith('.md') ? readFileSync(join(root, folder, page), 'utf8') : ''
+      return [...text.matchAll(pattern)].map(({ index, groups }) => {
+        const line = text.slice(0, index).split('\n').length
+        return [`${page.replaceAll(/\W/g, '-')}-${line}.ts`, groups?.['code'] ?? ''] as const
+      })
+    }),
+  )
+}
+
+/**
+ * Wraps the body of a JavaScript `restore` method, with the parameter type from `StateMachine`. Variables from its
+ * outer scope are declared loosely.
+ */
+function typedRestore(body: string): string {
+  return `declare let count: number, machine: any, DueQueue: new (dueOf: (item: any) => number) => unknown
+export async function restore(this: any, chunks: AsyncIterable<Uint8Array>): Promise<void> {\n${body}}\n`
+}
+
+it("the guides' TypeScript samples, every documented `restore`, and the map value type tests compile", async () => {
+  const samples = partsOf(['docs/how-to'], /^```ts\n(?<code>[^]*?)^```/gm)
+  const restores = partsOf(['docs'], /^(?<indent> +)async restore\(chunks\) \{\n(?<code>[^]*?)^\k<indent>\}/gm)
+  expect(samples.length).toBeGreaterThan(2)
+  expect(restores.length).toBeGreaterThan(9)
+
+  // Inside the package, so that importing its name resolves to the built package.
+  mkdirSync(join(root, 'data'), { recursive: true })
+  const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
+  for (const [name, code] of samples) writeFileSync(join(directory, name), code)
+  for (const [name, body] of restores) writeFileSync(join(directory, name), typedRestore(body))
+  cpSync(join(root, 'test/package/fixture/src/map-values.ts'), join(directory, 'map-values.ts'))
+  writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
+  const compiler = join(root, 'node_modules/typescript-native/bin/tsc')
+  expect(await run(directory, [compiler])).toEqual({ code: 0, printed: '' })
+})

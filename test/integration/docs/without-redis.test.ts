@@ -1,0 +1,56 @@
+// The samples in the guide to replacing Redis work, and the shop code quoted in the README matches the example.
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import express from 'express'
+import { fastify } from 'fastify'
+import type { Cluster } from 'helios-raft/cluster'
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, importSample, root } from './samples.js'
+import { serveExpress, serveFastify, threeMembers, times, Visitor } from '../cluster/web/site.js'
+
+const PAGE = 'docs/how-to/without-redis.md'
+const members = threeMembers()
+afterEach(cleanUp)
+
+type Use = (app: unknown, cluster: Cluster, secret: string) => Promise<void> | void
+type Sample = Record<'inExpress' | 'inFastify', Use> & {
+  loginGuard(cluster: Cluster): (user: string) => Promise<boolean>
+}
+
+/** Starts one Express and one Fastify site that count visits per session. */
+async function sitesWith({ inExpress, inFastify }: Sample): Promise<string[]> {
+  const secret = 'a secret that is long enough for both'
+  const visit = ({ session = {} }: { session?: object }): string => {
+    const kept = session as { visits?: number }
+    kept.visits = (kept.visits ?? 0) + 1
+    return String(kept.visits)
+  }
+  const [one, other] = [express(), fastify()]
+  await inExpress(one, members[0]!, secret)
+  await inFastify(other, members[1]!, secret)
+  one.get('/', (request, response) => void response.send(visit(request)))
+  other.get('/', visit)
+  return [await serveExpress(one), await serveFastify(other)]
+}
+
+it("the sessions sample keeps a visitor's session across requests", async () => {
+  for (const url of await sitesWith((await importSample(PAGE, 'sessions.mjs')) as Sample))
+    expect(await new Visitor([url]).read('/', '/')).toEqual(['1', '2'])
+})
+
+it('the rate limit sample counts requests and login attempts', async () => {
+  const sample = (await importSample(PAGE, 'limits.mjs')) as Sample
+  for (const url of await sitesWith(sample))
+    expect((await new Visitor([url]).open('/')).headers.get('x-ratelimit-remaining')).toBe('99')
+  const mayTry = sample.loginGuard(members[2]!)
+  expect(await Promise.all(times(6, 'ada').map(mayTry))).toEqual([...times(5, true), false])
+})
+
+it('the code that the README quotes from the shop example exists in shop.mjs', () => {
+  const read = (path: string): string => readFileSync(join(root, path), 'utf8')
+  const [table = ''] = /\| the shop has \|\n[^]*?\n\n/.exec(read('README.md')) ?? []
+  const cells = table.split('\n').map((row) => row.split('|')[2] ?? '')
+  const starts = cells.flatMap((cell) => [...cell.matchAll(/`([^`…]+)[^`]*`/g)].map(([, start = '']) => start))
+  expect(starts.length).toBeGreaterThan(7)
+  expect(starts.filter((start) => !read('examples/shop/shop.mjs').includes(start))).toEqual([])
+})

@@ -1,0 +1,57 @@
+// A node of the current release asks to join a cluster that runs the first release.
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { memoryStorage, RaftNode } from 'helios-raft'
+import { TcpTransport } from 'helios-raft/tcp'
+import { expect, it, onTestFinished } from 'vitest'
+import { Counter } from '../../support/counter.js'
+import { buildRelease, FIRST_RELEASE, hasRevision } from '../upgrade/release.mjs'
+
+type Library = Pick<typeof import('helios-raft'), 'RaftNode' | 'memoryStorage'> &
+  Pick<typeof import('helios-raft/tcp'), 'TcpTransport'>
+
+const timings = { electionTimeoutMs: 150, heartbeatIntervalMs: 30 }
+
+// A shallow clone doesn't have the first release.
+it.skipIf(!hasRevision(FIRST_RELEASE))(
+  'a node joins a first-release cluster through its leader, and reports that a follower is too old to redirect it',
+  async () => {
+    const { folder } = buildRelease(FIRST_RELEASE)
+    const load = (path: string): Promise<Library> => import(pathToFileURL(join(folder, 'dist', path)).href)
+    const old: Library = { ...(await load('index.js')), ...(await load('transports/tcp/index.js')) }
+    const transports = await Promise.all(
+      ['a', 'b'].map(async (id) => {
+        const transport = new old.TcpTransport({ listen: '127.0.0.1:0' })
+        return { id, transport, address: await transport.listen() }
+      }),
+    )
+    const bootstrap = transports.map(({ id, address }) => ({ id, address }))
+    const members = transports.map(
+      ({ id, transport }) =>
+        new old.RaftNode<number, number>({
+          ...{ id, transport, bootstrap, stateMachine: new Counter(), ...old.memoryStorage(), ...timings },
+        }),
+    )
+    onTestFinished(() => Promise.all(members.map((member) => member.stop())).then(() => undefined))
+    await Promise.all(members.map((member) => member.start()))
+    await Promise.all(members.map((member) => member.ready()))
+    const addressOf = (isLeader: boolean): string =>
+      bootstrap[members.findIndex((member) => member.isLeader === isLeader)]?.address ?? ''
+
+    const joining = async (id: string, address: string): Promise<RaftNode<number, number>> => {
+      const transport = new TcpTransport({ listen: '127.0.0.1:0' })
+      const node = new RaftNode<number, number>({
+        ...{ id, transport, join: address, stateMachine: new Counter(), ...memoryStorage(), ...timings },
+      })
+      onTestFinished(() => node.stop())
+      await node.start()
+      return node
+    }
+    const late = await joining('c', addressOf(false))
+    await late.waitFor(({ explanation }) => explanation?.includes('too old to say who does') === true)
+    const added = await joining('d', addressOf(true))
+    await added.waitFor(({ suffrage }) => suffrage === 'voter')
+    expect((await members[0]?.propose(3))?.result).toBe(3)
+  },
+  180_000,
+)

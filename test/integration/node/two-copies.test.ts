@@ -1,0 +1,21 @@
+// Two copies of the library in one process: from two versions in node_modules, from two bundles, or by `import` beside `require`.
+import { afterEach, expect, it } from 'vitest'
+import { cleanUp, root, run } from '../docs/samples.js'
+
+afterEach(cleanUp)
+
+it.skipIf(process.platform === 'win32')(
+  "two copies of the library accept each other's transports, share a metrics registry, and both close on a signal",
+  async () => {
+    const { printed } = await run(root, ['test/integration/node/two-copies.mjs'])
+    expect(printed.split('\n')).toEqual([
+      'two copies: true',
+      `require of Node.js adds none: ${process.features.require_module}`,
+      'a is at 127.0.0.1:PORT',
+      'terms told: 2',
+      'a is closed',
+      'b is closed',
+      '',
+    ])
+  },
+)

@@ -1,0 +1,104 @@
+// The on-disk data of every release, written by `released-data/make.mjs`, opens intact in the current one. Never change
+// these files; a new format version gets a new directory next to them.
+import { readdirSync, readFileSync } from 'node:fs'
+import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { MemoryNetwork, type RaftStorage, RaftNode, restoreBackup } from 'helios-raft'
+import { levelStorage } from 'helios-raft/level'
+import { walStorage } from 'helios-raft/wal'
+import { Counts } from './counts.mjs'
+
+interface Expected {
+  readonly counts: Readonly<Record<string, number>>
+  readonly session: {
+    readonly id: string
+    readonly openedAt: number
+    readonly lastSequence: number
+    readonly lastResult: number
+  }
+  readonly members: readonly string[]
+}
+
+const RELEASES = fileURLToPath(new URL('../../golden/releases/', import.meta.url))
+const stores: Readonly<Record<string, (directory: string) => RaftStorage>> = {
+  wal: (directory) => walStorage({ directory }),
+  level: (directory) => levelStorage({ directory }),
+}
+
+describe.each(readdirSync(RELEASES))('data written by release %s', (release) => {
+  const expected = JSON.parse(readFileSync(join(RELEASES, release, 'expected.json'), 'utf8')) as Expected
+
+  it("a killed cluster's data from an earlier release opens with its state, session results and members intact", async () => {
+    const disks = await temporaryDirectory()
+    await cp(join(RELEASES, release), disks, { recursive: true })
+    const network = new MemoryNetwork()
+    const ids = Object.keys(stores)
+    const bootstrap = ids.map((id) => ({ id, address: id }))
+    // Twice, so that what the current release appends is read back too.
+    for (const added of [1, 2]) {
+      const nodes = ids.map((id) => make({ id, bootstrap, network, storage: open(id, disks) }))
+      await Promise.all(nodes.map(({ node }) => node.start()))
+      for (const { node, counts } of nodes) {
+        const { id, openedAt, lastSequence, lastResult } = expected.session
+        const session = await node.openSession({ id, openedAt })
+        const repeated = await session.propose(['paid', 1000], { sequence: lastSequence })
+        expect(repeated.result).toBe(lastResult)
+        const { value } = await node.read(() => counts.all)
+        expect(value).toEqual({ ...expected.counts, ...(added === 2 && { new: 1 }) })
+        expect(
+          node
+            .status()
+            .configuration.members.map((member) => member.id)
+            .sort(),
+        ).toEqual(expected.members)
+      }
+      expect((await nodes[0]?.node.propose(['new', 1]))?.result).toBe(added)
+      await Promise.all(nodes.map(({ node }) => node.stop()))
+    }
+  })
+
+  it.each(Object.keys(stores))('a backup from an earlier release is restored into the %s store', async (kind) => {
+    const directory = await temporaryDirectory()
+    const member = { id: 'alone', address: 'alone' }
+    const backup = chunksOf(readFileSync(join(RELEASES, release, 'backup')))
+    await restoreBackup({ backup, member, ...open(kind, directory) })
+    const { node, counts } = make({ id: 'alone', network: new MemoryNetwork(), storage: open(kind, directory) })
+    await node.start()
+    const { value } = await node.read(() => counts.all)
+    expect(value).toEqual(expected.counts)
+    await node.stop()
+  })
+})
+
+function open(kind: string, disks: string): RaftStorage {
+  const storage = stores[kind]
+  if (storage === undefined) throw new Error(`no store is called ${kind}`)
+  return storage(join(disks, kind))
+}
+
+interface StartOptions {
+  readonly id: string
+  readonly bootstrap?: readonly { readonly id: string; readonly address: string }[]
+  readonly network: MemoryNetwork
+  readonly storage: RaftStorage
+}
+
+function make({ id, bootstrap, network, storage }: StartOptions) {
+  const counts = new Counts()
+  const node = new RaftNode({ id, bootstrap, stateMachine: counts, transport: network.transport(id), ...storage })
+  onTestFinished(() => node.stop())
+  return { node, counts }
+}
+
+async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
+  yield bytes
+}
+
+async function temporaryDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'helios-released-'))
+  onTestFinished(() => rm(directory, { recursive: true, force: true }))
+  return directory
+}

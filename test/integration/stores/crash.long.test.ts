@@ -1,0 +1,70 @@
+// A short run of `npm run crash` on the built package: real kills of processes that write to a log store, bit flips and
+// other corruption in the files of a closed store (H1, H79, H80, H81, H84), and rolled-back disks in a cluster (H131).
+import { spawn } from 'node:child_process'
+import { text } from 'node:stream/consumers'
+import { fileURLToPath } from 'node:url'
+import { expect, test } from 'vitest'
+
+const PROGRAM = fileURLToPath(new URL('../../tools/dist/crash/crash-main.js', import.meta.url))
+
+async function crash(...args: readonly string[]) {
+  const program = spawn(process.execPath, [PROGRAM, ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
+  const exit = new Promise((resolve) => program.on('exit', resolve))
+  const [stdout, stderr] = await Promise.all([text(program.stdout), text(program.stderr)])
+  return { code: await exit, stdout, stderr }
+}
+
+test.each(['level', 'wal'])(
+  'the %s store loses no acknowledged write and invents no entry when its writer is killed',
+  async (store) => {
+    const { code, stdout, stderr } = await crash('--store', store, '--kills', '8', '--seed', String(Date.now()))
+    expect(stdout, stderr).toMatch(new RegExp(`^store=${store} kills=8 acknowledged=[1-9]\\d* lost=0 invented=0\n$`))
+    expect(code).toBe(0)
+  },
+)
+
+test.each(['level', 'wal'])(
+  'a bit flip in the files of the %s store either hits unused bytes or is reported with its location',
+  async (store) => {
+    const { code, stdout, stderr } = await crash('--store', store, '--flips', '150', '--seed', String(Date.now()))
+    expect(stdout, stderr).toMatch(
+      new RegExp(`^store=${store} flips=150 reported=[1-9]\\d* unused=\\d+ lost=0 invented=0\n$`),
+    )
+    expect(code).toBe(0)
+  },
+)
+
+// Together, the seeds roll back a follower and a leader, with and without restarts, and also kill a follower and a
+// leader.
+test.each([
+  ['level', '13'],
+  ['wal', '3'],
+])(
+  'a node whose %s store is rolled back catches up, and no write is lost',
+  async (store, seed) => {
+    const { code, stdout, stderr } = await crash('--store', store, '--put-backs', '2', '--seed', seed)
+    expect(stdout, stderr).toMatch(
+      new RegExp(`^store=${store} putBacks=2 repaired=2 acknowledged=[1-9]\\d* lost=0 invented=0\n$`),
+    )
+    expect(code).toBe(0)
+  },
+  240_000,
+)
+
+test.each(['level', 'wal'])(
+  'file corruption in the %s store never causes silent data loss, as documented',
+  async (store) => {
+    const { code, stdout, stderr } = await crash('--store', store, '--damage')
+    expect(stdout, stderr).toMatch(new RegExp(`\nstore=${store} damages=[1-9]\\d* lost=0\n$`))
+    expect(code).toBe(0)
+    expect(new Set(stdout.match(/RAFT_[A-Z_]+/g))).toEqual(new Set(['RAFT_CORRUPTION']))
+  },
+  // Each of about fifty kinds of corruption needs its own process.
+  240_000,
+)
+
+test('the crash tool exits with code 2 and an explanation on an invalid argument', async () => {
+  const { code, stdout, stderr } = await crash('--store', 'paper')
+  expect({ code, stdout }).toEqual({ code: 2, stdout: '' })
+  expect(stderr).toContain("unknown --store 'paper': use level or wal")
+})

@@ -1,0 +1,118 @@
+// Two machines share a log directory. Each runs one process, and neither can see the other's sockets (H85).
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { createInterface } from 'node:readline'
+import { fileURLToPath } from 'node:url'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+
+const OTHER_MACHINE = fileURLToPath(new URL('other-machine.mjs', import.meta.url))
+const built = (path: string): string => JSON.stringify(new URL(`../../../dist/${path}`, import.meta.url).href)
+
+/**
+ * Returns a program that opens the log and writes one entry per input line. It prints each result, and a line when it
+ * loses the lock.
+ */
+const program = (storage: string): string => `
+  import { createInterface } from 'node:readline'
+  const { ${storage}Storage: storage } = await import(${built(`stores/${storage}/index.js`)})
+  const { logStore } = storage({ directory: process.argv[2] })
+  const say = (text) => console.log(text)
+  const failed = (error) => say(error.code + ' ' + error.message)
+  let index = 0
+  await logStore.open().then((log) => { index = log.lastIndex; say('open ' + index) }, failed)
+  void logStore.storePlace?.lost.then((error) => say('lost ' + error.code))
+  createInterface({ input: process.stdin }).on('line', () => {
+    index += 1
+    const entries = [{ index, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(8) }]
+    void logStore.write({ entries }).then(() => say('wrote ' + index), failed)
+  })
+`
+
+let directory = ''
+const nodes: Node[] = []
+
+/** A process on a machine of its own. */
+class Node {
+  readonly child: ChildProcess
+  readonly #lines: AsyncIterator<string>
+
+  constructor(env: Record<string, string> = {}) {
+    const args = ['--import', OTHER_MACHINE, join(directory, 'node.mjs'), join(directory, 'data')]
+    const child = spawn(process.execPath, args, {
+      env: { ...process.env, ...env },
+      stdio: ['pipe', 'pipe', 'inherit'],
+    })
+    this.child = child
+    this.#lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+    nodes.push(this)
+  }
+
+  async says(): Promise<string> {
+    return String((await this.#lines.next()).value)
+  }
+
+  async write(): Promise<string> {
+    this.child.stdin?.write('write\n')
+    return await this.says()
+  }
+
+  async end(): Promise<void> {
+    if (this.child.exitCode !== null || this.child.signalCode !== null) return
+    const exit = once(this.child, 'exit')
+    this.child.kill('SIGKILL')
+    await exit
+  }
+}
+
+beforeEach(async () => {
+  directory = await mkdtemp(join(tmpdir(), 'helios-machines-'))
+})
+
+afterEach(async () => {
+  for (const node of nodes.splice(0)) await node.end()
+  await rm(directory, { recursive: true, force: true })
+})
+
+describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', (storage) => {
+  beforeEach(() => writeFile(join(directory, 'node.mjs'), program(storage)))
+
+  test('the first machine holds the directory lock until its process dies, then another can acquire it', async () => {
+    const first = new Node()
+    expect(await first.says()).toBe('open 0')
+    expect(await first.write()).toBe('wrote 1')
+    expect(await new Node().says()).toMatch(/^RAFT_LOCKED .* in use by process/)
+    expect(await first.write()).toBe('wrote 2')
+    await first.end()
+    expect(await new Node().says()).toBe('open 2')
+  })
+
+  test('a shared directory has only one owner even if its file system does not support sockets', async () => {
+    const share = { NO_SOCKETS: '1' }
+    const first = new Node(share)
+    expect(await first.says()).toBe('open 0')
+    expect(await new Node(share).says()).toMatch(/^RAFT_LOCKED .* in use by process/)
+    await first.end()
+    expect(await new Node(share).says()).toBe('open 0')
+  })
+})
+
+test('an owner that was suspended while another machine took over its log stops writing and reports why', async () => {
+  await writeFile(join(directory, 'node.mjs'), program('wal'))
+  const first = new Node()
+  expect(await first.says()).toBe('open 0')
+  expect(await first.write()).toBe('wrote 1')
+  first.child.kill('SIGSTOP')
+  const second = new Node()
+  expect(await second.says()).toBe('open 1')
+  expect(await second.write()).toBe('wrote 2')
+  first.child.stdin?.write('write\n')
+  first.child.kill('SIGCONT')
+  const said = [await first.says(), await first.says()].sort()
+  expect(said).toEqual([expect.stringMatching(/^RAFT_.* may belong to another process now/), 'lost RAFT_LOCKED'])
+  expect(await second.write()).toBe('wrote 3')
+  await second.end()
+  expect(await new Node().says()).toBe('open 3')
+})

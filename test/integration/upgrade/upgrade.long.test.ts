@@ -1,0 +1,52 @@
+// Runs earlier releases alongside the current one, under load. `npm run upgrade-test` does the same for longer, from
+// any commit.
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { describe, expect, onTestFinished, test } from 'vitest'
+import { upgradeOpenCluster } from './open-cluster.mjs'
+import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, hasRevision } from './release.mjs'
+import { repairEarlier, upgrade } from './run.mjs'
+
+const NOTHING_WRONG = { lost: 0, doubled: 0, wrongResults: 0 }
+
+async function release(revision: string): Promise<{ directory: string; earlier: string }> {
+  const directory = await mkdtemp(join(tmpdir(), 'helios-upgrade-'))
+  onTestFinished(() => rm(directory, { recursive: true, force: true }))
+  return { directory, earlier: buildRelease(revision).folder }
+}
+
+// A shallow clone doesn't have the first release.
+describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', { timeout: 360_000 }, () => {
+  test('a first-release cluster is upgraded in either order and rolled back, with no lost or duplicated write', async () => {
+    const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
+    expect(run.writes).toBeGreaterThan(100)
+    expect(run).toMatchObject(NOTHING_WRONG)
+  })
+
+  test('a leader on the current release repairs the rolled-back disk of a first-release follower (H131)', async () => {
+    expect(await repairEarlier(await release(FIRST_RELEASE))).toMatchObject(NOTHING_WRONG)
+  })
+})
+
+describe.skipIf(!hasRevision(FIXED_VOTES_RELEASE))(
+  'an application on an earlier openCluster',
+  { timeout: 360_000 },
+  () => {
+    test.each([
+      { order: 'first', voters: ['a', 'b', 'c'], others: ['diskless', 'spare'] },
+      { order: 'last', voters: ['a', 'b', 'c', 'spare'], others: ['diskless'] },
+    ])(
+      'an application is upgraded with the leader $order while processes join, then rolled back, with no failed write',
+      async ({ order, ...members }) => {
+        const options = { ...(await release(FIXED_VOTES_RELEASE)), isLeaderFirst: order === 'first', secondsEach: 0.3 }
+        const run = await upgradeOpenCluster(options)
+        expect(run).toMatchObject({ lost: 0, refusals: [] })
+        expect(run.steps.find(({ step }) => step === 'diskless comes in')).toMatchObject(members)
+        expect(Math.min(...run.steps.map(({ voters }) => voters.length))).toBe(3)
+        // Releases that reverted each other's membership changes would write far more entries.
+        expect(run.configurations).toBeLessThan(40)
+      },
+    )
+  },
+)
