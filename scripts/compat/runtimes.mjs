@@ -30,7 +30,7 @@ async function plant(folder) {
   const peers = Object.keys(peerDependencies).map((name) => `${name}@${devDependencies[name]}`)
   const options = ['--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error']
   run('npm', ['install', ...options, tarball, atlas, ...peers], folder)
-  cpSync(join(root, 'scripts/runtimes/programs'), folder, { recursive: true })
+  cpSync(join(root, 'scripts/compat/runtimes/programs'), folder, { recursive: true })
   const certificates = join(root, 'examples/certificates/bin/helios-certs.js')
   run(process.execPath, [certificates, '--nodes', 'a,b,c', '--out', 'certificates'], folder)
   run(process.execPath, [certificates, '--nodes', 'stranger', '--out', 'others'], folder)

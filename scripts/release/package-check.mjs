@@ -28,7 +28,7 @@ const WANTED = [
 const UNWANTED = [/\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
 const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']
 /** Where the links of its pages may lead though it is not in the package: what only a clone has. The README has no such links. */
-const IN_CLONES = /^(test|scripts|benchmarks|examples|\.github|src\/testing)\/|^docs\/images\/.+\.webp$/
+const IN_CLONES = /^(test|scripts|benchmarks|examples|\.github)\/|^docs\/images\/.+\.webp$/
 
 function run(command, args) {
   const isScript = process.platform === 'win32'

@@ -21,7 +21,7 @@ function reachedFrom(start: string, graph: Graph): Map<string, string> {
 const library = importsOf(join(root, 'src'), 'values')
 
 describe.each([
-  ...['src', 'benchmarks/src', 'examples/atlas-kv/src'].map((tree) => ({
+  ...['src', 'test/tools/src', 'benchmarks/src', 'examples/atlas-kv/src'].map((tree) => ({
     tree,
     graph: importsOf(join(root, tree), 'values and types'),
   })),

@@ -1,17 +1,17 @@
 // The arrows of examples/atlas-kv/src, from the ground up.
 import { NODE_ONLY } from './builtins.js'
 
-/** A room that may import these rooms below it, and the library by its public names. */
-function room(name, rooms, packages = []) {
-  return { zone: name, values: rooms, types: [], packages: ['helios-raft', ...packages], builtins: NODE_ONLY }
+/** A folder that may import these folders below it, and the library by its public names. */
+function folder(name, folders, packages = []) {
+  return { zone: name, values: folders, types: [], packages: ['helios-raft', ...packages], builtins: NODE_ONLY }
 }
 
 export const atlas = [
-  room('log', []),
-  room('lua', [], ['wasmoon-lua5.1']),
-  room('state-machine', ['lua']),
-  room('config', ['log'], ['yaml']),
-  room(
+  folder('log', []),
+  folder('lua', [], ['wasmoon-lua5.1']),
+  folder('state-machine', ['lua']),
+  folder('config', ['log'], ['yaml']),
+  folder(
     'tracing',
     ['config'],
     [
@@ -19,18 +19,18 @@ export const atlas = [
       '@opentelemetry/exporter-trace-otlp-proto',
     ],
   ),
-  room('node', ['log', 'state-machine', 'config']),
-  room('access', ['log', 'config', 'node']),
-  room('doors', ['log', 'config', 'node', 'access']),
-  room('admin', ['log', 'state-machine', 'config', 'node', 'access', 'doors']),
-  room(
+  folder('node', ['log', 'state-machine', 'config']),
+  folder('access', ['log', 'config', 'node']),
+  folder('doors', ['log', 'config', 'node', 'access']),
+  folder('admin', ['log', 'state-machine', 'config', 'node', 'access', 'doors']),
+  folder(
     'http',
     ['state-machine', 'config', 'tracing', 'node', 'access', 'doors', 'admin'],
     ['hono', '@hono/node-server'],
   ),
-  room('resp', ['log', 'lua', 'state-machine', 'config', 'node', 'access', 'doors', 'admin']),
-  room('metrics', ['access', 'doors', 'state-machine', 'resp'], ['prom-client']),
-  room('server', [
+  folder('resp', ['log', 'lua', 'state-machine', 'config', 'node', 'access', 'doors', 'admin']),
+  folder('metrics', ['access', 'doors', 'state-machine', 'resp'], ['prom-client']),
+  folder('server', [
     'log',
     'state-machine',
     'config',
@@ -43,6 +43,6 @@ export const atlas = [
     'resp',
     'metrics',
   ]),
-  room('tools', ['log', 'state-machine', 'config', 'node', 'access', 'doors', 'resp']),
-  room('*.ts', ['log', 'state-machine', 'config', 'tracing', 'node', 'access', 'doors', 'server', 'tools']),
+  folder('tools', ['log', 'state-machine', 'config', 'node', 'access', 'doors', 'resp']),
+  folder('*.ts', ['log', 'state-machine', 'config', 'tracing', 'node', 'access', 'doors', 'server', 'tools']),
 ]

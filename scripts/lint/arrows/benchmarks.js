@@ -2,18 +2,18 @@
 // `store` and `peers`. None of them imports another one.
 import { NODE_ONLY } from './builtins.js'
 
-/** A room that may import these rooms below it; only some need the library itself. */
-function room(name, rooms, packages = []) {
-  return { zone: name, values: rooms, types: [], packages, builtins: NODE_ONLY }
+/** A folder that may import these folders below it; only some need the library itself. */
+function folder(name, folders, packages = []) {
+  return { zone: name, values: folders, types: [], packages, builtins: NODE_ONLY }
 }
 
 export const benchmarks = [
-  room('base', []),
-  room('report', []),
-  room('measure', ['base', 'report']),
-  room('cluster', ['measure'], ['helios-raft']),
-  room('questions', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
-  room('store', ['base', 'report', 'measure'], ['helios-raft']),
-  room('peers', ['base', 'report', 'measure', 'cluster']),
-  room('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),
+  folder('base', []),
+  folder('report', []),
+  folder('measure', ['base', 'report']),
+  folder('cluster', ['measure'], ['helios-raft']),
+  folder('questions', ['base', 'report', 'measure', 'cluster'], ['helios-raft']),
+  folder('store', ['base', 'report', 'measure'], ['helios-raft']),
+  folder('peers', ['base', 'report', 'measure', 'cluster']),
+  folder('*.ts', ['base', 'report', 'measure', 'cluster', 'questions']),
 ]

@@ -11,9 +11,11 @@ import { library } from './library.js'
 import { node } from './node.js'
 import { playground } from './playground.js'
 import { testing } from './testing.js'
+import { tools } from './tools.js'
 
 export const TREES = [
   { root: 'src', arrows: [...library, ...node, ...testing] },
+  { root: 'test/tools/src', arrows: tools },
   { root: 'benchmarks/src', arrows: benchmarks },
   { root: 'playground/src', arrows: playground },
   { root: 'examples/atlas-kv/src', arrows: atlas },

@@ -1,7 +1,7 @@
 // The arrows of the library apart from the node: core, interfaces, codec, stores, transports and the public root.
 import { BROWSER_SAFE, NODE_ONLY } from './builtins.js'
 
-/** What every room but the core may use. */
+/** What every folder but the core may use. */
 export const GROUND = ['errors.ts', 'values.ts', 'timers.ts', 'process-wide.ts']
 
 export const library = [

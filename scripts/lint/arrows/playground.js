@@ -1,10 +1,10 @@
 // The arrows of playground/src, from the ground up. It is a tool of this repository, so it may use all that is compiled of the library.
 import { BROWSER_SAFE } from './builtins.js'
 
-function room(name, rooms, packages = []) {
+function folder(name, folders, packages = []) {
   return {
     zone: name,
-    values: rooms,
+    values: folders,
     types: [],
     packages: ['helios-raft', ...packages],
     builtins: BROWSER_SAFE,
@@ -13,9 +13,9 @@ function room(name, rooms, packages = []) {
 }
 
 export const playground = [
-  room('world', []),
-  room('story', []),
-  room('scenes', ['world']),
-  room('play', ['world', 'story', 'scenes']),
-  room('view', ['world', 'story', 'scenes', 'play'], ['preact']),
+  folder('world', []),
+  folder('story', []),
+  folder('scenes', ['world']),
+  folder('play', ['world', 'story', 'scenes']),
+  folder('view', ['world', 'story', 'scenes', 'play'], ['preact']),
 ]

@@ -18,7 +18,7 @@ import type { InboxItem, Component, NodeRuntime } from '../runtime/runtime.js'
 const MAX_INBOX_MESSAGES = 65_536
 
 /** The driver's per-turn callbacks. If either throws, the node fails. */
-export interface Turns {
+interface Turns {
   /** Processes an Output of the core. */
   readonly processOutput: (output: Output) => void
   /** Called at the end of each turn, for everything outside the core. */

@@ -39,7 +39,12 @@ function plantTree(): string {
   trees.push(tree)
   mkdirSync(join(tree, 'scripts'))
   mkdirSync(join(tree, 'programs'))
-  for (const name of ['ensure.mjs', '../examples/atlas-kv/scripts/clone-programs.mjs', 'compiler.mjs', 'installed.mjs'])
+  for (const name of [
+    'ensure.mjs',
+    '../examples/atlas-kv/scripts/clone-programs.mjs',
+    'build/compiler.mjs',
+    'build/installed.mjs',
+  ])
     cpSync(join(scripts, name), join(tree, 'scripts', name))
   writeFileSync(join(tree, 'package-lock.json'), '{}')
   writeFileSync(join(tree, 'programs/npm'), NPM)

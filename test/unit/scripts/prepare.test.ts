@@ -13,7 +13,7 @@ let tree = ''
 beforeEach(() => {
   tree = realpathSync(mkdtempSync(join(tmpdir(), 'prepare-test-')))
   mkdirSync(join(tree, 'scripts'))
-  for (const name of ['prepare.mjs', 'compiler.mjs', 'installed.mjs'])
+  for (const name of ['prepare.mjs', 'build/compiler.mjs', 'build/installed.mjs'])
     cpSync(join(scripts, name), join(tree, 'scripts', name))
   writeFileSync(join(tree, 'package-lock.json'), '{}')
 })

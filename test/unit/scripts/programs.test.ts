@@ -3,7 +3,9 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
 const ROOT = new URL('../../../', import.meta.url)
-const SCRIPTS = readdirSync(new URL('scripts/', ROOT)).filter((name) => name.endsWith('.mjs'))
+const SCRIPTS = readdirSync(new URL('scripts/', ROOT), { recursive: true, encoding: 'utf8' }).filter((name) =>
+  name.endsWith('.mjs'),
+)
 
 function textOf(path: string): string {
   return readFileSync(new URL(path, ROOT), 'utf8')
@@ -20,6 +22,7 @@ it('every compiled file that a script runs has a source file', () => {
     'examples/atlas-kv/test/clients',
     'examples/atlas-kv/test/fuzz',
     'test/fuzz',
+    'test/tools',
   ]
   const places = ['src/', ...programs.map((program) => `${program}/src/`)]
   const isMissing = (path: string | undefined): boolean =>

@@ -1,0 +1,22 @@
+// The import rules of test/tools/src, from the bottom up: see test/tools/README.md. Every folder may use the compiled library.
+import { NODE_ONLY } from './builtins.js'
+
+function folder(name, folders = []) {
+  return { zone: name, values: folders, types: [], packages: [], builtins: NODE_ONLY, compiled: true }
+}
+
+export const tools = [
+  folder('base'),
+  folder('scenarios'),
+  folder('swarm'),
+  folder('cluster-profile', ['swarm']),
+  folder('deployments', ['cluster-profile']),
+  folder('plan', ['swarm']),
+  folder('sim', ['base', 'scenarios', 'swarm', 'cluster-profile', 'deployments', 'plan']),
+  folder('soak', ['base', 'swarm', 'sim']),
+  folder('bug-search', ['base', 'sim']),
+  folder('crash', ['base']),
+  folder('models', ['base']),
+  folder('linearizability', ['base']),
+  folder('replay', ['base']),
+]

@@ -1,0 +1,25 @@
+// The layer rule is switched on for every source tree. `zones.test.ts` tests the rule itself, and `arrows.test.ts` its table.
+import { fileURLToPath } from 'node:url'
+import { ESLint } from 'eslint'
+import tseslint from 'typescript-eslint'
+import { expect, it } from 'vitest'
+
+const root = fileURLToPath(new URL('../..', import.meta.url))
+// Files that don't exist have no types.
+const untyped = tseslint.configs.disableTypeChecked as ESLint.Options['overrideConfig']
+const eslint = new ESLint({ cwd: root, overrideConfig: untyped })
+
+const FORBIDDEN: readonly (readonly [folder: string, text: string, message: string])[] = [
+  ['src/node/proposals', "import { Applier } from '../log/applier.js'", 'node/proposals may import only types from'],
+  ['src/testing/suites', "import type { Disk } from '../disk/disk.js'", 'testing/suites must not import testing/disk/'],
+  ['test/tools/src/swarm', "import type { Plan } from '../plan/plan.js'", 'swarm must not import plan/plan.ts'],
+  ['benchmarks/src/measure', "import { RaftNode } from 'helios-raft'", 'measure must not import the package'],
+  ['playground/src/world', "import { App } from '../view/app.js'", 'world must not import view/'],
+  ['examples/atlas-kv/src/http', "import { COMMAND_BYTES } from '../resp/limits.js'", 'http must not import resp/'],
+]
+
+it.each(FORBIDDEN)('the linter rejects a forbidden import in %s', async (folder, text, message) => {
+  const [result] = await eslint.lintText(`${text}\n`, { filePath: `${root}${folder}/bad.ts` })
+  const messages = (result?.messages ?? []).map(({ ruleId, message }) => `${ruleId}: ${message}`)
+  expect(messages.join('\n')).toContain(`helios/layers: ${message}`)
+})
