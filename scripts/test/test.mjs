@@ -7,7 +7,7 @@ const args = process.argv.slice(2)
 const { filter, options } = parseCLI(['vitest', 'run', ...args])
 const isChosen = filter.length > 0 || options.testNamePattern !== undefined || options.project !== undefined
 process.argv.splice(2, args.length, 'run', ...(isChosen ? [] : defaults()), ...args)
-await import('../node_modules/vitest/vitest.mjs')
+await import('../../node_modules/vitest/vitest.mjs')
 
 function defaults() {
   const reporters = [fileURLToPath(new URL('test-reporter.mjs', import.meta.url))]

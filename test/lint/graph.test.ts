@@ -1,6 +1,6 @@
 // The import graph is acyclic, and nothing reachable from the package's main entry needs Node, because that entry also
 // runs in browsers.
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
@@ -28,7 +28,9 @@ describe.each([
 ])('the import graph of $tree', ({ tree, graph }) => {
   it('every imported file exists', () => {
     const missing = [...graph].flatMap(([file, targets]) =>
-      targets.filter((to) => to.endsWith('.ts') && !existsSync(join(root, tree, to))).map((to) => `${file} -> ${to}`),
+      targets
+        .filter((to) => to.endsWith('.ts') && !existsSync(join(root, tree, to.replace('../dist/', '../src/'))))
+        .map((to) => `${file} -> ${to}`),
     )
     expect(missing).toEqual([])
   })
@@ -54,5 +56,25 @@ describe('the main entry', () => {
     const reached = reachedFrom('index.ts', library)
     expect(reached.has('core/raft-core.ts')).toBe(true)
     expect([...reached].filter(([target]) => /^(node:|level$|fast-check$)/.test(target))).toEqual([])
+  })
+})
+
+describe('the package', () => {
+  it('every file of src is reachable from an entry of the package', () => {
+    const { exports, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as {
+      exports: Record<string, { default?: string }>
+      bin: Record<string, string>
+    }
+    // `helios-raft try` starts its child processes with this file, by its path.
+    const preloaded = 'try-out/copy-main.ts'
+    const entries = [
+      ...Object.values(exports).flatMap((entry) => entry.default ?? []),
+      ...Object.values(bin),
+      preloaded,
+    ]
+    const sourceOf = (compiled: string) => compiled.replace(/^(\.\/)?dist\//, '').replace(/\.js$/, '.ts')
+    const graph = importsOf(join(root, 'src'), 'values and types')
+    const reached = new Set(entries.flatMap((entry) => [...reachedFrom(sourceOf(entry), graph).keys()]))
+    expect([...graph.keys()].filter((file) => !reached.has(file))).toEqual([])
   })
 })

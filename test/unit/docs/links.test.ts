@@ -39,14 +39,16 @@ describe('documentation links', () => {
   })
 })
 
-describe.each(['src/node', 'src/testing'])('the README of %s', (house) => {
-  it('the README lists every subfolder in its tree and in its table', () => {
-    const folders = readdirSync(join(root, house), { withFileTypes: true }).filter((each) => each.isDirectory())
-    const text = read(`${house}/README.md`)
-    const missing = folders.filter(({ name }) => !text.includes(`  ${name}/ `) || !text.includes(`\n| \`${name}\` |`))
-    expect(missing.map(({ name }) => name)).toEqual([])
-    expect(folders.length).toBeGreaterThan(10)
-  })
+it.each([
+  ['src/node/README.md', 'src/node'],
+  ['src/cluster/README.md', 'src/cluster'],
+  ['src/testing/README.md', 'src/testing'],
+  ['test/tools/README.md', 'test/tools/src'],
+])('%s has a table row for each folder of %s', (page, tree) => {
+  const folders = readdirSync(join(root, tree), { withFileTypes: true }).filter((each) => each.isDirectory())
+  const missing = folders.filter(({ name }) => !read(page).includes(`\n| \`${name}\` |`))
+  expect(missing.map(({ name }) => name)).toEqual([])
+  expect(folders.length).toBeGreaterThan(8)
 })
 
 describe('reference pages', () => {

@@ -13,7 +13,7 @@ function textOf(path: string): string {
 
 it('every compiled file that a script runs has a source file', () => {
   const text = ['package.json', ...SCRIPTS.map((name) => `scripts/${name}`)].map(textOf).join('\n')
-  const paths = new Set(Array.from(text.matchAll(/(?<=[\s'"/])dist\/([\w/-]+)\.js/g), ([, path]) => path))
+  const paths = new Set(Array.from(text.matchAll(/(?<=[\s'"/])(?<!ts-node\/)dist\/([\w/-]+)\.js/g), ([, path]) => path))
   expect(paths.size).toBeGreaterThan(8)
   const programs = [
     'benchmarks',
