@@ -10,8 +10,8 @@ const copyBy = async (load) =>
     {},
     ...(await Promise.all(['.', './cluster', './tcp', './prometheus'].map((name) => load(exports[name])))),
   )
-const one = await copyBy((entry) => import(`../../${entry.default}`))
-const other = await copyBy((entry) => require(`../../${entry.require.default}`))
+const one = await copyBy((entry) => import(`../../../${entry.default}`))
+const other = await copyBy((entry) => require(`../../../${entry.require.default}`))
 console.log('two copies:', one.RaftNode !== other.RaftNode)
 console.log('require of Node.js adds none:', require('helios-raft').RaftNode === one.RaftNode)
 
