@@ -37,8 +37,8 @@ class Follower {
     this.#node = node
     // Stubs are enough, because watchers never write and need no delays.
     const clock = { now: () => 0, wallTime: () => 0, schedule: (_: number, fire: () => void) => queueMicrotask(fire) }
-    const life = { over: new AbortController().signal }
-    const maps = new ClusterMaps({ node, state, clock, life } as unknown as Engine)
+    const liveness = { closeSignal: new AbortController().signal }
+    const maps = new ClusterMaps({ node, state, clock, liveness } as unknown as Engine)
     void this.#follow(maps, this.#life.signal)
   }
 
