@@ -6,6 +6,6 @@
  * of the library share it, so changing its shape requires a new name.
  */
 export function processWide<T>(name: string, make: () => T): T {
-  const places = globalThis as Record<symbol, T | undefined>
-  return (places[Symbol.for(`helios-raft/${name}`)] ??= make())
+  const registry = globalThis as Record<symbol, T | undefined>
+  return (registry[Symbol.for(`helios-raft/${name}`)] ??= make())
 }

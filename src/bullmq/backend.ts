@@ -20,7 +20,7 @@ import { refuse, show } from '../option-checks.js'
 import { type BackendOptions, textsOf } from './connection.js'
 import { accepted, errorOf } from './errors.js'
 import { stageOf } from './getters.js'
-import { newJobOf, priorityOf, templateOf, textOf, whole } from './job-json.js'
+import { newJobOf, priorityOf, templateOf, textOf, clampInteger } from './job-json.js'
 import { Link } from './link.js'
 import { Runs } from './runs.js'
 
@@ -137,13 +137,13 @@ class Backend extends Runs implements IQueueBackend {
     opts: JobsOptions,
   ): Promise<[string, number]> {
     const { tz, limit, pattern, startDate, endDate, every } = rule
-    if (every && whole(every) === 0) refuse(`every is ${show(every)}: use a number of ms from 1`)
+    if (every && clampInteger(every) === 0) refuse(`every is ${show(every)}: use a number of ms from 1`)
     const kept = JSON.stringify(template)
     const shown = Object.entries({ tz, limit, pattern, startDate, endDate, every, opts: kept === '{}' ? null : kept })
     const request = {
       ...{ type: 'schedule' as const, id: checkName('the id of the job scheduler', String(id)), ...templateOf(opts) },
-      ...{ name: textOf(rule.name), data, everyMs: whole(every), dueAt: whole(dueAt) },
-      ...{ offsetMs: whole(rule.offset), startAt: whole(startDate) },
+      ...{ name: textOf(rule.name), data, everyMs: clampInteger(every), dueAt: clampInteger(dueAt) },
+      ...{ offsetMs: clampInteger(rule.offset), startAt: clampInteger(startDate) },
       shown: JSON.stringify(
         Object.fromEntries(
           shown.flatMap(([name, value]) => (value === null || value === undefined ? [] : [[name, String(value)]])),
@@ -163,10 +163,13 @@ class Backend extends Runs implements IQueueBackend {
     opts: JobsOptions,
     after = '',
   ): Promise<string | null> {
-    const request = { type: 'repeat', id: textOf(id), after, dueAt: whole(dueAt), ...templateOf(opts) } as const
-    const life = this.table.jobs.get(after)?.run?.process
-    const told = life === undefined ? this.ask(request) : this.link.tell(life, this.qualifiedName, request)
-    const outcome = await this.unlessCutOff(told)
+    const request = { type: 'repeat', id: textOf(id), after, dueAt: clampInteger(dueAt), ...templateOf(opts) } as const
+    const incarnation = this.table.jobs.get(after)?.run?.process
+    const pending =
+      incarnation === undefined
+        ? this.ask(request)
+        : this.link.proposeUntilApplied(incarnation, this.qualifiedName, request)
+    const outcome = await this.unlessCutOff(pending)
     return typeof outcome === 'string' ? outcome : null
   }
 
@@ -185,15 +188,18 @@ class Backend extends Runs implements IQueueBackend {
 
   addLog(id: string, row: string, keep?: number): Promise<number> {
     const request = { type: 'log', id: String(id), row: textOf(row, BULL_LIMITS.logSize) } as const
-    return this.ask({ ...request, keep: whole(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
+    return this.ask({ ...request, keep: clampInteger(keep) || BULL_LIMITS.logRows }, { call: 'addLog' })
   }
 
   async clearLogs(id: string, keep?: number): Promise<void> {
-    await this.link.ask(this.qualifiedName, { type: 'log', id: String(id), keep: whole(keep) })
+    await this.link.ask(this.qualifiedName, { type: 'log', id: String(id), keep: clampInteger(keep) })
   }
 
   async changeDelay(id: string, delay: number): Promise<void> {
-    await this.ask({ type: 'postpone', id: String(id), delay: whole(delay) }, { call: 'changeDelay', stage: 'delayed' })
+    await this.ask(
+      { type: 'postpone', id: String(id), delay: clampInteger(delay) },
+      { call: 'changeDelay', stage: 'delayed' },
+    )
   }
 
   async changePriority(id: string, priority = 0, isLifo = false): Promise<void> {
@@ -225,14 +231,14 @@ class Backend extends Runs implements IQueueBackend {
       resetsStarted: Boolean(options.resetAttemptsStarted),
     }
     await this.ask(
-      { type: 'revive', id: String(job.id), stage: checked(stage), ...resets },
+      { type: 'revive', id: String(job.id), stage: checkEndStage(stage), ...resets },
       { call: 'reprocessJob', stage },
     )
   }
 
   /** Ignores `count`: in BullMQ it is only a batch size, and each batch would cost a log entry. */
   async retryFinishedJobs(stage: EndStage = 'failed', _count?: number, until = Date.now()): Promise<number> {
-    return this.ask({ type: 'reviveAll', stage: checked(stage), until: whole(until) })
+    return this.ask({ type: 'reviveAll', stage: checkEndStage(stage), until: clampInteger(until) })
   }
 
   promoteJobs(): Promise<number> {
@@ -286,7 +292,7 @@ class Backend extends Runs implements IQueueBackend {
   }
 
   async setRateLimit(forMs: number): Promise<void> {
-    await this.ask({ type: 'limit', forMs: whole(Math.ceil(forMs)) })
+    await this.ask({ type: 'limit', forMs: clampInteger(Math.ceil(forMs)) })
   }
 
   removeRateLimitKey(): Promise<number> {
@@ -349,7 +355,7 @@ function dateOf(job: BullJob): number {
   return job.stage === 'prioritized' ? job.timestamp : (job.processedOn ?? job.timestamp)
 }
 
-function checked(stage: EndStage): EndStage {
+function checkEndStage(stage: EndStage): EndStage {
   if (stage === 'completed' || stage === 'failed') return stage
   return refuse(`the state of the jobs to retry is ${show(stage)}: use 'failed' or 'completed'`)
 }

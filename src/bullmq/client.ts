@@ -15,14 +15,14 @@ import { dateNow, type Link, type Listener } from './link.js'
  * How long a job stays buffered before it is returned to the queue, in ms. By then the worker is paused or its capacity
  * has shrunk.
  */
-const UNASKED_MS = 250
+const UNFETCHED_TIMEOUT_MS = 250
 /** The next worker in line requests a delayed job when it is due; the other workers wait this much longer, in ms. */
-const SECOND_MS = 250
+const STANDBY_DELAY_MS = 250
 /** How often the wall clock is polled while a job is delayed, in ms, because the clock may be adjusted. */
-const DATE_LOOK_MS = 1_000
+const DATE_POLL_MS = 1_000
 const RETRY_MS = 1_000
 /** How long pausing or closing a worker waits for the cluster to acknowledge it, in ms. */
-const TELL_MS = 2_000
+const ACK_TIMEOUT_MS = 2_000
 
 export interface ClientOptions extends Omit<ClientPlan, 'client'> {
   readonly queue: string
@@ -38,7 +38,7 @@ export class LocalClient implements Listener {
   /** Jobs assigned to this client but not yet started, keyed by run number. */
   readonly #inbox = new Map<number, { readonly job: BullJob; readonly since: number }>()
   #timer: Timer | null = null
-  #life: Incarnation | null = null
+  #incarnation: Incarnation | null = null
   #opening: Promise<void> | null = null
   /** Highest run number assigned to this client. */
   #lastRun = 0
@@ -46,11 +46,11 @@ export class LocalClient implements Listener {
    * Estimated capacity of the worker. BullMQ doesn't notify a backend when `concurrency` changes, so the estimate drops
    * when jobs go unfetched and grows when the worker requests more.
    */
-  #room: number
+  #capacity: number
   #offering: Promise<void> | null = null
   /** Cached result for the next `take`, which then skips the cluster: the time until a job may start, in ms. */
-  #held: number | null = null
-  #waits = 0
+  #cachedDelayMs: number | null = null
+  #waitCount = 0
   /** Resolvers of the pending `take` calls. */
   readonly #takes = new Set<(limitedMs: number) => void>()
   #isStopping = false
@@ -61,18 +61,18 @@ export class LocalClient implements Listener {
     this.number = link.nextClient()
     this.#link = link
     this.#options = options
-    this.#room = options.concurrency
+    this.#capacity = options.concurrency
     link.clients.set(this.number, this)
     void this.opened()
   }
 
   get isBusy(): boolean {
-    return !this.#isClosed && (this.#own?.runs.size ?? 0) > this.#inbox.size
+    return !this.#isClosed && (this.#registered?.runs.size ?? 0) > this.#inbox.size
   }
 
   /** Whether this client has ever been registered with the cluster. */
   get wasOpen(): boolean {
-    return this.#life !== null && (this.#opening === null || this.#lastRun > 0)
+    return this.#incarnation !== null && (this.#opening === null || this.#lastRun > 0)
   }
 
   /**
@@ -80,31 +80,31 @@ export class LocalClient implements Listener {
    * cluster closes.
    */
   async opened(): Promise<void> {
-    if (this.#own !== undefined) return
+    if (this.#registered !== undefined) return
     this.#opening ??= this.#open().finally(() => (this.#opening = null))
     await this.#opening
   }
 
-  given(job: BullJob): void {
+  onAssigned(job: BullJob): void {
     const { run } = job
-    if (run?.process !== this.#life || run.number <= this.#lastRun) return
+    if (run?.process !== this.#incarnation || run.number <= this.#lastRun) return
     this.#lastRun = run.number
     this.#inbox.set(run.number, { job, since: this.#link.engine.clock.now() })
     this.#watchInbox()
   }
 
-  lookAgain(): void {
-    const own = this.#own
+  resync(): void {
+    const own = this.#registered
     if (own === undefined) return void this.opened()
     for (const [, id] of [...own.runs].sort(([one], [other]) => one - other)) {
       const job = own.table.jobs.get(id)
-      if (job !== undefined) this.given(job)
+      if (job !== undefined) this.onAssigned(job)
     }
   }
 
   /** Removes the next assigned job from the buffer and returns its current state. */
   pick(): BullJob | undefined {
-    if (!this.#mayBegin) return undefined
+    if (!this.#canStartJob) return undefined
     for (const [number, { job }] of this.#inbox) {
       this.#inbox.delete(number)
       const current = this.#link.store.job(job)
@@ -115,10 +115,10 @@ export class LocalClient implements Listener {
 
   /** Ensures that `pick` finds a job if one can start. Resolves with the remaining rate-limit delay, in ms. */
   async take(): Promise<number> {
-    const held = this.#held
-    this.#held = null
+    const held = this.#cachedDelayMs
+    this.#cachedDelayMs = null
     if (held === 0) return 0
-    if (this.#inbox.size > 0 && this.#mayBegin) return 0
+    if (this.#inbox.size > 0 && this.#canStartJob) return 0
     if (held !== null) return held
     return new Promise((resolve, reject) => {
       this.#takes.add(resolve)
@@ -132,11 +132,11 @@ export class LocalClient implements Listener {
    * Called when a finished run frees a slot. A worker normally fetches again in the same event-loop turn. If it doesn't
    * (it is paused or processes jobs manually), its capacity is withdrawn.
    */
-  expectQuestion(): void {
+  expectFetch(): void {
     this.#link.first(() => {
-      const own = this.#own
-      const isAsked = this.#waits + this.#takes.size + this.#inbox.size > 0
-      if (!isAsked && own !== undefined && own.runs.size < own.room) void this.#rest()
+      const own = this.#registered
+      const isAsked = this.#waitCount + this.#takes.size + this.#inbox.size > 0
+      if (!isAsked && own !== undefined && own.runs.size < own.room) void this.#releaseCapacity()
     })
   }
 
@@ -144,42 +144,45 @@ export class LocalClient implements Listener {
   async wait(timeoutMs: number): Promise<boolean> {
     const { clock } = this.#link.engine
     const [until, interruptions] = [clock.now() + timeoutMs, this.#interruptions]
-    this.#waits += 1
+    this.#waitCount += 1
     try {
-      await this.#link.turn()
+      await this.#link.nextTurn()
       while (interruptions === this.#interruptions && !this.#isClosed) {
         if (!this.#link.isClosing) {
-          if ((this.#inbox.size > 0 && this.#mayBegin) || this.#held !== null) return true
+          if ((this.#inbox.size > 0 && this.#canStartJob) || this.#cachedDelayMs !== null) return true
           if (clock.now() >= until) return false
         }
-        const lookInMs = this.#link.isClosing ? Number.POSITIVE_INFINITY : Math.min(this.#offer(), until - clock.now())
-        await this.#link.changed(this.#options.queue, lookInMs)
+        const pollDelayMs = this.#link.isClosing
+          ? Number.POSITIVE_INFINITY
+          : Math.min(this.#offer(), until - clock.now())
+        await this.#link.changed(this.#options.queue, pollDelayMs)
       }
       return false
     } finally {
-      this.#waits -= 1
+      this.#waitCount -= 1
     }
   }
 
   /** Lowers the estimated capacity: the worker has declined a replacement for a finished job. */
-  hasLessRoom(): void {
-    this.#room = 1
+  reduceCapacity(): void {
+    this.#capacity = 1
   }
 
   /** Aborts `wait`. BullMQ fetches a job after every wait, and that fetch must then return nothing. */
   async interrupt(): Promise<void> {
-    if (this.#waits > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0)) await this.#lastJob()
+    if (this.#waitCount > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0))
+      await this.#acceptInFlightJob()
     this.#interruptions += 1
-    if (this.#waits > 0) this.#held = 0
+    if (this.#waitCount > 0) this.#cachedDelayMs = 0
     this.#link.wake(this.#options.queue)
     // BullMQ awaits pending `take` calls before it closes a worker, and without a quorum they would never settle.
-    for (const end of this.#takes) void this.#link.engine.liveness.waiters.pause(TELL_MS).then(() => end(0))
+    for (const end of this.#takes) void this.#link.engine.liveness.waiters.pause(ACK_TIMEOUT_MS).then(() => end(0))
     await this.withdraw()
   }
 
   /** Stops job assignment until the worker fetches again, and returns the jobs that haven't started to the queue. */
   async withdraw(): Promise<void> {
-    await this.#link.engine.liveness.waiters.settled(this.#rest(), { timeoutMs: TELL_MS })
+    await this.#link.engine.liveness.waiters.settled(this.#releaseCapacity(), { timeoutMs: ACK_TIMEOUT_MS })
   }
 
   /** Closes the client. Jobs that have started stay assigned to it until their locks expire. */
@@ -192,37 +195,37 @@ export class LocalClient implements Listener {
    * Lets a job that is already in flight to a waiting worker run, as with Redis. If a scheduler's job were returned
    * instead, it would have no successor.
    */
-  async #lastJob(): Promise<void> {
+  async #acceptInFlightJob(): Promise<void> {
     this.#isStopping = true
-    await this.#link.engine.liveness.waiters.settled(Promise.resolve(this.#offering), { timeoutMs: TELL_MS })
+    await this.#link.engine.liveness.waiters.settled(Promise.resolve(this.#offering), { timeoutMs: ACK_TIMEOUT_MS })
     // The first turn ends the wait; by the second, the worker has picked the job.
-    await this.#link.turn()
-    await this.#link.turn()
+    await this.#link.nextTurn()
+    await this.#link.nextTurn()
     this.#isStopping = false
   }
 
-  get #own(): Client | undefined {
-    return this.#life === null ? undefined : this.#link.store.clients.get(this.#life, this.number)
+  get #registered(): Client | undefined {
+    return this.#incarnation === null ? undefined : this.#link.store.clients.get(this.#incarnation, this.number)
   }
 
   /**
    * Whether a job may start. False while closing, and without a valid lease, because the cluster may then declare this
    * process dead.
    */
-  get #mayBegin(): boolean {
+  get #canStartJob(): boolean {
     return !this.#link.isClosing && this.#link.engine.liveness.lease.isValid
   }
 
   async #take(): Promise<number> {
     await this.opened()
-    const own = this.#own
-    if (own === undefined) return this.#ask()
+    const own = this.#registered
+    if (own === undefined) return this.#requestJobs()
     const { size } = own.runs
     // A worker with concurrency above 1 is about to fetch a job for each slot, so advertise its full capacity now.
-    if (size >= own.room) return this.#ask(this.#room > Math.max(1, size) ? this.#room : undefined)
-    if (this.#dueInMs(own) <= 0) return this.#ask(own.room)
+    if (size >= own.room) return this.#requestJobs(this.#capacity > Math.max(1, size) ? this.#capacity : undefined)
+    if (this.#dueInMs(own) <= 0) return this.#requestJobs(own.room)
     // The worker has spare capacity, so any runnable job is assigned to it without a request.
-    await this.#link.turn()
+    await this.#link.nextTurn()
     return 0
   }
 
@@ -230,13 +233,13 @@ export class LocalClient implements Listener {
     const { queue, name, workerName, maxStalls, max, durationMs, onError } = this.#options
     const { liveness } = this.#link.engine
     const request = { type: 'open', client: this.number, name, workerName, maxStalls, max, durationMs } as const
-    while (this.#own === undefined && !this.#isClosed && !liveness.isClosed) {
+    while (this.#registered === undefined && !this.#isClosed && !liveness.isClosed) {
       try {
         await this.#link.ready()
         const { process } = await liveness.registered({ timeoutMs: Number.POSITIVE_INFINITY })
         if (this.#isClosed) return
-        this.#life = process
-        accepted(await this.#link.tell(process, queue, request), { call: 'open' })
+        this.#incarnation = process
+        accepted(await this.#link.proposeUntilApplied(process, queue, request), { call: 'open' })
       } catch (error) {
         if (!this.#isClosed && !liveness.isClosed) onError(error)
         await liveness.waiters.pause(RETRY_MS)
@@ -244,9 +247,13 @@ export class LocalClient implements Listener {
     }
   }
 
-  async #ask(room?: number): Promise<number> {
-    if (this.#life === null || this.#isClosed || this.#link.isClosing) return this.#link.turn().then(() => 0)
-    const outcome = await this.#link.tell(this.#life, this.#options.queue, { type: 'take', client: this.number, room })
+  async #requestJobs(room?: number): Promise<number> {
+    if (this.#incarnation === null || this.#isClosed || this.#link.isClosing) return this.#link.nextTurn().then(() => 0)
+    const outcome = await this.#link.proposeUntilApplied(this.#incarnation, this.#options.queue, {
+      type: 'take',
+      client: this.number,
+      room,
+    })
     return typeof outcome === 'number' ? outcome : 0
   }
 
@@ -255,18 +262,18 @@ export class LocalClient implements Listener {
    * check, in ms.
    */
   #offer(): number {
-    const own = this.#own
+    const own = this.#registered
     const isOccupied = this.#offering !== null || this.#inbox.size > 0 || this.#isStopping
     if (own === undefined || isOccupied || own.runs.size >= BULL_LIMITS.jobsOfWorker) {
       return Number.POSITIVE_INFINITY
     }
-    const inMs = this.#dueInMs(own) + (own.table.free.first === own ? 0 : SECOND_MS)
-    if (own.runs.size < own.room && inMs > 0) return Number.isFinite(inMs) ? Math.min(inMs, DATE_LOOK_MS) : inMs
-    this.#room = Math.max(this.#room, own.runs.size + 1)
+    const inMs = this.#dueInMs(own) + (own.table.free.first === own ? 0 : STANDBY_DELAY_MS)
+    if (own.runs.size < own.room && inMs > 0) return Number.isFinite(inMs) ? Math.min(inMs, DATE_POLL_MS) : inMs
+    this.#capacity = Math.max(this.#capacity, own.runs.size + 1)
     const interruptions = this.#interruptions
-    this.#offering = this.#ask(this.#room).then((limitedMs) => {
+    this.#offering = this.#requestJobs(this.#capacity).then((limitedMs) => {
       this.#offering = null
-      if (limitedMs > 0 && this.#waits > 0 && interruptions === this.#interruptions) this.#held = limitedMs
+      if (limitedMs > 0 && this.#waitCount > 0 && interruptions === this.#interruptions) this.#cachedDelayMs = limitedMs
       this.#link.wake(this.#options.queue)
     })
     return Number.POSITIVE_INFINITY
@@ -280,32 +287,37 @@ export class LocalClient implements Listener {
     const { clock, liveness } = this.#link.engine
     const [oldest] = this.#inbox.values()
     if (this.#timer !== null || oldest === undefined || liveness.isClosed) return
-    this.#timer = clock.schedule(oldest.since + UNASKED_MS, () => void this.#giveBackIfUnasked(oldest.job))
+    this.#timer = clock.schedule(oldest.since + UNFETCHED_TIMEOUT_MS, () => void this.#releaseIfUnfetched(oldest.job))
   }
 
-  async #giveBackIfUnasked({ run }: BullJob): Promise<void> {
+  async #releaseIfUnfetched({ run }: BullJob): Promise<void> {
     // If the event loop was blocked, give the worker a chance to fetch the job first.
-    await this.#link.turn()
+    await this.#link.nextTurn()
     this.#timer = null
     if (!this.#inbox.has(run?.number ?? 0)) return this.#watchInbox()
-    this.hasLessRoom()
-    await this.#rest()
+    this.reduceCapacity()
+    await this.#releaseCapacity()
   }
 
   /**
    * Sends a `rest` command, which withdraws the capacity and returns the buffered jobs. More jobs may be assigned
    * before the command is applied, so this can take two log entries.
    */
-  async #rest(): Promise<void> {
-    const life = this.#life
+  async #releaseCapacity(): Promise<void> {
+    const incarnation = this.#incarnation
     const closes = this.#isClosed
-    const isNeeded = closes || this.#offering !== null || (this.#own?.room ?? 0) > 0 || this.#inbox.size > 0
-    for (let isFirst = true; life !== null && isNeeded && (isFirst || this.#inbox.size > 0); isFirst = false) {
+    const isNeeded = closes || this.#offering !== null || (this.#registered?.room ?? 0) > 0 || this.#inbox.size > 0
+    for (let isFirst = true; incarnation !== null && isNeeded && (isFirst || this.#inbox.size > 0); isFirst = false) {
       const runs = [...this.#inbox.keys()]
       this.#inbox.clear()
-      await this.#link.tell(life, this.#options.queue, { type: 'rest', client: this.number, runs, closes })
+      await this.#link.proposeUntilApplied(incarnation, this.#options.queue, {
+        type: 'rest',
+        client: this.number,
+        runs,
+        closes,
+      })
       // The worker is waiting for jobs again, so it will fetch the buffered ones.
-      if (this.#waits > 0 && !this.#isClosed && !this.#link.isClosing) break
+      if (this.#waitCount > 0 && !this.#isClosed && !this.#link.isClosing) break
     }
     if (closes) this.#link.clients.delete(this.number)
   }

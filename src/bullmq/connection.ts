@@ -10,12 +10,12 @@ import { NUMBERS_PER_MS } from '../cluster/state/queues/limits.js'
 import { RaftError } from '../errors.js'
 import { LocalClient } from './client.js'
 import { accepted, type Call } from './errors.js'
-import { textOf, whole } from './job-json.js'
+import { textOf, clampInteger } from './job-json.js'
 import type { Link, OutcomeOf } from './link.js'
-import { guarded } from './newer-bullmq.js'
+import { withVersionGuard } from './newer-bullmq.js'
 
 /** Maximum number of events returned by one read. */
-const EVENTS_AT_ONCE = 1_000
+const EVENT_BATCH_SIZE = 1_000
 /** How often a stopping worker checks whether a response can still arrive, in ms. */
 const POLL_MS = 1_000
 
@@ -31,7 +31,7 @@ export type BackendOptions = Omit<Partial<WorkerOptions>, 'connection'>
 export class Connection extends EventEmitter {
   static {
     const versionOf = (backend: unknown): string | null => (backend as Connection).link.version
-    Object.setPrototypeOf(Connection.prototype, guarded(EventEmitter.prototype, versionOf))
+    Object.setPrototypeOf(Connection.prototype, withVersionGuard(EventEmitter.prototype, versionOf))
   }
 
   readonly qualifiedName: string
@@ -45,11 +45,11 @@ export class Connection extends EventEmitter {
   /** Number of the last event before the stream position `$`. */
   #readsAfter: number | null = null
   #disconnections = 0
-  #hasSaidReady = false
+  #hasEmittedReady = false
   /** True while BullMQ is waiting for this worker's jobs in order to close or pause it. */
   #isStopping = false
   /** Pending `unlessCutOff` calls, each with its reject function. */
-  readonly #unanswered = new Map<Promise<unknown>, (error: RaftError) => void>()
+  readonly #pendingCommands = new Map<Promise<unknown>, (error: RaftError) => void>()
 
   /** @throws RaftError RAFT_INVALID_OPTION */
   constructor(link: Link, name: string, options: BackendOptions, isWorker = false) {
@@ -93,9 +93,9 @@ export class Connection extends EventEmitter {
   async waitUntilReady(): Promise<void> {
     if (this.#client === null) await this.link.ready()
     else if (!this.link.isReady || !this.#client.wasOpen) await this.#client.opened()
-    await this.link.turn()
-    if (this.#hasSaidReady) return
-    this.#hasSaidReady = true
+    await this.link.nextTurn()
+    if (this.#hasEmittedReady) return
+    this.#hasEmittedReady = true
     this.emit('ready')
   }
 
@@ -104,11 +104,11 @@ export class Connection extends EventEmitter {
    * before its first read.
    */
   async setName(name: string): Promise<void> {
-    const note = (): void => void (this.#readsAfter ??= this.link.store.lastNumber)
-    if (this.link.isReady) note()
-    else this.link.ready().then(note, () => {})
+    const recordPosition = (): void => void (this.#readsAfter ??= this.link.store.lastNumber)
+    if (this.link.isReady) recordPosition()
+    else this.link.ready().then(recordPosition, () => {})
     await this.openClient(name).opened()
-    note()
+    recordPosition()
   }
 
   async readEvents(id: string, blockTimeout: number): Promise<StreamReadRaw> {
@@ -116,9 +116,9 @@ export class Connection extends EventEmitter {
     const until = blockTimeout > 0 ? clock.now() + blockTimeout : Number.POSITIVE_INFINITY
     const after = id === '$' ? (this.#readsAfter ??= this.link.store.lastNumber) : numberOfEvent(id)
     const disconnections = this.#disconnections
-    await this.link.turn()
+    await this.link.nextTurn()
     while (disconnections === this.#disconnections && this.closing === undefined) {
-      const events = this.link.store.events.after(this.qualifiedName, after, EVENTS_AT_ONCE)
+      const events = this.link.store.events.after(this.qualifiedName, after, EVENT_BATCH_SIZE)
       if (events.length > 0)
         return [[this.toKey('events'), events.map(({ number, fields }) => [idOfEvent(number), [...fields]])]]
       if (clock.now() >= until && !liveness.isClosed) break
@@ -132,7 +132,7 @@ export class Connection extends EventEmitter {
   }
 
   async trimEvents(maxLength: number): Promise<number> {
-    const keep = whole(maxLength)
+    const keep = clampInteger(maxLength)
     const count = Math.max(0, this.link.store.events.count(this.qualifiedName) - keep)
     await this.ask({ type: 'trim', keep })
     return count
@@ -145,7 +145,8 @@ export class Connection extends EventEmitter {
   }
 
   async disconnectBlocking(): Promise<void> {
-    if (!this.#isStopping) for (const told of this.#unanswered.keys()) void this.#giveUpWhenCutOff(told)
+    if (!this.#isStopping)
+      for (const pending of this.#pendingCommands.keys()) void this.#rejectWhenLeaseExpires(pending)
     this.#isStopping = true
     await this.#client?.interrupt()
   }
@@ -175,8 +176,11 @@ export class Connection extends EventEmitter {
     const cut = (text: string): string => textOf(text, BULL_LIMITS.nameLength)
     this.#client ??= new LocalClient(this.link, {
       ...{ queue: this.qualifiedName, name: cut(name), workerName: cut(workerName ?? '') },
-      ...{ max: whole(Math.ceil(limiter?.max ?? 0)), durationMs: whole(Math.abs(limiter?.duration ?? 0)) },
-      ...{ maxStalls: whole(maxStalledCount), concurrency: Math.max(1, whole(concurrency)) },
+      ...{
+        max: clampInteger(Math.ceil(limiter?.max ?? 0)),
+        durationMs: clampInteger(Math.abs(limiter?.duration ?? 0)),
+      },
+      ...{ maxStalls: clampInteger(maxStalledCount), concurrency: Math.max(1, clampInteger(concurrency)) },
       onError: (error) => void (this.listenerCount('error') > 0 && this.emit('error', error)),
     })
     return this.#client
@@ -201,22 +205,22 @@ export class Connection extends EventEmitter {
    * background.
    * @throws RaftError RAFT_TIMEOUT
    */
-  protected unlessCutOff<T>(told: Promise<T>): Promise<T> {
+  protected unlessCutOff<T>(pending: Promise<T>): Promise<T> {
     return new Promise<T>((resolve, reject) => {
-      this.#unanswered.set(told, reject)
-      told.then(resolve, reject).then(() => this.#unanswered.delete(told), reject)
-      if (this.#isStopping) void this.#giveUpWhenCutOff(told)
+      this.#pendingCommands.set(pending, reject)
+      pending.then(resolve, reject).then(() => this.#pendingCommands.delete(pending), reject)
+      if (this.#isStopping) void this.#rejectWhenLeaseExpires(pending)
     })
   }
 
-  async #giveUpWhenCutOff(told: Promise<unknown>): Promise<void> {
+  async #rejectWhenLeaseExpires(pending: Promise<unknown>): Promise<void> {
     const { waiters, lease } = this.link.engine.liveness
     // Wait at least once: after a job blocked the event loop, the lease may have expired even though the cluster is
     // reachable.
-    do await waiters.settled(told, { timeoutMs: POLL_MS })
-    while (this.#unanswered.has(told) && lease.isValid)
+    do await waiters.settled(pending, { timeoutMs: POLL_MS })
+    while (this.#pendingCommands.has(pending) && lease.isValid)
     const text = 'the worker stops without an answer from the cluster: its job may run again'
-    this.#unanswered.get(told)?.(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
+    this.#pendingCommands.get(pending)?.(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
   }
 }
 
@@ -231,5 +235,5 @@ function idOfEvent(number: number): string {
 
 function numberOfEvent(id: string): number {
   const [ms, count] = String(id).split('-')
-  return whole(ms) * NUMBERS_PER_MS + Math.min(whole(count), NUMBERS_PER_MS - 1)
+  return clampInteger(ms) * NUMBERS_PER_MS + Math.min(clampInteger(count), NUMBERS_PER_MS - 1)
 }

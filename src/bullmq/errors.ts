@@ -55,11 +55,11 @@ export function errorOf(refusal: Refusal, { call, id, stage, parentKey }: Call):
     case 'hasActive':
       return new Error('Cannot obliterate queue with active jobs')
     default:
-      return new RaftError('RAFT_OVERLOADED', FULL[refusal], { retryable: false })
+      return new RaftError('RAFT_OVERLOADED', LIMIT_MESSAGES[refusal], { retryable: false })
   }
 }
 
-const FULL = {
+const LIMIT_MESSAGES = {
   queues: `there are ${BULL_LIMITS.queues} queues of BullMQ already: obliterate those that you don't need any more`,
   clients: `there are ${BULL_LIMITS.clients} instances of Worker and QueueEvents already: close some`,
   schedulers: `there are ${BULL_LIMITS.schedulers} job schedulers already: remove some`,

@@ -10,8 +10,8 @@ import { Connection } from './connection.js'
 import { jsonOf } from './job-json.js'
 
 /** How long a lookup waits for the leader when the job isn't in the local state, in ms. */
-const MISSING = { timeoutMs: 1_000 }
-const CHILDREN_ON_A_PAGE = 20
+const MISSING_JOB_SYNC = { timeoutMs: 1_000 }
+const CHILDREN_PER_PAGE = 20
 
 type Returned<Name extends 'getDependencies' | 'paginate'> = Awaited<ReturnType<IQueueBackend[Name]>>
 
@@ -179,7 +179,7 @@ export class Getters extends Connection {
       for (const kind of asked.length > 0 ? asked : KINDS) {
         let children = childrenOf(table, id, kind)
         if (asked.length > 0) {
-          const { cursor = 0, count = CHILDREN_ON_A_PAGE } = options[kind] ?? {}
+          const { cursor = 0, count = CHILDREN_PER_PAGE } = options[kind] ?? {}
           const next = cursor + count
           found[`next${kind.replace(/^./, (first) => first.toUpperCase())}Cursor`] = next < children.length ? next : 0
           children = children.slice(cursor, next)
@@ -214,7 +214,7 @@ export class Getters extends Connection {
 
   async #read<T>(read: (table: BullTable) => T): Promise<T> {
     if (!this.link.isReady) await this.link.ready()
-    await this.link.turn()
+    await this.link.nextTurn()
     return read(this.table)
   }
 
@@ -224,7 +224,7 @@ export class Getters extends Connection {
    */
   async #catchUpFor(id: string): Promise<void> {
     const isHere = this.link.store.job({ queue: this.qualifiedName, id: String(id) }) !== undefined
-    if (!isHere && this.link.isReady) await this.link.sync(MISSING).catch(ignore)
+    if (!isHere && this.link.isReady) await this.link.sync(MISSING_JOB_SYNC).catch(ignore)
   }
 }
 

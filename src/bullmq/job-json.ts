@@ -13,7 +13,7 @@ const FAILURE_LENGTH = 65_536
 const FLAGS = { fails: 'fpof', continues: 'cpof', ignores: 'idof', forgets: 'rdof' } as const
 
 /** Coerces a value to an integer from 0 to 3,000 years in ms. Returns 0 for anything that isn't a number. */
-export function whole(value: unknown): number {
+export function clampInteger(value: unknown): number {
   return Math.max(0, Math.min(Math.trunc(Number(value)) || 0, MAX_SPAN_MS))
 }
 
@@ -44,9 +44,15 @@ export function templateOf(opts: JobsOptions): Template {
  */
 export function newJobOf(queue: string, job: JobJson, id: string | undefined, family: ParentKeyOpts = {}): NewJob {
   const { opts, parent } = job
-  const delay = whole(opts.delay)
+  const delay = clampInteger(opts.delay)
   return {
-    ...{ queue, name: textOf(job.name), data: job.data ?? '{}', timestamp: whole(job.timestamp), ...templateOf(opts) },
+    ...{
+      queue,
+      name: textOf(job.name),
+      data: job.data ?? '{}',
+      timestamp: clampInteger(job.timestamp),
+      ...templateOf(opts),
+    },
     ...(id && { id: checkName('jobId', String(id)) }),
     ...(delay > 0 && { delay }),
     ...(parent && { parent: parentOf(parent) }),
@@ -63,7 +69,7 @@ function parentOf(parent: NonNullable<JobJson['parent']>): Parent {
 
 function deduplicationOf(given: NonNullable<JobsOptions['deduplication']>): Deduplication {
   return {
-    ...{ id: checkName('the id of deduplication', String(given.id)), ttlMs: whole(given.ttl) },
+    ...{ id: checkName('the id of deduplication', String(given.id)), ttlMs: clampInteger(given.ttl) },
     ...{ extends: Boolean(given.extend), replaces: Boolean(given.replace), keepsLast: Boolean(given.keepLastIfActive) },
     reschedules: Boolean(given.reschedule),
   }

@@ -2,7 +2,7 @@
 // locks.
 import type { Engine } from '../cluster/engine/engine.js'
 import { THIRD_VERSION } from '../cluster/state/command-schema.js'
-import { THIRD_WANTED } from '../cluster/state/cluster-state.js'
+import { THIRD_VERSION_REQUEST } from '../cluster/state/cluster-state.js'
 import type { Incarnation } from '../cluster/state/part.js'
 import type { BullCommand, BullRequest, Outcome, Outcomes, Refused } from '../cluster/state/bullmq/commands.js'
 import type { BullJob } from '../cluster/state/bullmq/job.js'
@@ -12,7 +12,7 @@ import { VersionGate } from '../cluster/engine/version-gate.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import { turnScheduler } from '../node/platform/system-clock.js'
 import { LogClock } from '../state-machines/log-clock.js'
-import { whole } from './job-json.js'
+import { clampInteger } from './job-json.js'
 import { Locks } from './locks.js'
 
 /** Timeout for producer and dashboard calls, in ms. About as long as ioredis keeps retrying. */
@@ -28,9 +28,9 @@ export type OutcomeOf<Request extends BullRequest> = Request['type'] extends key
 export interface Listener {
   /** Whether the client has a running job. */
   readonly isBusy: boolean
-  given(job: BullJob): void
+  onAssigned(job: BullJob): void
   /** Called when a process incarnation has ended or a snapshot was restored, so that the client rereads the state. */
-  lookAgain(): void
+  resync(): void
   withdraw(): Promise<void>
 }
 
@@ -56,22 +56,26 @@ export class Link {
   constructor(engine: Engine) {
     const { state, clock, node, liveness } = engine
     this.engine = engine
-    this.#gate = new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'queues of BullMQ' })
+    this.#gate = new VersionGate(engine, {
+      version: THIRD_VERSION,
+      wanted: THIRD_VERSION_REQUEST,
+      what: 'queues of BullMQ',
+    })
     this.#logClock = new LogClock({ logTime: () => state.logTime, now: () => clock.now() })
     this.#inTurn = turnScheduler(clock)
     node.on('applied', () => this.#logClock.observe())
     state.events.on('bullmq', (queues, given) => {
-      for (const job of given) if (job.run !== null) this.clients.get(job.run.client)?.given(job)
+      for (const job of given) if (job.run !== null) this.clients.get(job.run.client)?.onAssigned(job)
       for (const queue of queues) this.wake(queue)
       this.wake(null)
     })
-    state.events.on('ended', () => this.#lookAgain())
+    state.events.on('ended', () => this.#resyncClients())
     let before = this.store
     state.events.on('restored', () => {
       // Otherwise `waitUntilFinished` would wait forever for an event that the snapshot skipped.
-      this.store.recallEnds(before.lastNumber)
+      this.store.rebuildFinishEvents(before.lastNumber)
       before = this.store
-      this.#lookAgain()
+      this.#resyncClients()
     })
     liveness.closeSignal.addEventListener('abort', () => {
       this.locks.clear()
@@ -122,7 +126,7 @@ export class Link {
    * Resolves in the next event-loop turn. BullMQ applications rely on responses arriving in a later turn, as they do
    * from a server.
    */
-  turn(): Promise<void> {
+  nextTurn(): Promise<void> {
     this.#turn ??= new Promise((resolve) =>
       this.#inTurn(() => {
         this.#turn = null
@@ -137,7 +141,7 @@ export class Link {
    * sends.
    */
   first(run: () => void): void {
-    this.#before = this.turn().then(run)
+    this.#before = this.nextTurn().then(run)
   }
 
   /**
@@ -162,11 +166,11 @@ export class Link {
 
   /**
    * Proposes a worker's request and retries until it is applied. A malformed command would be retried forever, so user
-   * input must pass through `textOf` or `whole` first. Resolves with null if the incarnation has ended.
+   * input must pass through `textOf` or `clampInteger` first. Resolves with null if the incarnation has ended.
    * @throws RaftError RAFT_TOO_LARGE
    */
-  async tell(life: Incarnation, queue: string, request: BullRequest): Promise<Outcome> {
-    const answer = await this.engine.proposeUntilApplied(life, 'bullmq', commandOf(queue, request))
+  async proposeUntilApplied(incarnation: Incarnation, queue: string, request: BullRequest): Promise<Outcome> {
+    const answer = await this.engine.proposeUntilApplied(incarnation, 'bullmq', commandOf(queue, request))
     return answer?.outcome ?? null
   }
 
@@ -185,7 +189,7 @@ export class Link {
       const waiters = this.#waiters.get(queue) ?? new Set()
       this.#waiters.set(queue, waiters.add(wake))
     })
-    await this.turn()
+    await this.nextTurn()
   }
 
   wake(queue: string | null): void {
@@ -215,8 +219,8 @@ export class Link {
     this.#isReady = true
   }
 
-  #lookAgain(): void {
-    for (const client of this.clients.values()) client.lookAgain()
+  #resyncClients(): void {
+    for (const client of this.clients.values()) client.resync()
     this.#wakeAll()
   }
 
@@ -230,7 +234,7 @@ export class Link {
  * use it too.
  */
 export function dateNow(): number {
-  return whole(Date.now())
+  return clampInteger(Date.now())
 }
 
 /** Builds the command for a request. A `now` in the request overrides the current time. */

@@ -27,7 +27,7 @@ interface Lock {
 interface Link {
   readonly engine: Engine
   readonly store: Store
-  tell(life: Incarnation, queue: string, request: BullRequest): Promise<unknown>
+  proposeUntilApplied(incarnation: Incarnation, queue: string, request: BullRequest): Promise<unknown>
 }
 
 export class Locks {
@@ -51,7 +51,7 @@ export class Locks {
     const timer = clock.schedule(clock.now() + durationMs * (1 + GRACE), () => {
       this.#all.delete(key)
       if (this.#isCurrent({ queue, id }, run))
-        void this.#link.tell(run.process, queue, { type: 'unlock', id, run: run.number })
+        void this.#link.proposeUntilApplied(run.process, queue, { type: 'unlock', id, run: run.number })
     })
     this.#all.set(key, { token, run, timer })
   }

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { RaftError } from '../errors.js'
 
 /** The latest BullMQ release whose interface the backend implements. A test compares it with the installed version. */
-export const WRITTEN_FOR = '6.7.12'
+export const SUPPORTED_BULLMQ_VERSION = '6.7.12'
 
 /**
  * Only a name that begins with a verb is treated as a method. Any other name stays undefined, because BullMQ and its
@@ -18,14 +18,20 @@ const METHOD =
  * Returns a proxy prototype whose unknown methods throw RAFT_VERSION. It comes after the backend's classes in the
  * prototype chain, so implemented methods have no overhead.
  */
-export function guarded<Base extends object>(base: Base, versionOf: (backend: unknown) => string | null): Base {
+export function withVersionGuard<Base extends object>(
+  base: Base,
+  versionOf: (backend: unknown) => string | null,
+): Base {
   return new Proxy(Object.create(base) as Base, {
     get(target, name, backend: unknown) {
       if (typeof name !== 'string' || name in target || !METHOD.test(name)) return Reflect.get(target, name, backend)
       return () => {
         const version = versionOf(backend) ?? versionOfCaller()
-        const text = `${version === null ? 'this release of BullMQ' : `BullMQ ${version}`} calls ${name} of its backend, and helios-raft/bullmq has the methods of BullMQ ${WRITTEN_FOR}`
-        throw new RaftError('RAFT_VERSION', `${text}: upgrade helios-raft, or install bullmq@${WRITTEN_FOR}`)
+        const text = `${version === null ? 'this release of BullMQ' : `BullMQ ${version}`} calls ${name} of its backend, and helios-raft/bullmq has the methods of BullMQ ${SUPPORTED_BULLMQ_VERSION}`
+        throw new RaftError(
+          'RAFT_VERSION',
+          `${text}: upgrade helios-raft, or install bullmq@${SUPPORTED_BULLMQ_VERSION}`,
+        )
       }
     },
   })

@@ -4,7 +4,7 @@ import type { BullRequest, EndStage, Finish, OfRun } from '../cluster/state/bull
 import { isRaftError } from '../errors.js'
 import { accepted } from './errors.js'
 import { Getters } from './getters.js'
-import { failureOf, jsonOf, reasonOf, textOf, whole } from './job-json.js'
+import { failureOf, jsonOf, reasonOf, textOf, clampInteger } from './job-json.js'
 import { dateNow } from './link.js'
 
 /** BullMQ's token for a caller that ends a run regardless of who holds its lock. */
@@ -32,7 +32,7 @@ interface Ending {
   readonly call: string
   /**
    * The worker's next step: fetch the next job (`takes`), have a free slot as soon as this call returns (`waits`), or
-   * keep running this job's processor (`rests`).
+   * keep running this job's processor (`pausesOf`).
    */
   readonly then: 'takes' | 'waits' | 'rests'
 }
@@ -56,14 +56,17 @@ export class Runs extends Getters {
 
   async extendLocks(ids: string[], tokens: string[], durationMs: number): Promise<string[]> {
     const queue = this.qualifiedName
-    return ids.filter((id, at) => !this.link.locks.renew({ queue, id }, tokens[at] ?? '', whole(durationMs)))
+    return ids.filter((id, at) => !this.link.locks.renew({ queue, id }, tokens[at] ?? '', clampInteger(durationMs)))
   }
 
   /** Recovers stalled jobs. Costs a log entry only if a lock has expired. */
   async moveStalledJobsToWait(): Promise<string[]> {
     const orphans = this.#orphans.splice(0)
     if (!this.link.isReady || this.link.isClosing || this.table.unlocked.size === 0) return orphans
-    return [...orphans, ...(await this.ask({ type: 'recover', maxStalls: whole(this.options.maxStalledCount ?? 1) }))]
+    return [
+      ...orphans,
+      ...(await this.ask({ type: 'recover', maxStalls: clampInteger(this.options.maxStalledCount ?? 1) })),
+    ]
   }
 
   moveToCompleted(job: MinimalJob, result: unknown, keep: Keep, token: string, takes: boolean): Finished {
@@ -85,11 +88,11 @@ export class Runs extends Getters {
     options: MoveToDelayedOpts = {},
   ): Promise<NextJob | []> {
     const then = this.#then(options.fetchNext)
-    const request = { type: 'delay', id, delay: whole(delay), isAttempt: !options.skipAttempt } as const
+    const request = { type: 'delay', id, delay: clampInteger(delay), isAttempt: !options.skipAttempt } as const
     const limitedMs = await this.#end(
       { ...request, ...failureOf(options.fieldsToUpdate) },
       { token, then, call: 'moveToDelayed' },
-      whole(since),
+      clampInteger(since),
     )
     return this.#nextAfter(then, token, limitedMs)
   }
@@ -97,7 +100,7 @@ export class Runs extends Getters {
   async retryJob(id: string, isLifo: boolean, token: string = ANY_TOKEN, options: RetryJobOpts = {}): Promise<void> {
     const request = { type: 'retry', id, isLifo: Boolean(isLifo), ...failureOf(options.fieldsToUpdate) } as const
     await this.#end(request, { token, then: 'waits', call: 'retryJob' })
-    this.ownClient?.expectQuestion()
+    this.ownClient?.expectFetch()
   }
 
   moveJobFromActiveToWait(id: string, token: string = ANY_TOKEN): Promise<number> {
@@ -114,9 +117,9 @@ export class Runs extends Getters {
     end: Omit<Finish, 'type' | 'id' | 'attempts'>,
     { token, takes }: { readonly token: string; readonly takes: boolean },
   ): Finished {
-    const [then, finishedOn, points] = [this.#then(takes), dateNow(), whole(this.options.metrics?.maxDataPoints)]
-    if (!takes) this.ownClient?.hasLessRoom()
-    const request = { type: 'finish', id: String(job.id), attempts: whole(job.opts.attempts), ...end } as const
+    const [then, finishedOn, points] = [this.#then(takes), dateNow(), clampInteger(this.options.metrics?.maxDataPoints)]
+    if (!takes) this.ownClient?.reduceCapacity()
+    const request = { type: 'finish', id: String(job.id), attempts: clampInteger(job.opts.attempts), ...end } as const
     const limitedMs = await this.#end(
       { ...request, ...(points > 0 && { points }) },
       { token, then, call: 'moveToFinished' },
@@ -127,7 +130,7 @@ export class Runs extends Getters {
 
   #nextAfter(then: Ending['then'], token: string, limitedMs: number): NextJob | [] {
     const next = then === 'takes' ? this.#next(token, limitedMs) : null
-    if (next?.[0] === null) this.ownClient?.expectQuestion()
+    if (next?.[0] === null) this.ownClient?.expectFetch()
     return next !== null && (next[0] !== null || limitedMs > 0) ? next : []
   }
 
@@ -150,8 +153,11 @@ export class Runs extends Getters {
       ...(taker !== null && { next: taker.number }),
       ...(then === 'rests' && { rests: true }),
     }
-    const told = run === undefined ? this.link.ask(job.queue, command) : this.link.tell(run.process, job.queue, command)
-    const answer = await this.unlessCutOff(told).catch((error: unknown) => {
+    const pending =
+      run === undefined
+        ? this.link.ask(job.queue, command)
+        : this.link.proposeUntilApplied(run.process, job.queue, command)
+    const answer = await this.unlessCutOff(pending).catch((error: unknown) => {
       // BullMQ now fails the job with this error. Release the lock, so that the failure can't override the result that
       // is still in flight.
       if (run !== undefined && isRaftError(error, 'RAFT_TIMEOUT')) this.link.locks.release(job, run)
@@ -165,7 +171,7 @@ export class Runs extends Getters {
   #next(token: string, limitedMs: number): NextJob {
     const job = this.ownClient?.pick()
     if (!job?.run) return [null, 0, limitedMs, 0]
-    this.link.locks.set(job, { token, run: job.run }, whole(this.options.lockDuration ?? LOCK_MS))
+    this.link.locks.set(job, { token, run: job.run }, clampInteger(this.options.lockDuration ?? LOCK_MS))
     if (job.isOrphan && !this.options.skipStalledCheck && this.#orphans.length < MAX_ORPHANS) this.#orphans.push(job.id)
     return [jsonOf(job), job.id, 0, 0]
   }
@@ -177,9 +183,9 @@ export class Runs extends Getters {
     const { count, age, limit }: { count?: number; age?: number; limit?: number } =
       typeof keep === 'object' ? keep : { count: keep }
     return {
-      ...(typeof count === 'number' && count >= 0 && { keepCount: whole(count) }),
-      ...(typeof age === 'number' && { keepMs: whole(age * 1_000) }),
-      ...(typeof limit === 'number' && { keepLimit: whole(limit) }),
+      ...(typeof count === 'number' && count >= 0 && { keepCount: clampInteger(count) }),
+      ...(typeof age === 'number' && { keepMs: clampInteger(age * 1_000) }),
+      ...(typeof limit === 'number' && { keepLimit: clampInteger(limit) }),
     }
   }
 }

@@ -10,7 +10,7 @@ import type { RaftNodeOptions } from '../node/raft-node.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import type { TcpTransport } from '../transports/tcp/index.js'
 import { walStorage } from '../stores/wal/index.js'
-import { Quarantine, startAgain, watchRestore } from './startup/quarantine.js'
+import { Quarantine, restartRequiredError, watchRestore } from './startup/quarantine.js'
 import { Engine } from './engine/engine.js'
 import { LocalCluster } from './local-cluster.js'
 import { withTags } from '../node/rules/member-tags.js'
@@ -19,7 +19,7 @@ import type { ClusterOptions } from './options.js'
 import { Predecessor } from './startup/predecessor.js'
 import { replay } from './startup/replay.js'
 import { type ResolvedClusterOptions, resolveClusterOptions } from './startup/resolve-options.js'
-import { closeAtSignals } from './startup/signals.js'
+import { closeOnSignals } from './startup/signals.js'
 import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 import { StartupLogger } from './startup/startup-logger.js'
@@ -54,10 +54,10 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
     )
   }
   const logger = options?.node?.logger ?? consoleLogger('warn')
-  const waits = new StartupLogger(logger)
-  const resolved = await resolveClusterOptions(options, (warning) => waits.warned(warning))
+  const startupLogger = new StartupLogger(logger)
+  const resolved = await resolveClusterOptions(options, (warning) => startupLogger.warned(warning))
   try {
-    return await begin(resolved, logger, waits)
+    return await begin(resolved, logger, startupLogger)
   } catch (error) {
     // The transport may already be listening, and only a started node would close it.
     await resolved.transport.stop()
@@ -65,17 +65,20 @@ export async function openCluster(options: ClusterOptions): Promise<Cluster> {
   }
 }
 
-async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: StartupLogger): Promise<Cluster> {
+async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLogger: StartupLogger): Promise<Cluster> {
   const { node: given, states, aliveMs, signals } = resolved
   const disk = resolved.folder === null ? null : await Quarantine.of(resolved.folder)
   const predecessor = new Predecessor(resolved, disk, logger)
-  predecessor.outlastAt(resolved.storage.logStore)
-  const usual = { addresses: given.addresses, ...(await predecessor.retryWhileBusy(() => placeOf(resolved))) }
-  const place = disk?.placeFor(usual) ?? usual
+  predecessor.retryOpenOf(resolved.storage.logStore)
+  const usual = {
+    addresses: given.addresses,
+    ...(await predecessor.retryWhileBusy(() => membershipOptionsOf(resolved))),
+  }
+  const membership = disk?.adjustMembership(usual) ?? usual
   const state = new ClusterState()
   const machine = combine({ ...states, [PART]: state })
   const wasRestored = watchRestore(machine)
-  const node = new RaftNode({ ...given, ...place, logger, stateMachine: machine } as RaftNodeOptions)
+  const node = new RaftNode({ ...given, ...membership, logger, stateMachine: machine } as RaftNodeOptions)
   const { clock = systemClock, maxClockDriftRatio } = given
   const engine = new Engine({
     ...{ node, clock, logger, state, aliveMs, maxClockDriftRatio },
@@ -92,27 +95,27 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, waits: St
     await node.start()
   } catch (error) {
     if (disk === null || !isRaftError(error, 'RAFT_CORRUPTION')) throw error
-    const aside = await disk.setAside(error, place)
-    if (wasRestored() && Object.keys(states).length > 0) throw startAgain(error, aside)
+    const aside = await disk.setAside(error, membership)
+    if (wasRestored() && Object.keys(states).length > 0) throw restartRequiredError(error, aside)
     // The stores are opened before the transport starts, so the transport is still unused and can be reused.
-    return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, waits)
+    return begin({ ...resolved, storage: walStorage({ directory: disk.folder }) }, logger, startupLogger)
   }
-  await disk?.afterStart(node, place, logger)
-  predecessor.succeed(node, engine.liveness.closeSignal)
+  await disk?.afterStart(node, membership, logger)
+  predecessor.markFolderOpen(node, engine.liveness.closeSignal)
   // A test clock may not advance until this has resolved.
   if (clock === systemClock) await replay(node)
   engine.begin()
   members.begin()
-  waits.follow(node, clock, engine.liveness.closeSignal)
-  if (resolved.entrance === 'alone') sayWhere(node, logger)
+  startupLogger.follow(node, clock, engine.liveness.closeSignal)
+  if (resolved.entrance === 'alone') logJoinAddress(node, logger)
   const finish = typeof signals === 'function' ? signals : undefined
-  const onClosed = signals === false ? undefined : closeAtSignals({ finish, close: () => cluster.close(), logger })
+  const onClosed = signals === false ? undefined : closeOnSignals({ finish, close: () => cluster.close(), logger })
   const cluster: Cluster = new LocalCluster(engine, states, members, onClosed)
   return cluster
 }
 
 /** Returns the node options for joining or bootstrapping the cluster. */
-export async function placeOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
+export async function membershipOptionsOf(options: ResolvedClusterOptions): Promise<Partial<RaftNodeOptions>> {
   const { id, entrance, tags, storage, transport, node } = options
   // Every process joins without a vote. The leader decides who gets one.
   const joinAs = { suffrage: 'learner', metadata: withTags(tags) } as const
@@ -158,7 +161,7 @@ function isTcp(transport: Transport): transport is TcpTransport {
  * Logs the address of a single-process cluster: other processes need it to join, and until they do, no failure is
  * tolerated.
  */
-function sayWhere(node: RaftNode, logger: Logger): void {
+function logJoinAddress(node: RaftNode, logger: Logger): void {
   const { configuration, address } = node.status()
   if (configuration.members.length > 1) return
   const text = `This process is the whole cluster, at ${address}. Others come in with join: '${address}', and an id of their own`

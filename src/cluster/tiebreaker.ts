@@ -15,24 +15,29 @@ import { ClusterState } from './state/cluster-state.js'
 import type { Cluster } from './types.js'
 
 const POLL_MS = 250
-const INSTEAD = "Run the program of the servers here instead, with leads: 'seldom', and without calling lead or once"
+const ALTERNATIVE_HINT =
+  "Run the program of the servers here instead, with leads: 'seldom', and without calling lead or once"
 
 /**
  * Runs until a signal ends the process.
- * @param say - called whenever the health of the cluster changes
+ * @param print - called whenever the health of the cluster changes
  * @throws RaftError RAFT_VERSION if it can't take part in this cluster; the errors of `openCluster`; the node's fatal error
  */
-export async function runTiebreaker(options: ClusterOptions, say: (line: string) => void): Promise<never> {
+export async function runTiebreaker(options: ClusterOptions, print: (line: string) => void): Promise<never> {
   const end = new AbortController()
-  const own = { leads: 'seldom', signals: true, [TCP_CLASS]: waryTransport((refusal) => end.abort(refusal)) } as const
+  const own = {
+    leads: 'seldom',
+    signals: true,
+    [TCP_CLASS]: vettingTransport((refusal) => end.abort(refusal)),
+  } as const
   const cluster = await openCluster({ ...options, ...own })
   cluster.node.on('fatal', (error) => end.abort(error))
-  for (let said = ''; !end.signal.aborted; await pause(POLL_MS)) {
+  for (let lastLine = ''; !end.signal.aborted; await pause(POLL_MS)) {
     const { ready, suffrage, configuration } = cluster.node.status()
     if (!ready || suffrage === 'none') continue
     const line = `'${cluster.node.id}' ${suffrage === 'voter' ? 'votes' : 'has no vote now'}. ${cluster.health().text}`
-    if (line !== said) say(line)
-    said = line
+    if (line !== lastLine) print(line)
+    lastLine = line
     const states = statesOfAllIn(configuration)
     if (states === undefined) continue
     const outcome = await leave(cluster)
@@ -46,13 +51,16 @@ export async function runTiebreaker(options: ClusterOptions, say: (line: string)
  * Returns a transport that vets the cluster before joining. The first response to a join request lists the members, and
  * the node is added only if it receives that response and asks again.
  */
-function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTransport {
+function vettingTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTransport {
   return class extends TcpTransport {
     override start(local: TransportLocal): Promise<void> {
       const receive: TransportLocal['receive'] = (from, message) => {
-        const isWay = message.type === 'membershipResponse' && message.outcome === 'notLeader'
-        const told = isWay ? message.configuration : null
-        const refusal = told === null || told.members.some(({ id }) => id === local.id) ? null : refusalAtDoor(told)
+        const isRedirect = message.type === 'membershipResponse' && message.outcome === 'notLeader'
+        const advertised = isRedirect ? message.configuration : null
+        const refusal =
+          advertised === null || advertised.members.some(({ id }) => id === local.id)
+            ? null
+            : refusalBeforeJoin(advertised)
         if (refusal === null) local.receive(from, message)
         else onRefusal(refusal)
       }
@@ -65,7 +73,7 @@ function waryTransport(onRefusal: (refusal: RaftError) => void): typeof TcpTrans
 /** Highest state version of a cluster without application states, in releases that predate member tags. */
 const OLDER_VERSION = 2
 
-function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError | null {
+function refusalBeforeJoin({ members, stateVersion = 1 }: Configuration): RaftError | null {
   const [states] = members.flatMap((member) => tagsOf(member)?.states ?? [])
   if (states !== undefined) return refusalOf(states, 'It has not joined')
   // The versions of all parts are summed, so an older release with one application state has the same version as this
@@ -74,7 +82,7 @@ function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError 
   if (stateVersion <= (isOlder ? OLDER_VERSION : combine({ cluster: new ClusterState() }).version)) return null
   // An older release doesn't advertise its states, so the message names both possible causes.
   const text = 'This cluster runs a newer release than helios-raft vote, or has states of its own. It has not joined'
-  return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${INSTEAD}`)
+  return new RaftError('RAFT_VERSION', `${text}. Use the release of the servers; for states: ${ALTERNATIVE_HINT}`)
 }
 
 /**
@@ -82,8 +90,8 @@ function refusalAtDoor({ members, stateVersion = 1 }: Configuration): RaftError 
  * rolling restart.
  */
 function statesOfAllIn({ members }: Configuration): string | undefined {
-  const marks = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
-  const states = marks.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
+  const voterTags = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
+  const states = voterTags.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
   return states.includes(undefined) ? undefined : states[0]
 }
 
@@ -104,5 +112,5 @@ async function leave(cluster: Cluster): Promise<string | null> {
 
 function refusalOf(states: string, outcome: string): RaftError {
   const text = `This cluster has states of its own (${states}), which helios-raft vote can't apply`
-  return new RaftError('RAFT_VERSION', `${text}. ${outcome}. ${INSTEAD}`)
+  return new RaftError('RAFT_VERSION', `${text}. ${outcome}. ${ALTERNATIVE_HINT}`)
 }

@@ -39,37 +39,38 @@ export async function write(
 function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[]; jobs: AddCommand[] } {
   const changes = new Map<string, MapCommand>()
   const jobs: AddCommand[] = []
-  let isOver = false
-  const checkRoom = (): void => {
-    if (isOver) refuse('the function of write has returned already: make all its calls at once, without await')
+  let hasReturned = false
+  const checkCanAdd = (): void => {
+    if (hasReturned) refuse('the function of write has returned already: make all its calls at once, without await')
     if (changes.size + jobs.length < MAX_PARTS) return
     throw new RaftError('RAFT_TOO_LARGE', `one write takes up to ${MAX_PARTS} changes and jobs: split it`)
   }
   const change = (command: MapCommand): void => {
-    checkRoom()
-    const place = `${command.map.length}/${command.map}/${command.key}`
-    if (changes.has(place)) refuse(`this write changes '${command.key}' of map '${command.map}' twice: leave one out`)
-    changes.set(place, command)
+    checkCanAdd()
+    const changeKey = `${command.map.length}/${command.map}/${command.key}`
+    if (changes.has(changeKey))
+      refuse(`this write changes '${command.key}' of map '${command.map}' twice: leave one out`)
+    changes.set(changeKey, command)
   }
   const returned = collect({
     map(name) {
       const map = checkName('the name of a map', name)
-      const placeOf = (key: string) => ({ map, key: checkName('the key', key) })
+      const mapKeyOf = (key: string) => ({ map, key: checkName('the key', key) })
       return {
-        set: (key, value, options = {}) => change(setCommandOf(placeOf(key), value, options)),
-        delete: (key, options = {}) => change(deleteCommandOf(placeOf(key), options)),
+        set: (key, value, options = {}) => change(setCommandOf(mapKeyOf(key), value, options)),
+        delete: (key, options = {}) => change(deleteCommandOf(mapKeyOf(key), options)),
       }
     },
     queue(name) {
       checkName('the name of the queue', name)
       const add = (data: unknown, options = {}, ...more: readonly unknown[]): void => {
-        checkRoom()
+        checkCanAdd()
         jobs.push(addCommandOf(name, data, options, ...more))
       }
       return { add }
     },
   })
-  isOver = true
+  hasReturned = true
   if (isThenable(returned)) {
     // Suppress the promise's rejection: the function's later calls will throw, and the error below explains why.
     returned.then(undefined, () => {})

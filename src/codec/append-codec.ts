@@ -12,10 +12,10 @@ export type Allocate = (size: number) => Uint8Array<ArrayBuffer>
 
 /** First four header bytes: version, type, flags and the reserved byte. The group id, always 0, follows. */
 const APPEND_HEAD = 0x0105_0000
-const ANSWER_HEAD = 0x0106_0000
+const RESPONSE_HEAD = 0x0106_0000
 const COUNT_OFFSET = 48
 const ENTRIES_OFFSET = 52
-const ANSWER_BYTES = 49
+const RESPONSE_BYTES = 49
 const OUTCOMES = ['success', 'mismatch', 'busy'] as const
 
 /** Encodes an AppendEntries. Returns null unless its entries are contiguous and none is a configuration entry. */
@@ -49,7 +49,7 @@ export function encodeAppend(
 export function decodeAppend(bytes: Uint8Array, mayKeep = false): AppendEntries | null {
   const size = bytes.length
   if (size < ENTRIES_OFFSET || uint32At(bytes, 0) !== APPEND_HEAD || uint32At(bytes, 4) !== 0) return null
-  const entries = entriesIn(bytes, uint32At(bytes, COUNT_OFFSET), mayKeep)
+  const entries = decodeEntries(bytes, uint32At(bytes, COUNT_OFFSET), mayKeep)
   if (entries === null) return null
   const message: AppendEntries = {
     type: 'appendEntries',
@@ -65,7 +65,7 @@ export function decodeAppend(bytes: Uint8Array, mayKeep = false): AppendEntries 
 }
 
 /** Encodes an AppendEntriesResponse. Returns null if a field has an invalid value. */
-export function encodeAnswer(
+export function encodeAppendResponse(
   { term, addedAt, outcome, index, hintIndex, hintTerm }: AppendEntriesResponse,
   prefixBytes: number,
   allocate: Allocate,
@@ -73,8 +73,8 @@ export function encodeAnswer(
   const number = OUTCOMES.indexOf(outcome)
   const areCounts = isCount(term) && isCount(addedAt) && isCount(index) && isCount(hintIndex) && isCount(hintTerm)
   if (number === -1 || !areCounts) return null
-  const bytes = allocate(prefixBytes + ANSWER_BYTES)
-  putUint32(bytes, prefixBytes, ANSWER_HEAD)
+  const bytes = allocate(prefixBytes + RESPONSE_BYTES)
+  putUint32(bytes, prefixBytes, RESPONSE_HEAD)
   putUint32(bytes, prefixBytes + 4, 0)
   putInteger(bytes, prefixBytes + 8, term)
   putInteger(bytes, prefixBytes + 16, addedAt)
@@ -86,8 +86,8 @@ export function encodeAnswer(
 }
 
 /** Decodes an AppendEntriesResponse. Returns null if `bytes` is not a valid one. */
-export function decodeAnswer(bytes: Uint8Array): AppendEntriesResponse | null {
-  if (bytes.length !== ANSWER_BYTES || uint32At(bytes, 0) !== ANSWER_HEAD || uint32At(bytes, 4) !== 0) return null
+export function decodeAppendResponse(bytes: Uint8Array): AppendEntriesResponse | null {
+  if (bytes.length !== RESPONSE_BYTES || uint32At(bytes, 0) !== RESPONSE_HEAD || uint32At(bytes, 4) !== 0) return null
   const term = integerAt(bytes, 8)
   const addedAt = integerAt(bytes, 16)
   const outcome = OUTCOMES[bytes[24] as number]
@@ -125,7 +125,7 @@ function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit
  * Decodes the entries. Returns null if they overrun the buffer or have an unknown type. `payloadBytesOf` validates the
  * other fields.
  */
-function entriesIn(bytes: Uint8Array, count: number, mayKeep: boolean): LogEntry[] | null {
+function decodeEntries(bytes: Uint8Array, count: number, mayKeep: boolean): LogEntry[] | null {
   const entries: LogEntry[] = []
   const size = bytes.length
   if (count > MAX_ENTRIES_PER_MESSAGE || count * entryOverheadBytes > size - ENTRIES_OFFSET) return null

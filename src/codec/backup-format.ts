@@ -117,7 +117,7 @@ export class BackupDecoder {
   /** Validates the first PREAMBLE_BYTES of the backup. */
   preamble(bytes: Uint8Array): void {
     const view = viewOf(bytes)
-    if (view.getUint32(0) !== MAGIC) throw this.damage('it does not begin as a backup does')
+    if (view.getUint32(0) !== MAGIC) throw this.corruptionError('it does not begin as a backup does')
     const version = view.getUint8(4)
     if (version !== VERSION) {
       throw new RaftError(
@@ -137,21 +137,21 @@ export class BackupDecoder {
   head(bytes: Uint8Array): RecordHead {
     const view = viewOf(bytes)
     const type = TYPES[view.getUint8(4) - 1]
-    if (type === undefined) throw this.damage(`its type is ${view.getUint8(4)}`)
+    if (type === undefined) throw this.corruptionError(`its type is ${view.getUint8(4)}`)
     const payloadBytes = view.getUint32(9)
     if (payloadBytes > MAX_RECORD_BYTES)
-      throw this.damage(`it claims ${payloadBytes} bytes, more than a record can have`)
+      throw this.corruptionError(`it claims ${payloadBytes} bytes, more than a record can have`)
     return { type, payloadBytes }
   }
 
   /** Checks a whole record. Returns its payload, a view of `bytes`. */
   record(bytes: Uint8Array): Uint8Array {
     const view = viewOf(bytes)
-    if (view.getUint32(0) !== portableCrc32(bytes.subarray(4))) throw this.damage('its CRC is wrong')
+    if (view.getUint32(0) !== portableCrc32(bytes.subarray(4))) throw this.corruptionError('its CRC is wrong')
     const { type } = this.head(bytes)
     const number = view.getUint32(5)
-    if (number !== this.#number) throw this.damage(`record ${number} is in its place`)
-    if ((type === 'header') !== (number === 0)) throw this.damage(`a ${type} can't be there`)
+    if (number !== this.#number) throw this.corruptionError(`record ${number} is in its place`)
+    if ((type === 'header') !== (number === 0)) throw this.corruptionError(`a ${type} can't be there`)
     const payload = bytes.subarray(RECORD_HEAD_BYTES)
     if (type === 'trailer') this.#checkTrailer(payload)
     else this.#digest.update(bytes)
@@ -179,7 +179,7 @@ export class BackupDecoder {
   }
 
   /** Builds the corruption error for the next record. */
-  damage(reason: string): RaftError {
+  corruptionError(reason: string): RaftError {
     const place = `byte ${this.#offset}, record ${this.#number}`
     return new RaftError(
       'RAFT_CORRUPTION',
@@ -188,17 +188,17 @@ export class BackupDecoder {
   }
 
   #checkTrailer(payload: Uint8Array): void {
-    if (payload.byteLength !== TRAILER_BYTES) throw this.damage(`its trailer has ${payload.byteLength} bytes`)
+    if (payload.byteLength !== TRAILER_BYTES) throw this.corruptionError(`its trailer has ${payload.byteLength} bytes`)
     const reader = new ByteReader(payload, 'the trailer of the backup')
     const [chunkCount, sizeBytes] = [reader.integer('chunkCount'), reader.integer('sizeBytes')]
     const announced = digest.read(reader, 'digest')
     if (chunkCount !== this.#number - 1 || sizeBytes !== this.#sizeBytes) {
       const found = `${this.#number - 1} chunks with ${this.#sizeBytes} bytes`
-      throw this.damage(`it has ${found}, but its trailer says ${chunkCount} with ${sizeBytes}`)
+      throw this.corruptionError(`it has ${found}, but its trailer says ${chunkCount} with ${sizeBytes}`)
     }
     const found = this.#digest.digest()
     if (found.some((byte, at) => byte !== announced[at]))
-      throw this.damage('the content before it fails the SHA-256 in its trailer')
+      throw this.corruptionError('the content before it fails the SHA-256 in its trailer')
   }
 }
 

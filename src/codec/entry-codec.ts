@@ -60,10 +60,10 @@ export function encodeEntry(entry: LogEntry): Uint8Array<ArrayBuffer> {
 }
 
 /** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
-type EntryDamage = (reason: string, index: LogIndex) => Error
+type CorruptionErrorFactory = (reason: string, index: LogIndex) => Error
 
 /** Decodes the record stored under `index`. Copies the payload and keeps no view of `record` (H96). */
-export function decodeEntry(record: Uint8Array, index: LogIndex, damage: EntryDamage): LogEntry {
+export function decodeEntry(record: Uint8Array, index: LogIndex, damage: CorruptionErrorFactory): LogEntry {
   const { byteLength } = record
   if (byteLength < ENTRY_HEADER_BYTES) {
     throw damage(`the record has ${byteLength} bytes, less than its header of ${ENTRY_HEADER_BYTES}`, index)

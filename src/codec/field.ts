@@ -26,11 +26,11 @@ export const commandOverheadBytes = 4
 
 /** Throws RAFT_INVARIANT because this node was about to send an invalid field value. */
 export function refuse(name: string, value: unknown, expected: string): never {
-  unencodable(`${name} is ${String(value)}, not ${expected}`)
+  throwUnencodable(`${name} is ${String(value)}, not ${expected}`)
 }
 
 /** Like `refuse`, for a problem that involves more than one value. */
-export function unencodable(problem: string): never {
+export function throwUnencodable(problem: string): never {
   throw new RaftError('RAFT_INVARIANT', `A message can't be encoded: ${problem}.`)
 }
 

@@ -51,11 +51,12 @@ const TEXTS: readonly TextName[] = ['clusterId', 'nonce', 'nodeId', 'storeId', '
  */
 export function encodeHello(hello: Hello): Uint8Array<ArrayBuffer> {
   const auth = hello.auth ?? new Uint8Array(0)
-  const problem = wrongNumber(hello) ?? (auth.byteLength > MAX_AUTH_BYTES ? `auth has ${auth.byteLength} bytes` : null)
+  const problem =
+    numberProblem(hello) ?? (auth.byteLength > MAX_AUTH_BYTES ? `auth has ${auth.byteLength} bytes` : null)
   if (problem !== null) invalid(problem)
   const texts = TEXTS.map((name) => {
     const bytes = new TextEncoder().encode(hello[name])
-    const problem = wrongText(name, hello[name], bytes.byteLength)
+    const problem = textProblem(name, hello[name], bytes.byteLength)
     if (problem !== null) invalid(problem)
     return bytes
   })
@@ -104,7 +105,7 @@ export function decodeHello(bytes: Uint8Array): Required<Hello> {
   if (authLength > MAX_AUTH_BYTES) reader.fail(`auth has ${authLength} bytes, more than ${MAX_AUTH_BYTES}`)
   const auth = reader.copy(authLength, 'auth')
   reader.end()
-  const problem = wrongNumber({ minVersion, maxVersion, bootCount, maxMessageBytes })
+  const problem = numberProblem({ minVersion, maxVersion, bootCount, maxMessageBytes })
   if (problem !== null) reader.fail(problem)
   return {
     minVersion,
@@ -128,12 +129,12 @@ function readText(reader: ByteReader, name: TextName): string {
   } catch {
     return reader.fail(`${name} is not UTF-8`)
   }
-  const problem = wrongText(name, text, bytes.byteLength)
+  const problem = textProblem(name, text, bytes.byteLength)
   if (problem !== null) reader.fail(problem)
   return text
 }
 
-function wrongText(name: TextName, text: string, sizeBytes: number): string | null {
+function textProblem(name: TextName, text: string, sizeBytes: number): string | null {
   // The value is untrusted, so it is left out of the error message.
   if (name === 'nodeId') return NODE_ID.test(text) ? null : 'nodeId is not 1 to 64 of A-Z a-z 0-9 . _ -'
   if (name === 'storeId' && text === '') return 'storeId is empty'
@@ -142,7 +143,9 @@ function wrongText(name: TextName, text: string, sizeBytes: number): string | nu
   return PRINTABLE.test(text) ? null : `${name} holds characters that can't be printed`
 }
 
-function wrongNumber(hello: Pick<Hello, 'minVersion' | 'maxVersion' | 'bootCount' | 'maxMessageBytes'>): string | null {
+function numberProblem(
+  hello: Pick<Hello, 'minVersion' | 'maxVersion' | 'bootCount' | 'maxMessageBytes'>,
+): string | null {
   const { minVersion, maxVersion, bootCount, maxMessageBytes } = hello
   const isRange =
     Number.isInteger(minVersion) && Number.isInteger(maxVersion) && minVersion >= 1 && maxVersion <= 0xffff

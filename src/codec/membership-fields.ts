@@ -4,7 +4,7 @@ import { configurationProblem } from '../core/configuration.js'
 import { decodeConfiguration, encodeConfiguration } from '../core/configuration-codec.js'
 import type { MembershipChange } from '../core/membership-change.js'
 import type { Configuration } from '../core/types.js'
-import { bytes, type Field, oneOf, refuse, unencodable } from './field.js'
+import { bytes, type Field, oneOf, refuse, throwUnencodable } from './field.js'
 
 /** Maximum number of UTF-16 code units in a string. */
 const MAX_TEXT_LENGTH = 4_096
@@ -42,7 +42,7 @@ export const configurationOrNone: Field<Configuration | null> = {
   sizeOf: (value) => members.sizeOf(value),
   write(writer, value, name) {
     const problem = value === null ? null : configurationProblem(value)
-    if (problem !== null) unencodable(`${name} is not a configuration: ${problem}`)
+    if (problem !== null) throwUnencodable(`${name} is not a configuration: ${problem}`)
     members.write(writer, value, name)
   },
   read(reader, name) {

@@ -3,9 +3,15 @@
 // validated, and nothing is allocated for a length that exceeds the received bytes (H91). Keeps no view of its input
 // (H96). Browser-compatible.
 import type { Message } from '../core/messages.js'
-import { type Allocate, decodeAnswer, decodeAppend, encodeAnswer, encodeAppend } from './append-codec.js'
+import {
+  type Allocate,
+  decodeAppendResponse,
+  decodeAppend,
+  encodeAppendResponse,
+  encodeAppend,
+} from './append-codec.js'
 import { ByteReader, ByteWriter } from './binary.js'
-import { refuse, unencodable } from './field.js'
+import { refuse, throwUnencodable } from './field.js'
 import { layoutsByNumber, layoutsByType, type MessageLayout } from './message-layout.js'
 
 /** The version of the wire format that this library writes. */
@@ -23,23 +29,23 @@ export const messageOverheadBytes = 96
 
 /** Encodes a message into a new buffer. @throws RaftError RAFT_INVARIANT when a field has an invalid value */
 export function encodeMessage(message: Message): Uint8Array<ArrayBuffer> {
-  return encodeMessageAfter(message, 0)
+  return encodeMessageWithPrefix(message, 0)
 }
 
 /**
  * Like `encodeMessage`, but reserves `prefixBytes` at the start for a transport's own header, so that a message needs
  * only one allocation. `allocate` may return uninitialized memory, and the prefix is left uninitialized.
  */
-export function encodeMessageAfter(
+export function encodeMessageWithPrefix(
   message: Message,
   prefixBytes: number,
   allocate: Allocate = zeros,
 ): Uint8Array<ArrayBuffer> {
-  const usual = encodeUsual(message, prefixBytes, allocate)
+  const usual = encodeFastPath(message, prefixBytes, allocate)
   if (usual !== null) return usual
   const layout = layoutOf(message)
   const problem = layout.check(message)
-  if (problem !== null) unencodable(problem)
+  if (problem !== null) throwUnencodable(problem)
   const writer = new ByteWriter(allocate(prefixBytes + sizeBy(layout, message)), prefixBytes)
   writer.uint8(MESSAGE_VERSION)
   writer.uint8(layout.number)
@@ -60,7 +66,7 @@ export function encodedSize(message: Message): number {
  * @throws RaftError RAFT_CORRUPTION, with the problem and its location; never any other error
  */
 export function decodeMessage(bytes: Uint8Array): Message {
-  return decodeAppend(bytes) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
+  return decodeAppend(bytes) ?? decodeAppendResponse(bytes) ?? decodeByTable(bytes)
 }
 
 /**
@@ -68,7 +74,7 @@ export function decodeMessage(bytes: Uint8Array): Message {
  * add to off-heap memory, and V8 starts a full garbage collection each time that grows by a few tens of MiB.
  */
 export function decodeReceived(bytes: Uint8Array): Message {
-  return decodeAppend(bytes, true) ?? decodeAnswer(bytes) ?? decodeByTable(bytes)
+  return decodeAppend(bytes, true) ?? decodeAppendResponse(bytes) ?? decodeByTable(bytes)
 }
 
 function decodeByTable(bytes: Uint8Array): Message {
@@ -112,9 +118,9 @@ function zeros(size: number): Uint8Array<ArrayBuffer> {
 }
 
 /** Encodes a message with the fast path. Returns null if it needs the generic layout table. */
-function encodeUsual(message: Message, prefixBytes: number, allocate: Allocate): Uint8Array<ArrayBuffer> | null {
+function encodeFastPath(message: Message, prefixBytes: number, allocate: Allocate): Uint8Array<ArrayBuffer> | null {
   if (message.type === 'appendEntries') return encodeAppend(message, prefixBytes, allocate)
-  return message.type === 'appendEntriesResponse' ? encodeAnswer(message, prefixBytes, allocate) : null
+  return message.type === 'appendEntriesResponse' ? encodeAppendResponse(message, prefixBytes, allocate) : null
 }
 
 function layoutOf(message: Message): MessageLayout {

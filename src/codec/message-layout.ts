@@ -35,9 +35,9 @@ export interface MessageLayout {
 export const CHANNELS_SINCE = 5
 
 const forwarded = { term: integer, boot: integer, number: integer }
-const ofSession = { term: integer, addedAt: integer }
+const sessionFields = { term: integer, addedAt: integer }
 const previous = { prevLogIndex: integer, prevLogTerm: integer, leaderCommit: integer }
-const ofLink = { term: integer, boot: integer, link: integer, sentBytes: integer }
+const linkFields = { term: integer, boot: integer, link: integer, sentBytes: integer }
 
 const LAYOUTS: {
   readonly [M in Message as M['type']]: {
@@ -56,11 +56,11 @@ const LAYOUTS: {
     fields: { term: integer, lastLogIndex: integer, lastLogTerm: integer, leadershipTransfer: boolean },
   },
   requestVoteResponse: { number: 4, fields: { term: integer, voteGranted: boolean } },
-  appendEntries: { number: 5, fields: { ...ofSession, ...previous, entries: entryList } },
+  appendEntries: { number: 5, fields: { ...sessionFields, ...previous, entries: entryList } },
   appendEntriesResponse: {
     number: 6,
     fields: {
-      ...ofSession,
+      ...sessionFields,
       outcome: oneOf(['success', 'mismatch', 'busy'] as const),
       index: integer,
       hintIndex: integer,
@@ -70,7 +70,7 @@ const LAYOUTS: {
   heartbeat: {
     number: 7,
     fields: {
-      ...ofSession,
+      ...sessionFields,
       ...previous,
       round: integer,
       sentMs: milliseconds,
@@ -83,7 +83,7 @@ const LAYOUTS: {
   heartbeatResponse: {
     number: 8,
     fields: {
-      ...ofSession,
+      ...sessionFields,
       round: integer,
       index: integerOrNone,
       sentMs: milliseconds,
@@ -111,7 +111,7 @@ const LAYOUTS: {
   installSnapshot: {
     number: 14,
     fields: {
-      ...ofSession,
+      ...sessionFields,
       transfer: integer,
       meta: snapshotMeta,
       digest,
@@ -124,7 +124,7 @@ const LAYOUTS: {
   installSnapshotResponse: {
     number: 15,
     fields: {
-      ...ofSession,
+      ...sessionFields,
       transfer: integer,
       outcome: oneOf(['continue', 'installed', 'busy', 'refused'] as const),
       offset: integer,
@@ -158,8 +158,8 @@ const LAYOUTS: {
   },
   replicasRequest: { number: 18, fields: { ...forwarded, index: integer } },
   replicasResponse: { number: 19, fields: { ...forwarded, count: integer } },
-  stateVersionRequest: { number: 20, since: 2, fields: ofSession },
-  stateVersionResponse: { number: 21, since: 2, fields: { ...ofSession, boot: integer, version: integer } },
+  stateVersionRequest: { number: 20, since: 2, fields: sessionFields },
+  stateVersionResponse: { number: 21, since: 2, fields: { ...sessionFields, boot: integer, version: integer } },
   digestRequest: { number: 22, since: 2, fields: { term: integer, index: integer, outvotedAt: integer } },
   digestResponse: { number: 23, since: 2, fields: { term: integer, index: integer, digest: text } },
   traceContext: { number: 24, since: 3, fields: { ...forwarded, position: integer, parent: text } },
@@ -167,9 +167,9 @@ const LAYOUTS: {
   channelBatch: {
     number: 26,
     since: CHANNELS_SINCE,
-    fields: { ...ofLink, wantsReceipt: boolean, name: text, confirmed: integer, first: integer, items: byteList },
+    fields: { ...linkFields, wantsReceipt: boolean, name: text, confirmed: integer, first: integer, items: byteList },
   },
-  channelReceipt: { number: 27, since: CHANNELS_SINCE, fields: { ...ofLink, name: text, last: integer } },
+  channelReceipt: { number: 27, since: CHANNELS_SINCE, fields: { ...linkFields, name: text, last: integer } },
 }
 
 function checkMessage(message: Message): string | null {

@@ -3,10 +3,10 @@
 // JavaScript fallback uses four lookup tables, because a single table is three times as slow.
 
 /** Returns the CRC-32 of `bytes` as an unsigned 32-bit integer. */
-export const portableCrc32: (bytes: Uint8Array) => number = ofPlatform() ?? plainCrc32
+export const portableCrc32: (bytes: Uint8Array) => number = nativeCrc32() ?? plainCrc32
 
 /** Returns zlib's CRC-32, or null if unavailable. Avoids an import, which would break browser bundlers. */
-function ofPlatform(): ((bytes: Uint8Array) => number) | null {
+function nativeCrc32(): ((bytes: Uint8Array) => number) | null {
   const zlib = globalThis.process?.getBuiltinModule?.('node:zlib')
   return typeof zlib?.crc32 === 'function' ? (bytes) => zlib.crc32(bytes) : null
 }

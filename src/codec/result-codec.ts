@@ -11,11 +11,11 @@ import { plainResult } from './plain-result.js'
  */
 export function resultCodecOf<Result>(codec: Codec<Result>): Codec<Result> {
   const given: Codec<unknown> = codec as Codec<unknown>
-  if (given === msgpackCodec) return taking(given, MSGPACK_RULES) as Codec<Result>
-  return given === jsonCodec ? (taking(given, JSON_RULES) as Codec<Result>) : codec
+  if (given === msgpackCodec) return lenientCodec(given, MSGPACK_RULES) as Codec<Result>
+  return given === jsonCodec ? (lenientCodec(given, JSON_RULES) as Codec<Result>) : codec
 }
 
-function taking(codec: Codec<unknown>, rules: typeof MSGPACK_RULES | typeof JSON_RULES): Codec<unknown> {
+function lenientCodec(codec: Codec<unknown>, rules: typeof MSGPACK_RULES | typeof JSON_RULES): Codec<unknown> {
   return {
     encode(result) {
       try {

@@ -14,7 +14,7 @@ interface Hash {
   digest(): Uint8Array
 }
 
-const createPlatformHash: (() => Hash) | null = ofPlatform()
+const createPlatformHash: (() => Hash) | null = nativeHashFactory()
 
 /** An incremental SHA-256. */
 export class Sha256 {
@@ -40,7 +40,7 @@ export function sha256(bytes: Uint8Array): Uint8Array<ArrayBuffer> {
 /**
  * Returns a factory for Node's SHA-256, or null if unavailable. Avoids an import, which would break browser bundlers.
  */
-function ofPlatform(): (() => Hash) | null {
+function nativeHashFactory(): (() => Hash) | null {
   try {
     const crypto = globalThis.process?.getBuiltinModule?.('node:crypto')
     const create = () => crypto.createHash('sha256')

@@ -4,9 +4,9 @@
 /** Size of a chunk shared by consecutive copies, in bytes. */
 export const CHUNK_BYTES = 65_536
 /** Smaller copies don't share a chunk, because V8 allocates them on its own heap at almost no cost. */
-const LEAST_SHARED_BYTES = 65
+const MIN_SHARED_BYTES = 65
 /** Larger copies don't share a chunk, because they would waste too much of a chunk that they don't fit into. */
-const MOST_SHARED_BYTES: number = CHUNK_BYTES / 16
+const MAX_SHARED_BYTES: number = CHUNK_BYTES / 16
 
 /**
  * Copies the commands that a node appends and the records of a snapshot. Data that is copied together is also released
@@ -19,7 +19,7 @@ export class SharedChunks {
   /** Returns a copy of `bytes` that no other code modifies. */
   copy(bytes: Uint8Array): Uint8Array {
     const { length } = bytes
-    if (length < LEAST_SHARED_BYTES || length > MOST_SHARED_BYTES) return new Uint8Array(bytes)
+    if (length < MIN_SHARED_BYTES || length > MAX_SHARED_BYTES) return new Uint8Array(bytes)
     if (this.#usedBytes + length > this.#chunk.length) {
       this.#chunk = new Uint8Array(CHUNK_BYTES)
       this.#usedBytes = 0

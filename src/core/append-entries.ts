@@ -4,12 +4,12 @@ import { assert } from './assert.js'
 import { observeFreshness } from './read-index.js'
 import type { Core } from './core.js'
 import { reportUnansweredForward } from './large-messages.js'
-import { promiseTo } from './lease.js'
-import { adoptConfiguration, noteConfiguration } from './members.js'
-import { noteLogTime } from './log-time.js'
+import { grantLease } from './lease.js'
+import { adoptConfiguration, recordConfiguration } from './members.js'
+import { observeLogTime } from './log-time.js'
 import { appendRun, lastIndexOfTermAtMost, type LogTrail, matchesLeader, termAt, truncateFrom } from './log-trail.js'
 import type { AppendEntries, AppendEntriesResponse, Heartbeat } from './messages.js'
-import { noteKnownCommit, voteForLeader } from './disk-rollback.js'
+import { recordKnownCommit, voteForLeader } from './disk-rollback.js'
 import { setCommitIndex } from './replication.js'
 import { becomeFollower, setLeader } from './roles.js'
 import { send } from './send.js'
@@ -30,35 +30,35 @@ export function handleAppendEntries(core: Core, message: AppendEntries, context:
   if (message.term < state.currentTerm) {
     // The term in the response makes a stale leader step down (H10). Index 0 carries no information about the log,
     // because the sender may have become the leader of the current term by the time it arrives.
-    answer(core, from, message, { outcome: 'mismatch', index: 0 })
+    respond(core, from, message, { outcome: 'mismatch', index: 0 })
     return
   }
   followLeader(core, from)
-  noteKnownCommit(core, from, message)
+  recordKnownCommit(core, from, message)
   if (state.installing !== null) {
     // A snapshot is about to replace the log, so skip the consistency check and append nothing.
-    answer(core, from, message, { outcome: 'busy', index: prevLogIndex })
+    respond(core, from, message, { outcome: 'busy', index: prevLogIndex })
     return
   }
   if (!matchesLeader(state.log, prevLogIndex, prevLogTerm)) {
     const hintIndex = lastIndexOfTermAtMost(state.log, prevLogIndex, prevLogTerm)
     const hintTerm = termAt(state.log, hintIndex) ?? 0
-    answer(core, from, message, { outcome: 'mismatch', index: prevLogIndex, hintIndex, hintTerm })
+    respond(core, from, message, { outcome: 'mismatch', index: prevLogIndex, hintIndex, hintTerm })
     return
   }
   const firstNew = rules.firstNewEntry(entries, state.log)
   const newEntries = firstNew === -1 ? [] : entries.slice(firstNew)
   if (sizeBytes(newEntries) > context.budgetBytes) {
-    answer(core, from, message, { outcome: 'busy', index: prevLogIndex })
+    respond(core, from, message, { outcome: 'busy', index: prevLogIndex })
     return
   }
   if (newEntries.length > 0) {
     replaceSuffix(core, newEntries)
-    noteLogTime(state, newEntries.at(-1) as LogEntry, message)
+    observeLogTime(state, newEntries.at(-1) as LogEntry, message)
   }
   const verified = rules.acknowledgedIndex(prevLogIndex, entries)
   commitUpTo(core, rules.followerCommit(message.leaderCommit, verified))
-  answer(core, from, message, { outcome: 'success', index: verified })
+  respond(core, from, message, { outcome: 'success', index: verified })
 }
 
 /**
@@ -72,7 +72,7 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
   const isOfThisTerm = message.term === state.currentTerm
   if (isOfThisTerm) {
     followLeader(core, from)
-    noteKnownCommit(core, from, message)
+    recordKnownCommit(core, from, message)
     reportUnansweredForward(core, from)
     if (state.installing === null) {
       const isFound = matchesLeader(state.log, prevLogIndex, prevLogTerm)
@@ -87,7 +87,7 @@ export function handleHeartbeat(core: Core, from: NodeId, message: Heartbeat): v
   // That could confirm later reads: the sender may have restarted, reset its round counter to 1, and become the leader
   // of the current term (H64).
   const confirmed = isOfThisTerm
-    ? { round, echoMs: message.sentMs, leaseMs: promiseTo(core, message) }
+    ? { round, echoMs: message.sentMs, leaseMs: grantLease(core, message) }
     : { round: 0, echoMs: 0, leaseMs: 0 }
   const { currentTerm: term, now: sentMs } = state
   send(core, from, { type: 'heartbeatResponse', term, addedAt, index, sentMs, boot: options.boot, ...confirmed })
@@ -120,7 +120,7 @@ function replaceSuffix(core: Core, entries: readonly LogEntry[]): void {
     state.epoch += 1
     output.endsBatch = true
   }
-  noteEntries(state.log, entries)
+  recordEntries(state.log, entries)
   if (state.log.configurations.at(-1) !== inForce) adoptConfiguration(core)
   output.addEntries(entries, state.epoch)
 }
@@ -129,7 +129,7 @@ function commitUpTo(core: Core, index: number): void {
   if (index > core.state.commitIndex) setCommitIndex(core, index)
 }
 
-function answer(
+function respond(
   core: Core,
   to: NodeId,
   { addedAt }: AppendEntries,
@@ -147,7 +147,7 @@ function sizeBytes(entries: readonly LogEntry[]): number {
 }
 
 /** Records the entries in the `LogTrail`: one run per term (nearly always just one), and any configurations. */
-function noteEntries(log: LogTrail, entries: readonly LogEntry[]): void {
+function recordEntries(log: LogTrail, entries: readonly LogEntry[]): void {
   const { index: first, term } = entries[0] as LogEntry
   let run = { first, last: first - 1, term }
   for (const entry of entries) {
@@ -156,7 +156,7 @@ function noteEntries(log: LogTrail, entries: readonly LogEntry[]): void {
       appendRun(log, run)
       run = { first: entry.index, last: entry.index, term: entry.term }
     } else run.last = entry.index
-    if (entry.type === 'configuration') noteConfiguration(log, entry)
+    if (entry.type === 'configuration') recordConfiguration(log, entry)
   }
   appendRun(log, run)
 }

@@ -5,13 +5,13 @@
 import type { Core } from './core.js'
 import type { ApplyStalledEvent } from './event.js'
 import { type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
-import { beginTransfer, bestOf } from './transfer.js'
+import { beginTransfer, mostUpToDate } from './transfer.js'
 
 /**
  * The state machine counts as healthy after this multiple of the stall limit without a stall. One timely apply could be
  * luck.
  */
-const SOUND_AFTER = 10
+const HEALTHY_AFTER_FACTOR = 10
 
 /** Handles `applyStalled`: committed entries are waiting, and none has been applied within the limit. */
 export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEvent): void {
@@ -23,12 +23,12 @@ export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEven
 }
 
 /** Records that an entry was applied. Resets the stall history and its backoff after a long period without stalls. */
-export function noteApplied(state: CoreState): void {
+export function recordApplied(state: CoreState): void {
   const { applyStall } = state
   if (applyStall === NO_APPLY_STALL) return
   const { since, lateAt, limitMs } = applyStall
   if (since !== null) state.applyStall = { ...applyStall, since: null, lateAt: state.now }
-  else if (state.now - lateAt >= SOUND_AFTER * limitMs) state.applyStall = NO_APPLY_STALL
+  else if (state.now - lateAt >= HEALTHY_AFTER_FACTOR * limitMs) state.applyStall = NO_APPLY_STALL
 }
 
 /**
@@ -42,9 +42,9 @@ export function checkApplyStall(core: Core): void {
   const isStalled = applyStall.since !== null && state.storageStall.since === null
   if (!isStalled || state.role !== 'leader' || state.transfer !== null) return
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
-  if (asked.length === 0 && !isTimeToAsk(core)) return
+  if (asked.length === 0 && !isTimeToOffer(core)) return
   const others = state.quorum.incoming.filter((id) => id !== options.id && !asked.includes(id))
-  const successor = bestOf(core, others)
+  const successor = mostUpToDate(core, others)
   if (successor === null) {
     if (asked.length > 0) state.applyStall = { ...applyStall, asked: [] }
     return
@@ -71,7 +71,7 @@ export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' |
  * Returns whether this node declines a TimeoutNow because its own state machine is slow. An offer is sent only once. A
  * leader that must step down repeats the message, and the repeat is obeyed.
  */
-export function declines({ state, options }: Core): boolean {
+export function declinesTransfer({ state, options }: Core): boolean {
   if (!isSlowToApply(state)) return false
   const isRepeated = state.now - state.applyStall.declinedAt < options.electionTimeoutMs
   const declinedAt = isRepeated ? Number.NEGATIVE_INFINITY : state.now
@@ -84,7 +84,7 @@ export function declines({ state, options }: Core): boolean {
  * peers are reachable. Peers that stall on the same entry received it later, and must detect their own stall before the
  * offer arrives, or leadership would move needlessly.
  */
-function isTimeToAsk({ state, options, rules }: Core): boolean {
+function isTimeToOffer({ state, options, rules }: Core): boolean {
   const { since, askedAt, patienceMs } = state.applyStall
   if (since === null || state.now - state.quorumCheckSince < options.electionTimeoutMs) return false
   return rules.isStuck(state.now - Math.max(since + options.electionTimeoutMs, askedAt), patienceMs)

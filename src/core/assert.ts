@@ -12,10 +12,10 @@ export class InvariantViolation extends Error {
  * @throws InvariantViolation when `condition` does not hold
  */
 export function assert(condition: boolean, message: string, ...values: readonly unknown[]): asserts condition {
-  if (!condition) throw new InvariantViolation(inWords(message, values))
+  if (!condition) throw new InvariantViolation(formatMessage(message, values))
 }
 
-function inWords(message: string, values: readonly unknown[]): string {
+function formatMessage(message: string, values: readonly unknown[]): string {
   let at = 0
   return values.length === 0 ? message : message.replace(/%/g, () => String(values[at++]))
 }

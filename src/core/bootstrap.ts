@@ -4,7 +4,7 @@
 // campaigns, so no other node can create the cluster.
 import { assert } from './assert.js'
 import { type Core, currentConfiguration } from './core.js'
-import { bringIntoForce } from './members.js'
+import { appendAndAdopt } from './members.js'
 import { becomeFollower } from './roles.js'
 import { isTermDurable } from './send.js'
 import type { Member } from './types.js'
@@ -17,7 +17,7 @@ const FIRST_INDEX = 1
  * persisted before the first entry is created. If a crash loses that entry, the next attempt uses a later term, so no
  * two entries share an index and term.
  */
-export function onFound(core: Core, members: readonly Member[]): void {
+export function onBootstrap(core: Core, members: readonly Member[]): void {
   const { state, options } = core
   assert(currentConfiguration(state) === null && state.log.lastIndex === 0, 'only an empty store creates a cluster')
   assert(
@@ -32,11 +32,11 @@ export function onFound(core: Core, members: readonly Member[]): void {
  * Appends the first configuration once the bootstrap node's term is durable. Called after each durable write; a no-op
  * on other nodes.
  */
-export function continueFounding(core: Core): void {
+export function continueBootstrap(core: Core): void {
   const { state } = core
   if (state.founding === null || currentConfiguration(state) !== null || !isTermDurable(state)) return
-  const members = state.founding.map((each) => asFirst(core, each))
-  const index = bringIntoForce(core, { members, votersOutgoing: [] })
+  const members = state.founding.map((each) => asInitialMember(core, each))
+  const index = appendAndAdopt(core, { members, votersOutgoing: [] })
   assert(index === FIRST_INDEX, 'the log begins with it')
 }
 
@@ -44,6 +44,6 @@ export function continueFounding(core: Core): void {
  * Returns a member's record for the first configuration. Other members start as learners, because their logs are still
  * empty.
  */
-function asFirst({ options }: Core, member: Member): Member {
+function asInitialMember({ options }: Core, member: Member): Member {
   return { ...member, suffrage: member.id === options.id ? 'voter' : 'learner', addedAt: FIRST_INDEX }
 }

@@ -1,7 +1,7 @@
 // Detects a suspended machine by comparing the monotonic and wall clocks of an event. The monotonic clock may stop
 // during a suspend, so only the wall clock shows the gap, and earlier timestamps are older than they appear.
 import type { Core } from './core.js'
-import { noticeWallClock } from './log-time.js'
+import { observeWallClock } from './log-time.js'
 import { RULES, type Rules } from './rules.js'
 import type { CoreState } from './state.js'
 
@@ -13,7 +13,7 @@ interface Clocks {
 }
 
 /** Records both clocks of an event. A clock jump invalidates all earlier leases, quorum confirmations and freshness. */
-export function noticeClocks(core: Core, clocks: Clocks): void {
+export function observeClocks(core: Core, clocks: Clocks): void {
   const { state, rules } = core
   if (hasJumped(state, clocks, rules)) {
     state.clockJumpedAt = state.now
@@ -24,7 +24,7 @@ export function noticeClocks(core: Core, clocks: Clocks): void {
       progress.promisedUntil = Number.NEGATIVE_INFINITY
     }
   }
-  noticeWallClock(state, clocks)
+  observeWallClock(state, clocks)
   state.wallTime = clocks.wallTime
   state.wallAheadMs = clocks.wallTime - clocks.now
 }

@@ -16,16 +16,16 @@ const BURST_GAP_MS = 0.5
  * Number of entries at the start of a burst whose commit is announced immediately. One application request often makes
  * a few writes in a row.
  */
-const FEW_ENTRIES = 4
+const EAGER_COMMIT_ENTRIES = 4
 
 /** Maximum time that the announcement of later commits waits for an append to piggyback on, in ms. */
-const NEWS_WAIT_MS = 1
+const PIGGYBACK_WAIT_MS = 1
 
 /**
  * Updates burst tracking before a node appends its own entries. They go to every peer and carry any pending commit
  * announcement.
  */
-export function noteAppend(state: CoreState): void {
+export function recordAppend(state: CoreState): void {
   const { lastIndex } = state.log
   if (state.commitIndex === lastIndex && state.now - state.committedAt >= BURST_GAP_MS) state.burstAfter = lastIndex
   state.newsDeadline = Number.POSITIVE_INFINITY
@@ -38,18 +38,18 @@ export function noteAppend(state: CoreState): void {
  */
 export function announceCommit(core: Core): void {
   const { state } = core
-  const mayWait = state.commitIndex - state.burstAfter > FEW_ENTRIES && state.now < state.newsDeadline
+  const mayWait = state.commitIndex - state.burstAfter > EAGER_COMMIT_ENTRIES && state.now < state.newsDeadline
   for (const [peer, progress] of state.progress) {
     if (Math.min(state.commitIndex, progress.matchIndex) <= progress.toldCommit) continue
     const isAwaited = progress.awaitsCommit > progress.toldCommit
     if (!isAwaited && !isQuiet(state, progress)) continue
     if (isAwaited || !mayWait) sendHeartbeat(core, peer, progress)
-    else state.newsDeadline = Math.min(state.newsDeadline, state.now + NEWS_WAIT_MS)
+    else state.newsDeadline = Math.min(state.newsDeadline, state.now + PIGGYBACK_WAIT_MS)
   }
 }
 
 /** Leader only, on each tick: sends the commit announcements that no append carried before their deadline. */
-export function announceLateNews(core: Core): void {
+export function announceOverdueCommit(core: Core): void {
   if (core.state.now < core.state.newsDeadline) return
   announceCommit(core)
   core.state.newsDeadline = Number.POSITIVE_INFINITY

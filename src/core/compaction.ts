@@ -7,7 +7,7 @@ import type { SnapshotTakenEvent } from './event.js'
 import { compactUpTo } from './log-trail.js'
 import { heardAt, needSnapshot } from './progress.js'
 import { settleFreshness } from './read-index.js'
-import { firstBehindTransfer } from './snapshot-transfer.js'
+import { firstIndexAfterTransfer } from './snapshot-transfer.js'
 import type { LogIndex } from './types.js'
 
 /**
@@ -39,8 +39,8 @@ export function compactLog(core: Core): void {
   // The whole log is about to be replaced.
   if (state.installing !== null) return
   const { compactableIndex, expendableIndex } = state
-  const keptForNobody = Math.max(expendableIndex, compactableIndex - MAX_ENTRIES_KEPT_FOR_PEERS)
-  const index = Math.min(compactableIndex, Math.max(firstNeeded(core) - 1, keptForNobody))
+  const forcedIndex = Math.max(expendableIndex, compactableIndex - MAX_ENTRIES_KEPT_FOR_PEERS)
+  const index = Math.min(compactableIndex, Math.max(firstNeeded(core) - 1, forcedIndex))
   if (index <= state.log.baseIndex) return
   compactUpTo(state.log, index)
   for (const progress of state.progress.values()) needSnapshot(progress, index)
@@ -57,7 +57,7 @@ function firstNeeded({ state, options, rules }: Core): LogIndex {
   for (const progress of state.progress.values()) {
     const isLive = rules.isWaitedFor(state.now - heardAt(state, progress), options.electionTimeoutMs)
     const { state: mode, matchIndex } = progress
-    if (isLive) first = Math.min(first, mode === 'snapshot' ? firstBehindTransfer(progress) : matchIndex + 1)
+    if (isLive) first = Math.min(first, mode === 'snapshot' ? firstIndexAfterTransfer(progress) : matchIndex + 1)
   }
   return first
 }

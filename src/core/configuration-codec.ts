@@ -77,9 +77,9 @@ function writeMember(bytes: number[], { id, address, suffrage, storeId, addedAt,
     number32(bytes, addedAt % HALF)
   }
   if (metadata === undefined) return
-  const facts = Object.entries(metadata).sort(([one], [other]) => (one < other ? -1 : 1))
-  number16(bytes, facts.length)
-  for (const [name, value] of facts) {
+  const metadataFields = Object.entries(metadata).sort(([one], [other]) => (one < other ? -1 : 1))
+  number16(bytes, metadataFields.length)
+  for (const [name, value] of metadataFields) {
     text(bytes, name)
     text(bytes, value)
   }
@@ -101,8 +101,8 @@ function readMember(reader: Reader): Member {
   const member = { id, address, suffrage } as const
   const store = (flags & HAS_STORE) === 0 ? {} : { storeId: reader.text() }
   const added = (flags & HAS_ADDED_AT) === 0 ? {} : { addedAt: reader.integer() }
-  const facts = (flags & HAS_METADATA) === 0 ? {} : { metadata: readMetadata(reader) }
-  return { ...member, ...facts, ...store, ...added }
+  const metadataFields = (flags & HAS_METADATA) === 0 ? {} : { metadata: readMetadata(reader) }
+  return { ...member, ...metadataFields, ...store, ...added }
 }
 
 /**

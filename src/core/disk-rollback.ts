@@ -5,10 +5,10 @@
 // 2. An acknowledgement of entries that were lost no longer counts.
 // 3. A node that knows the leader of a term votes for no other node in that term.
 import type { Core } from './core.js'
-import { forgetAnswers } from './forward-origins.js'
+import { dropCachedResponses } from './forward-origins.js'
 import { lastTerm } from './log-trail.js'
 import type { AppendEntries, Heartbeat, HeartbeatResponse, RequestVote } from './messages.js'
-import { becomeProbe, type LostEntries, needSnapshot, type Progress, type Refusal } from './progress.js'
+import { becomeProbe, type LostEntries, needSnapshot, type Progress, type AppendRejection } from './progress.js'
 import type { CoreView } from './state.js'
 import type { NodeId, Term } from './types.js'
 
@@ -21,7 +21,7 @@ const FIRST_REPAIR_SESSION = 2 ** 52
 /**
  * Rule 1: records the commit index and term reported by the current leader, even if the local log lacks those entries.
  */
-export function noteKnownCommit({ state }: Core, leader: NodeId, message: AppendEntries | Heartbeat): void {
+export function recordKnownCommit({ state }: Core, leader: NodeId, message: AppendEntries | Heartbeat): void {
   if (message.leaderCommit > state.knownCommitIndex) {
     state.knownCommitIndex = message.leaderCommit
     state.knownCommitFrom = leader
@@ -75,7 +75,7 @@ function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress):
  * Rule 2: resets the peer's matchIndex. Starts a new replication session, so that a delayed duplicate of an old
  * acknowledgement can't count again. The first probe checks the entry that the peer reported missing.
  */
-export function forgetMatch(core: Core, progress: Progress): void {
+export function resetMatch(core: Core, progress: Progress): void {
   const { state } = core
   state.lastRepair += 1
   progress.session = FIRST_REPAIR_SESSION + state.lastRepair
@@ -91,31 +91,36 @@ export function forgetMatch(core: Core, progress: Progress): void {
  * Checks a rejected AppendEntries for lost entries and reports them. Only a rejection proves a loss and shows its
  * extent.
  */
-export function noteRefusal(core: Core, peer: NodeId, progress: Progress, { askedIndex, heldIndex }: Refusal): void {
+export function recordRejection(
+  core: Core,
+  peer: NodeId,
+  progress: Progress,
+  { askedIndex, heldIndex }: AppendRejection,
+): void {
   // Heartbeats never refer to compacted entries, so a peer that was down for a long time has had no chance to report a
   // missing entry.
   const isLaterThanMatch = progress.state === 'snapshot' && askedIndex > progress.lastIndexAtMatch
   if (isLaterThanMatch && heldIndex < progress.matchIndex && isSameStore(core.state, peer, progress))
-    forgetMatch(core, progress)
+    resetMatch(core, progress)
   if (heldIndex >= progress.deniedIndex) return
   const lastIndex = Math.max(progress.deniedIndex, progress.lostEntries?.lastIndex ?? 0)
   progress.deniedIndex = 0
   // A machine restored from a memory snapshot reuses its forward numbers, and must not get the cached responses to
   // earlier forwards.
-  forgetAnswers(core, peer)
-  tell(core, peer, progress, { firstIndex: heldIndex + 1, lastIndex, isRepaired: false })
+  dropCachedResponses(core, peer)
+  reportLostEntries(core, peer, progress, { firstIndex: heldIndex + 1, lastIndex, isRepaired: false })
 }
 
 /** Called when the peer's matchIndex advances. Reports the repair once the peer has all lost entries again. */
-export function noteMatch(core: Core, peer: NodeId, progress: Progress): void {
+export function recordMatch(core: Core, peer: NodeId, progress: Progress): void {
   const { matchIndex, lostEntries: lost } = progress
   progress.lastIndexAtMatch = core.state.log.lastIndex
   if (matchIndex >= progress.deniedIndex) progress.deniedIndex = 0
   if (lost === null || lost.isRepaired || matchIndex < lost.lastIndex) return
-  tell(core, peer, progress, { ...lost, isRepaired: true })
+  reportLostEntries(core, peer, progress, { ...lost, isRepaired: true })
 }
 
-function tell({ output }: Core, peer: NodeId, progress: Progress, lost: LostEntries): void {
+function reportLostEntries({ output }: Core, peer: NodeId, progress: Progress, lost: LostEntries): void {
   progress.lostEntries = lost
   output.addRepair({ peer, ...lost })
 }

@@ -1,10 +1,10 @@
 // Elections (§5.2, §5.4.1, thesis §9.6): PreVote, RequestVote and their responses. PreVote, CheckQuorum and leader
 // stickiness work together and are always on. Without any one of them, a node with a bad link could keep deposing
 // leaders forever (H9, H13).
-import { declines } from './apply-stall.js'
+import { declinesTransfer } from './apply-stall.js'
 import { findMember } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
-import { forbidsVote, isBound } from './lease.js'
+import { forbidsVote, isBoundByLease } from './lease.js'
 import { lastTerm } from './log-trail.js'
 import type { PreVote, PreVoteResponse, RequestVote, RequestVoteResponse, TimeoutNow } from './messages.js'
 import { holdsKnownCommit, mayLead } from './disk-rollback.js'
@@ -56,7 +56,7 @@ function campaign(core: Core): void {
   const { lastIndex: lastLogIndex } = state.log
   const lastLogTerm = lastTerm(state.log)
   const [term, round] = [state.currentTerm + 1, state.preVoteRound]
-  for (const to of votersBut(core, core.options.id))
+  for (const to of votersExcept(core, core.options.id))
     send(core, to, { type: 'preVote', term, round, lastLogIndex, lastLogTerm })
 }
 
@@ -65,7 +65,7 @@ function requestVotes(core: Core, leadershipTransfer: boolean): void {
   becomeCandidate(core, leadershipTransfer)
   const { lastIndex: lastLogIndex } = state.log
   const [term, lastLogTerm] = [state.currentTerm, lastTerm(state.log)]
-  for (const to of votersBut(core, core.options.id)) {
+  for (const to of votersExcept(core, core.options.id)) {
     send(core, to, { type: 'requestVote', term, lastLogIndex, lastLogTerm, leadershipTransfer })
   }
 }
@@ -79,7 +79,7 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
   const { state } = core
   const isOfItsLeader = message.term === state.currentTerm && (state.leaderId === null || state.leaderId === from)
   const mayCampaign = isPromotable(core) && (state.role === 'follower' || state.role === 'preCandidate')
-  if (isOfItsLeader && mayCampaign && mayLead(core) && !declines(core)) requestVotes(core, true)
+  if (isOfItsLeader && mayCampaign && mayLead(core) && !declinesTransfer(core)) requestVotes(core, true)
 }
 
 /**
@@ -89,7 +89,8 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
   const { state } = core
   const { term, round } = message
-  const mayVote = currentConfiguration(state) !== null && !isLed(core) && !isBound(core) && isTermDurable(state)
+  const mayVote =
+    currentConfiguration(state) !== null && !hasActiveLeader(core) && !isBoundByLease(core) && isTermDurable(state)
   const voteGranted = mayVote && term > state.currentTerm && isEligible(core, message)
   send(core, from, { type: 'preVoteResponse', term: voteGranted ? term : state.currentTerm, round, voteGranted })
 }
@@ -144,8 +145,8 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
   const { state, options } = core
   if (state.role !== 'follower' || state.leaderId !== peer) return
   state.leaderContactAt = Number.NEGATIVE_INFINITY
-  const from = isBound(core) ? state.promisedUntil : state.now
-  const turn = votersBut(core, peer).toSorted().indexOf(options.id)
+  const from = isBoundByLease(core) ? state.promisedUntil : state.now
+  const turn = votersExcept(core, peer).toSorted().indexOf(options.id)
   const soon = from + ((Math.max(turn, 0) + nextRandom(state) / 2) * options.heartbeatIntervalMs) / 2
   state.electionDeadline = Math.min(state.electionDeadline, soon)
 }
@@ -156,7 +157,9 @@ export function onLeaderConnectionReset(core: Core, peer: NodeId): void {
  */
 export function mustIgnore(core: Core, message: RequestVote): boolean {
   if (message.term <= core.state.currentTerm) return false
-  return forbidsVote(core, message) || (isLed(core) && !core.rules.overrulesStickiness(message.leadershipTransfer))
+  return (
+    forbidsVote(core, message) || (hasActiveLeader(core) && !core.rules.overrulesStickiness(message.leadershipTransfer))
+  )
 }
 
 /**
@@ -171,7 +174,7 @@ function isEligible(core: Core, candidate: PreVote | RequestVote): boolean {
  * Returns whether this node is the leader or heard from the leader within the minimum election timeout. If so, it won't
  * help replace that leader (thesis §4.2.3).
  */
-function isLed({ state, options, rules }: Core): boolean {
+function hasActiveLeader({ state, options, rules }: Core): boolean {
   return state.role === 'leader' || rules.isSticky(state.now - state.leaderContactAt, options.electionTimeoutMs)
 }
 
@@ -190,7 +193,7 @@ function countVote(core: Core, from: NodeId): void {
   if (rules.hasWon(state.quorum, state.grants) && isTermDurable(state)) becomeLeader(core)
 }
 
-function votersBut({ state }: Core, left: NodeId): readonly NodeId[] {
+function votersExcept({ state }: Core, left: NodeId): readonly NodeId[] {
   const voters = new Set([...state.quorum.incoming, ...state.quorum.outgoing])
   return [...voters].filter((id) => id !== left)
 }

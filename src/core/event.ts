@@ -255,6 +255,6 @@ export type CoreEvent =
   | ReconfigureEvent
 
 /** An event without the fields that the event loop fills in: the clock readings and the remaining budget. */
-export type Timeless<Event extends CoreEvent> = Event extends CoreEvent
+export type UnstampedEvent<Event extends CoreEvent> = Event extends CoreEvent
   ? Omit<Event, 'now' | 'wallTime' | 'budgetBytes'>
   : never

@@ -25,7 +25,8 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
   const held = state.forwardOrigins.get(from)
   if (held !== undefined && boot < held.boot) return null
   if (held?.boot === boot) return held
-  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !makeRoom(state, from)) return null
+  if (held === undefined && state.forwardOrigins.size >= MAX_FORWARD_ORIGINS && !evictDepartedOrigin(state, from))
+    return null
   const origin: ForwardOrigin = { boot, highestAccepted: 0, highestSeen: 0, silentUpTo: 0, answers: new Map() }
   state.forwardOrigins.set(from, origin)
   return origin
@@ -36,7 +37,7 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
  * Evicts only to admit a member, so the table stays full and a delayed duplicate from the evicted node is ignored
  * unless that node is a member again.
  */
-function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
+function evictDepartedOrigin({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
   if (!progress.has(from)) return false
   for (const [id, { answers }] of forwardOrigins)
     if (answers.size === 0 && !progress.has(id)) return forwardOrigins.delete(id)
@@ -44,7 +45,7 @@ function makeRoom({ forwardOrigins, progress }: Core['state'], from: NodeId): bo
 }
 
 /** Caches a response for duplicates of its request, and evicts responses that have left the window. */
-export function remember(origin: ForwardOrigin, answer: ProposeResponse): void {
+export function cacheResponse(origin: ForwardOrigin, answer: ProposeResponse): void {
   const highestSeen = Math.max(origin.highestSeen, answer.number)
   for (let number = origin.highestSeen - FORWARD_WINDOW + 1; number <= highestSeen - FORWARD_WINDOW; number++) {
     if (!origin.answers.delete(number) && origin.answers.size === 0) break
@@ -54,7 +55,7 @@ export function remember(origin: ForwardOrigin, answer: ProposeResponse): void {
 }
 
 /** Clears the table when this node becomes leader. Forwards accepted in its earlier terms are no longer tracked. */
-export function forgetForwards({ state }: Core): void {
+export function resetForwardOrigins({ state }: Core): void {
   state.forgottenTerm = Math.max(state.forgottenTerm, state.ledTerm)
   state.ledTerm = state.currentTerm
   state.forwardOrigins.clear()
@@ -64,7 +65,7 @@ export function forgetForwards({ state }: Core): void {
  * Drops the cached responses for a peer that was removed or rolled back. Delayed duplicates of its requests are then
  * ignored.
  */
-export function forgetAnswers({ state }: Pick<Core, 'state'>, peer: NodeId): void {
+export function dropCachedResponses({ state }: Pick<Core, 'state'>, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
   origin.silentUpTo = origin.highestSeen

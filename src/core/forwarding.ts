@@ -3,8 +3,8 @@
 // with the cached response.
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
-import { FORWARD_WINDOW, originOf, remember } from './forward-origins.js'
-import { noteForwardAnswered, watchForward } from './large-messages.js'
+import { FORWARD_WINDOW, originOf, cacheResponse } from './forward-origins.js'
+import { recordForwardResponse, watchForward } from './large-messages.js'
 import type { ProposeRefusal, ProposeRequest, ProposeResponse } from './messages.js'
 import { broadcastAppends, appendToOwnLog } from './replication.js'
 import { send } from './send.js'
@@ -47,12 +47,12 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
   // Below the window it is unknown whether the request was accepted, so any response could be wrong.
   if (message.number <= Math.max(origin.silentUpTo, origin.highestSeen - FORWARD_WINDOW)) return
   const refusal = state.role === 'leader' ? refusalOf(core, origin, { message, budgetBytes }) : 'notLeader'
-  const answer = answerTo(
+  const answer = buildResponse(
     core,
     message,
     refusal === null ? { firstIndex: take(core, from, origin, message) } : { refusal },
   )
-  remember(origin, answer)
+  cacheResponse(origin, answer)
   send(core, from, answer)
 }
 
@@ -60,7 +60,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
 export function handleProposeResponse(core: Core, message: ProposeResponse): void {
   const { options, output } = core
   if (message.boot !== options.boot) return
-  noteForwardAnswered(core, message)
+  recordForwardResponse(core, message)
   const { number, refusal, firstIndex, entryTerm: term } = message
   output.results.push(
     refusal === null ? { type: 'accepted', number, firstIndex, term } : { type: 'refused', number, refusal },
@@ -110,7 +110,7 @@ function refusalOf(
   return bytes > budgetBytes ? 'overloaded' : null
 }
 
-function answerTo(
+function buildResponse(
   { state }: Core,
   { boot, number }: ProposeRequest,
   verdict: { refusal: ProposeRefusal } | { firstIndex: LogIndex },

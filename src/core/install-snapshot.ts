@@ -13,7 +13,7 @@ import type { InstallSnapshot, InstallSnapshotResponse } from './messages.js'
 import { settleFreshness } from './read-index.js'
 import { onAcknowledged, sessionWith, setCommitIndex } from './replication.js'
 import { send } from './send.js'
-import { failTransfer, forgetFailures } from './snapshot-transfer.js'
+import { failTransfer, resetTransferBackoff } from './snapshot-transfer.js'
 import type { SnapshotSource } from './state.js'
 import { resetElectionTimer } from './timers.js'
 import type { NodeId, SnapshotMeta } from './types.js'
@@ -27,19 +27,19 @@ export function handleInstallSnapshot(core: Core, from: NodeId, message: Install
   const { term, addedAt, transfer, meta } = message
   const source = { from, term, addedAt, transfer }
   if (term < state.currentTerm) {
-    answer(core, source, { outcome: 'refused' })
+    respond(core, source, { outcome: 'refused' })
     return
   }
   followLeader(core, from)
-  if (configurationProblem(meta.configuration) !== null) answer(core, source, { outcome: 'refused' })
-  else if (isHeld(core, meta)) answer(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
-  else if (state.installing !== null) answer(core, source, { outcome: 'busy' })
+  if (configurationProblem(meta.configuration) !== null) respond(core, source, { outcome: 'refused' })
+  else if (isCoveredByLog(core, meta)) respond(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
+  else if (state.installing !== null) respond(core, source, { outcome: 'busy' })
   else output.chunks.push({ from, message })
 }
 
 /** Responds to the leader after the driver has stored a chunk or aborted the transfer. */
 export function onSnapshotWritten(core: Core, { source, outcome, offset }: SnapshotWrittenEvent): void {
-  answer(core, source, { outcome, offset })
+  respond(core, source, { outcome, offset })
 }
 
 /**
@@ -49,9 +49,9 @@ export function onSnapshotWritten(core: Core, { source, outcome, offset }: Snaps
 export function onSnapshotReceived(core: Core, { source, meta }: SnapshotReceivedEvent): void {
   const { state, output } = core
   assert(state.installing === null, 'one snapshot is installed at a time')
-  if (isHeld(core, meta)) {
+  if (isCoveredByLog(core, meta)) {
     output.setSnapshotDecision('discard')
-    answer(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
+    respond(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
   } else if (state.role !== 'follower') {
     output.setSnapshotDecision('keep')
   } else {
@@ -72,11 +72,11 @@ export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEv
   // The election timeout may have passed during the installation: restart it, as if we had just heard from the leader.
   resetElectionTimer(core)
   if (outcome === 'failed') {
-    answer(core, source, { outcome: 'refused' })
+    respond(core, source, { outcome: 'refused' })
     return
   }
   install(core, meta)
-  answer(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
+  respond(core, source, { outcome: 'installed', index: meta.lastIncludedIndex })
 }
 
 /**
@@ -94,7 +94,7 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
     // instead of this one again.
     if (transfer === progress.transfer) {
       progress.transfer = 0
-      forgetFailures(progress)
+      resetTransferBackoff(progress)
     }
     onAcknowledged(core, from, index)
   } else if (transfer === progress.transfer) {
@@ -108,12 +108,12 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
  * entries that were acknowledged and counted. The snapshot still proves that its entries are committed, so commitIndex
  * may advance.
  */
-function isHeld(core: Core, meta: SnapshotMeta): boolean {
+function isCoveredByLog(core: Core, meta: SnapshotMeta): boolean {
   const { state, rules } = core
   checkAgainstCommitted(core, meta)
   if (!rules.holdsSnapshot(meta, state.log, state.commitIndex)) return false
-  const isNews = meta.lastIncludedIndex > state.commitIndex && state.installing === null
-  if (isNews) setCommitIndex(core, meta.lastIncludedIndex)
+  const advancesCommit = meta.lastIncludedIndex > state.commitIndex && state.installing === null
+  if (advancesCommit) setCommitIndex(core, meta.lastIncludedIndex)
   return true
 }
 
@@ -153,7 +153,7 @@ function install(core: Core, meta: SnapshotMeta): void {
 /**
  * Responds to the current leader. A leader of an earlier term only gets rejections for the chunks that it still sends.
  */
-function answer(
+function respond(
   core: Core,
   { from, term, addedAt, transfer }: SnapshotSource,
   verdict: Pick<InstallSnapshotResponse, 'outcome'> & Partial<Pick<InstallSnapshotResponse, 'offset' | 'index'>>,

@@ -9,8 +9,8 @@ import { appendToOwnLog, broadcastAppends } from './replication.js'
 import { MAX_STALL_PATIENCE_MS } from './rules.js'
 import { send } from './send.js'
 import type { CoreView } from './state.js'
-import { noteArrival } from './stuck-peer.js'
-import { beginTransfer, bestOf } from './transfer.js'
+import { clearStuck } from './stuck-peer.js'
+import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /** Number of election timeouts without an acknowledgement after which a lost message counts against a peer. */
@@ -20,10 +20,10 @@ const STUCK_TIMEOUTS = 2
  * Backoff factor applied after each leadership transfer. If all links drop large messages, no other leader would do
  * better.
  */
-const PATIENCE_GROWTH = 4
+const BACKOFF_FACTOR = 4
 
 /** Time without a leadership transfer after which the backoff is reset, in ms. */
-const FORGET_AFTER_MS = 10 * MAX_STALL_PATIENCE_MS
+const BACKOFF_RESET_MS = 10 * MAX_STALL_PATIENCE_MS
 
 /**
  * Minimum size of a forwarded proposal that is watched for loss. Anything smaller fits into one packet on any network.
@@ -54,17 +54,17 @@ export function checkLargeMessages(core: Core): void {
   const { state, options, rules } = core
   for (const progress of state.progress.values()) {
     const isWaitedFor = progress.matchIndex < state.log.lastIndex && progress.state !== 'snapshot'
-    if (isWaitedFor && isHeard(core, progress)) progress.stuckSince ??= state.now
-    else noteArrival(progress)
+    if (isWaitedFor && isResponsive(core, progress)) progress.stuckSince ??= state.now
+    else clearStuck(progress)
   }
   const sinceMs = state.now - (state.escape?.at ?? Number.NEGATIVE_INFINITY)
-  const grownMs = sinceMs < FORGET_AFTER_MS ? (state.escape?.patienceMs ?? 0) : 0
+  const grownMs = sinceMs < BACKOFF_RESET_MS ? (state.escape?.patienceMs ?? 0) : 0
   const patienceMs = Math.max(STUCK_TIMEOUTS * options.electionTimeoutMs, grownMs)
   const peers = peersWhere(state, (progress) => rules.isCutOffFromEntries(lostAfterMs(state, progress), patienceMs))
   if (peers.length === 0 || state.transfer !== null || sinceMs < patienceMs) return
   const to = commitsWithout(core, peers) ? null : successorOf(core)
   if (to === null) return
-  const nextMs = Math.max(patienceMs, Math.min(PATIENCE_GROWTH * patienceMs, MAX_STALL_PATIENCE_MS))
+  const nextMs = Math.max(patienceMs, Math.min(BACKOFF_FACTOR * patienceMs, MAX_STALL_PATIENCE_MS))
   state.escape = { at: state.now, to, peers, patienceMs: nextMs }
   beginTransfer(core, 0, to, 'escape')
 }
@@ -77,7 +77,7 @@ export function peersWithoutEntries(state: CoreView, electionTimeoutMs: number):
 /** Returns whether this leader and its responsive peers, excluding `peers`, form a quorum. */
 export function commitsWithout(context: Context, peers: readonly NodeId[]): boolean {
   const { state, options, rules } = context
-  const reached = peersWhere(state, (progress) => isHeard(context, progress)).filter((id) => !peers.includes(id))
+  const reached = peersWhere(state, (progress) => isResponsive(context, progress)).filter((id) => !peers.includes(id))
   return rules.hasWon(state.quorum, new Set([options.id, ...reached]))
 }
 
@@ -93,7 +93,7 @@ export function watchForward({ state }: Core, { term, number, commands }: Propos
 }
 
 /** Stops watching a forwarded proposal once its response arrives. */
-export function noteForwardAnswered({ state }: Core, { number }: ProposeResponse): void {
+export function recordForwardResponse({ state }: Core, { number }: ProposeResponse): void {
   if (state.watchedForward?.number === number) state.watchedForward = null
 }
 
@@ -132,7 +132,7 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
  */
 function successorOf(context: Context): NodeId | null {
   const { state, rules } = context
-  const heard = peersWhere(state, (progress) => isHeard(context, progress))
+  const heard = peersWhere(state, (progress) => isResponsive(context, progress))
   if (!rules.hasWon(state.quorum, new Set(heard))) return null
   const voters = heard.filter((id) => state.quorum.incoming.includes(id))
   const matchOf = (id: NodeId): number => state.progress.get(id)?.matchIndex ?? 0
@@ -140,7 +140,7 @@ function successorOf(context: Context): NodeId | null {
   const equals = voters.filter((id) => matchOf(id) === longest)
   // Avoid the previous successor, which may have the same fault.
   const others = equals.filter((id) => id !== state.escape?.to)
-  return bestOf(context, others.length > 0 ? others : equals)
+  return mostUpToDate(context, others.length > 0 ? others : equals)
 }
 
 /**
@@ -152,7 +152,7 @@ function lostAfterMs(state: CoreView, { stuckSince, lostAt, contactAt }: PeerVie
   return lostAt - Math.max(stuckSince, state.quorumCheckSince)
 }
 
-function isHeard({ state, options }: Context, progress: PeerView): boolean {
+function isResponsive({ state, options }: Context, progress: PeerView): boolean {
   return progress.contactAt !== null && state.now - heardAt(state, progress) < options.electionTimeoutMs
 }
 

@@ -15,7 +15,7 @@ const LEASE_DEMAND_MS = 10_000
 const MAX_LEASE_MS = 60_000
 
 /** Returns the lease duration that a heartbeat should request, in ms; 0 for none. */
-export function leaseAsked({ state, options }: Core): number {
+export function requestedLeaseMs({ state, options }: Core): number {
   const isWanted = state.now < state.leaseWantedUntil && !state.hasEndedLease
   return isWanted ? Math.min(options.electionTimeoutMs, MAX_LEASE_MS) : 0
 }
@@ -24,7 +24,7 @@ export function leaseAsked({ state, options }: Core): number {
  * Handles the current leader's request for a lease promise. Returns the promised duration in ms from now, or 0 for
  * none. The longest duration is persisted before it is promised, because the promise must survive a restart (H69).
  */
-export function promiseTo({ state, rules, output }: Core, { leaseMs }: Heartbeat): number {
+export function grantLease({ state, rules, output }: Core, { leaseMs }: Heartbeat): number {
   if (leaseMs <= 0 || leaseMs > MAX_LEASE_MS) return 0
   if (leaseMs > state.leasePromiseMs) {
     state.leasePromiseMs = leaseMs
@@ -36,7 +36,7 @@ export function promiseTo({ state, rules, output }: Core, { leaseMs }: Heartbeat
 }
 
 /** Returns whether this voter is bound by a lease promise. If so, it votes for no node, including itself. */
-export function isBound({ state, rules }: Core): boolean {
+export function isBoundByLease({ state, rules }: Core): boolean {
   return rules.isPromiseKept(state.now, state.promisedUntil)
 }
 
@@ -46,14 +46,14 @@ export function isBound({ state, rules }: Core): boolean {
  * holds the promise, which a voter doesn't know after a restart.
  */
 export function forbidsVote(core: Core, { leadershipTransfer }: Pick<RequestVote, 'leadershipTransfer'>): boolean {
-  return isBound(core) && !leadershipTransfer
+  return isBoundByLease(core) && !leadershipTransfer
 }
 
 /**
  * Leader only: records a peer's promise in response to the heartbeat sent at `sentMs` (leader's clock). The peer's
  * clock may run faster, so the promise is shortened by the maximum drift.
  */
-export function notePromise(
+export function recordLeasePromise(
   { state, options, rules }: Core,
   progress: Progress,
   promise: { sentMs: number; leaseMs: number },

@@ -9,13 +9,13 @@ import type { LogEntry, Term } from './types.js'
  * Maximum slew rate: the ratio by which log time may run faster or slower than the monotonic clock to approach the wall
  * clock.
  */
-const MAX_DRAW_RATIO = 0.1
+const MAX_SLEW_RATIO = 0.1
 
 /**
  * Step threshold, in ms. If the wall clock is further ahead than this, slewing would take too long and log time jumps
  * to it.
  */
-const MAX_DRAWN_MS = 10_000
+const STEP_THRESHOLD_MS = 10_000
 
 /** Idle time of the log before startup above which a warning is logged, in ms. */
 const LONG_PAUSE_MS = 3_600_000
@@ -33,7 +33,7 @@ const DRIFT_RATIO = 0.001
  * Updates log time from the last entry received from the leader. If that leader created the entry and hasn't committed
  * it yet, the entry is recent and gives the current log time. Any other entry gives only a lower bound.
  */
-export function noteLogTime(state: CoreState, last: LogEntry, leader: { term: Term; leaderCommit: number }): void {
+export function observeLogTime(state: CoreState, last: LogEntry, leader: { term: Term; leaderCommit: number }): void {
   raiseLogTime(state, last.timestamp)
   if (last.term !== leader.term || last.index <= leader.leaderCommit) return
   state.logAheadMs = state.logTime - state.now
@@ -51,7 +51,7 @@ export function raiseLogTime(state: CoreState, timestamp: number): void {
  * Leader or bootstrap node only: advances log time to the present and returns it. Log time doesn't advance without a
  * wall clock reading.
  */
-export function passLogTime(core: Core): number {
+export function advanceLogTime(core: Core): number {
   const { state, rules } = core
   if (state.wallTime === 0) return state.logTime
   if (!state.isLogTimeKnown) beginWithWallClock(core)
@@ -65,9 +65,9 @@ export function passLogTime(core: Core): number {
  * Restarts the wall clock's trial period on its first reading and after a jump. Call it before storing the event's
  * clocks in the state.
  */
-export function noticeWallClock(state: CoreState, { now, wallTime }: { now: number; wallTime: number }): void {
-  const mostMs = JUMP_MS + DRIFT_RATIO * (now - (state.wallTime - state.wallAheadMs))
-  const hasJumped = Math.abs(wallTime - now - state.wallAheadMs) > mostMs
+export function observeWallClock(state: CoreState, { now, wallTime }: { now: number; wallTime: number }): void {
+  const maxMs = JUMP_MS + DRIFT_RATIO * (now - (state.wallTime - state.wallAheadMs))
+  const hasJumped = Math.abs(wallTime - now - state.wallAheadMs) > maxMs
   if (state.wallTime === 0 || hasJumped) restartWallClockTrial(state)
 }
 
@@ -90,13 +90,13 @@ function beginWithWallClock({ state, output }: Core): void {
 
 function followWallClock({ state, output }: Core): void {
   const behindMs = state.wallAheadMs - state.logAheadMs
-  if (behindMs > MAX_DRAWN_MS) {
+  if (behindMs > STEP_THRESHOLD_MS) {
     state.logAheadMs = state.wallAheadMs
     output.logTimeJumpMs = Math.round(behindMs)
     // Start a new trial period, so that log time doesn't keep pace with a runaway clock.
     restartWallClockTrial(state)
     return
   }
-  const mostMs = MAX_DRAW_RATIO * (state.now - state.logTimeAt)
-  state.logAheadMs += Math.min(mostMs, Math.max(-mostMs, behindMs))
+  const maxMs = MAX_SLEW_RATIO * (state.now - state.logTimeAt)
+  state.logAheadMs += Math.min(maxMs, Math.max(-maxMs, behindMs))
 }

@@ -4,7 +4,7 @@ import { assert } from './assert.js'
 import { decodeConfiguration, encodeConfiguration } from './configuration-codec.js'
 import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration } from './core.js'
-import { forgetAnswers } from './forward-origins.js'
+import { dropCachedResponses } from './forward-origins.js'
 import { sendHeartbeat } from './heartbeat.js'
 import { isSameMembers, withStores } from './membership-change.js'
 import { newProgress } from './progress.js'
@@ -36,15 +36,15 @@ export function adoptConfiguration(core: Core): void {
  * same connection. The id is kept after a disconnect, because the close of an old connection may be seen after a new
  * one opens.
  */
-export function noteStore({ state }: Core, peer: NodeId, storeId: string): void {
+export function recordStoreId({ state }: Core, peer: NodeId, storeId: string): void {
   const { stores } = state
   // Always record the latest id, even if the map is full. A member without a store id could lose its disk and vote
   // again unnoticed (H19).
-  if (!stores.has(peer) && stores.size >= MAX_STORES) forgetStranger(state)
+  if (!stores.has(peer) && stores.size >= MAX_STORES) evictNonMemberStore(state)
   stores.set(peer, storeId)
 }
 
-function forgetStranger(state: Core['state']): void {
+function evictNonMemberStore(state: Core['state']): void {
   const configuration = currentConfiguration(state)
   for (const id of state.stores.keys()) if (findMember(configuration, id) === null) return void state.stores.delete(id)
 }
@@ -69,14 +69,14 @@ function hasAllStores({ members }: Configuration): boolean {
 }
 
 /** Records a configuration entry that was appended to `log`. */
-export function noteConfiguration(log: LogTrail, { index, data }: LogEntry): void {
+export function recordConfiguration(log: LogTrail, { index, data }: LogEntry): void {
   const configuration = decodeConfiguration(data)
   assert(configuration !== null, 'entry % is a configuration', index)
   log.configurations.push({ index, configuration })
 }
 
 /** Leader or bootstrap node only: appends a configuration, which takes effect immediately. Returns its index. */
-export function bringIntoForce(core: Core, next: Configuration): LogIndex {
+export function appendAndAdopt(core: Core, next: Configuration): LogIndex {
   const configuration = withStateVersion(next, currentConfiguration(core.state))
   const index = appendNext(core, 'configuration', [encodeConfiguration(configuration)])
   core.state.log.configurations.push({ index, configuration })
@@ -93,7 +93,7 @@ export function appendConfiguration(core: Core, next: Configuration): void {
   assert(state.role === 'leader', 'only a leader changes the configuration')
   const configuration = boundToStores(core, next)
   const before = state.log.lastIndex
-  bringIntoForce(core, configuration)
+  appendAndAdopt(core, configuration)
   // Give new voters a full election timeout to respond before the quorum check.
   state.quorumCheckSince = state.now
   for (const id of peersOf(configuration, core.options.id)) {
@@ -110,7 +110,7 @@ export function appendConfiguration(core: Core, next: Configuration): void {
  * Leader only, once the current configuration is committed: sends each removed node a final heartbeat after it has that
  * configuration, and stops replicating to it. Waits at most an election timeout (H45).
  */
-export function forgetDeparted(core: Core): void {
+export function dropRemovedPeers(core: Core): void {
   const { state, options } = core
   const held = state.log.configurations.at(-1)
   assert(held !== undefined, 'a leader knows its configuration')
@@ -124,7 +124,7 @@ export function forgetDeparted(core: Core): void {
     if (progress.matchIndex < held.index && !isOver) continue
     sendHeartbeat(core, id, progress)
     state.progress.delete(id)
-    forgetAnswers(core, id)
+    dropCachedResponses(core, id)
   }
   if (state.progress.size === peers.size) state.departingSince = null
 }

@@ -7,7 +7,7 @@ import { send } from './send.js'
 import type { Change } from './state.js'
 
 /** Responds to the local client, or to the node that forwarded the change. */
-export function answerChange(core: Core, to: Pick<Change, 'id' | 'origin' | 'boot'>, outcome: ChangeOutcome): void {
+export function respondToChange(core: Core, to: Pick<Change, 'id' | 'origin' | 'boot'>, outcome: ChangeOutcome): void {
   const { id, origin, boot } = to
   const { state, output } = core
   if (origin === null) {
@@ -16,40 +16,40 @@ export function answerChange(core: Core, to: Pick<Change, 'id' | 'origin' | 'boo
   }
   const known = state.changeOrigins.get(origin)
   if (known?.number !== id || known.boot !== boot) return
-  const answer = { ...answerTo(core, { boot, number: id }), ...fieldsOf(outcome) }
+  const answer = { ...buildResponse(core, { boot, number: id }), ...fieldsOf(outcome) }
   if (outcome.type !== 'progress') state.changeOrigins.set(origin, { ...known, answer })
   send(core, origin, answer)
 }
 
 type Fields = Omit<MembershipResponse, 'type' | 'term' | 'boot' | 'number'>
 
-const NOTHING: Fields = { outcome: 'done', problem: '', member: '', index: 0, lastIndex: 0, configuration: null }
+const EMPTY_FIELDS: Fields = { outcome: 'done', problem: '', member: '', index: 0, lastIndex: 0, configuration: null }
 
 /** Builds a response to another node's request, with the outcome still to be filled in. */
-export function answerTo(
+export function buildResponse(
   { state }: Core,
   { boot, number }: Pick<MembershipRequest, 'boot' | 'number'>,
 ): MembershipResponse {
-  return { type: 'membershipResponse', term: state.currentTerm, boot, number, ...NOTHING }
+  return { type: 'membershipResponse', term: state.currentTerm, boot, number, ...EMPTY_FIELDS }
 }
 
 function fieldsOf(outcome: ChangeOutcome): Fields {
   switch (outcome.type) {
     case 'refused':
-      return { ...NOTHING, outcome: outcome.reason, problem: outcome.problem }
+      return { ...EMPTY_FIELDS, outcome: outcome.reason, problem: outcome.problem }
     case 'progress':
       return {
-        ...NOTHING,
+        ...EMPTY_FIELDS,
         outcome: 'progress',
         member: outcome.member,
         index: outcome.matchIndex,
         lastIndex: outcome.lastIndex,
       }
     case 'done':
-      return { ...NOTHING, index: outcome.index, configuration: outcome.configuration }
+      return { ...EMPTY_FIELDS, index: outcome.index, configuration: outcome.configuration }
     case 'ended':
-      return { ...NOTHING, outcome: outcome.reason, member: outcome.member }
+      return { ...EMPTY_FIELDS, outcome: outcome.reason, member: outcome.member }
     case 'retry':
-      return { ...NOTHING, outcome: 'notLeader' }
+      return { ...EMPTY_FIELDS, outcome: 'notLeader' }
   }
 }

@@ -6,7 +6,7 @@ import { type Core, currentConfiguration } from './core.js'
 import type { ChangeMembershipEvent } from './event.js'
 import { beginChange, cancelChange, repeatChange, supersedeChange } from './membership.js'
 import type { MembershipRequest, MembershipResponse } from './messages.js'
-import { answerTo } from './membership-answers.js'
+import { buildResponse } from './membership-answers.js'
 import type { ChangeOutcome } from './output.js'
 import { send } from './send.js'
 import type { NodeId } from './types.js'
@@ -31,7 +31,7 @@ export function onChangeMembership(core: Core, { id, change: asked, force }: Cha
     output.changes.push({ type: 'refused', id, reason: 'pending', problem: '' })
   } else {
     state.forwardedChange = { id, asked, force, sentAt: state.now }
-    askLeader(core, state.leaderId)
+    sendChangeToLeader(core, state.leaderId)
   }
 }
 
@@ -56,7 +56,7 @@ export function repeatForwardedChange(core: Core): void {
   if (forwardedChange === null || leaderId === null) return
   if (state.now < forwardedChange.sentAt + options.electionTimeoutMs) return
   state.forwardedChange = { ...forwardedChange, sentAt: state.now }
-  askLeader(core, leaderId)
+  sendChangeToLeader(core, leaderId)
 }
 
 /**
@@ -77,11 +77,11 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   const { state } = core
   const { boot, number, change: asked, force } = message
   if (state.role !== 'leader' || message.term !== state.currentTerm) {
-    send(core, from, { ...answerTo(core, message), outcome: 'notLeader', ...wayToLeader(core, from) })
+    send(core, from, { ...buildResponse(core, message), outcome: 'notLeader', ...leaderHint(core, from) })
     return
   }
   const known = state.changeOrigins.get(from)
-  if (known === undefined && state.changeOrigins.size >= MAX_CHANGE_ORIGINS && !forgetFormerOrigin(core)) return
+  if (known === undefined && state.changeOrigins.size >= MAX_CHANGE_ORIGINS && !evictFormerOrigin(core)) return
   if (known !== undefined && (boot < known.boot || (boot === known.boot && number < known.number))) return
   if (known?.boot === boot && known.number === number) {
     if (asked === null) cancelChange(core, number, from)
@@ -92,7 +92,7 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   supersedeChange(core, from)
   if (asked === null) {
     // The cancellation overtook its request, which must have no effect when it arrives.
-    state.changeOrigins.set(from, { boot, number, answer: { ...answerTo(core, message), outcome: 'cancelled' } })
+    state.changeOrigins.set(from, { boot, number, answer: { ...buildResponse(core, message), outcome: 'cancelled' } })
     return
   }
   state.changeOrigins.set(from, { boot, number, answer: null })
@@ -104,7 +104,7 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
  * may change many times in a term that lasts months. The only risk is that a duplicate of its request, delayed beyond
  * those of hundreds of other nodes, would count as new.
  */
-function forgetFormerOrigin({ state }: Core): boolean {
+function evictFormerOrigin({ state }: Core): boolean {
   const configuration = currentConfiguration(state)
   for (const [id, { answer }] of state.changeOrigins)
     if (answer !== null && findMember(configuration, id) === null) return state.changeOrigins.delete(id)
@@ -115,7 +115,7 @@ function forgetFormerOrigin({ state }: Core): boolean {
  * Returns a leader hint for a non-member, because a joining node knows only this node. Members find the leader on their
  * own.
  */
-function wayToLeader({ state }: Core, from: NodeId): Pick<MembershipResponse, 'member' | 'configuration'> {
+function leaderHint({ state }: Core, from: NodeId): Pick<MembershipResponse, 'member' | 'configuration'> {
   const configuration = currentConfiguration(state)
   if (findMember(configuration, from) !== null) return { member: '', configuration: null }
   return { member: state.leaderId ?? '', configuration }
@@ -133,7 +133,7 @@ export function handleMembershipResponse(core: Core, message: MembershipResponse
   if (message.outcome !== 'progress') state.forwardedChange = null
 }
 
-function askLeader(core: Core, leader: NodeId): void {
+function sendChangeToLeader(core: Core, leader: NodeId): void {
   const { state, options } = core
   if (state.forwardedChange === null) return
   const { id: number, asked: change, force } = state.forwardedChange

@@ -72,10 +72,10 @@ function added(held: Member, asked: Member): Member | string {
  */
 function merged(held: Member | null, asked: Member): Member {
   const { storeId: _storeId, addedAt: _addedAt, metadata, ...own } = asked
-  const facts = metadata === undefined ? held?.metadata : withOwnNames(metadata, held?.metadata)
+  const metadataFields = metadata === undefined ? held?.metadata : withReservedKeys(metadata, held?.metadata)
   return {
     ...own,
-    ...(facts === undefined ? {} : { metadata: facts }),
+    ...(metadataFields === undefined ? {} : { metadata: metadataFields }),
     ...(held?.storeId === undefined ? {} : { storeId: held.storeId }),
     ...(held?.addedAt === undefined ? {} : { addedAt: held.addedAt }),
   }
@@ -85,7 +85,7 @@ function merged(held: Member | null, asked: Member): Member {
  * Replaces metadata but keeps the `helios.` keys, which belong to the library and are unknown to the application. An
  * empty value removes such a key.
  */
-function withOwnNames(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
+function withReservedKeys(given: NonNullable<Member['metadata']>, held: Member['metadata'] = {}): Member['metadata'] {
   const all = { ...held, ...given }
   for (const [name, text] of Object.entries(all)) {
     if (name.startsWith('helios.') ? text === '' : !Object.keys(given).includes(name)) delete all[name]
@@ -106,8 +106,8 @@ export function isSameMembers(one: readonly Member[], other: readonly Member[]):
 
 function isSame(one: Member, other: Member | null): boolean {
   if (other === null || one.address !== other.address || one.suffrage !== other.suffrage) return false
-  const [facts, others] = [Object.entries(one.metadata ?? {}), new Map(Object.entries(other.metadata ?? {}))]
-  return facts.length === others.size && facts.every(([name, value]) => others.get(name) === value)
+  const [metadataFields, others] = [Object.entries(one.metadata ?? {}), new Map(Object.entries(other.metadata ?? {}))]
+  return metadataFields.length === others.size && metadataFields.every(([name, value]) => others.get(name) === value)
 }
 
 function idsOf(members: readonly Member[]): string {

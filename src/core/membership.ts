@@ -5,7 +5,7 @@
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import { largestConfigurationBytes } from './configuration-codec.js'
-import { appendConfiguration, boundToStores, forgetDeparted } from './members.js'
+import { appendConfiguration, boundToStores, dropRemovedPeers } from './members.js'
 import {
   isSameMembers,
   joiningVoters,
@@ -15,13 +15,13 @@ import {
   wantedMembers,
   withNewLearners,
 } from './membership-change.js'
-import { answerChange } from './membership-answers.js'
+import { respondToChange } from './membership-answers.js'
 import type { ChangeEndReason } from './messages.js'
 import { heardAt } from './progress.js'
 import { isVoter } from './quorum.js'
 import type { CatchUp, Change } from './state.js'
 import { nextStateVersion } from './state-version.js'
-import { hasHandedOver } from './transfer.js'
+import { transferBeforeLeaving } from './transfer.js'
 import type { Configuration, Member, NodeId } from './types.js'
 
 /** Maximum number of catch-up rounds for a learner. The log keeps growing during each round (thesis §4.2.1). */
@@ -31,13 +31,13 @@ export const CATCH_UP_ROUNDS = 10
 export const SILENT_TIMEOUTS = 10
 
 /** Number of election timeouts without contact from the requesting node after which the change is dropped. */
-export const FORSAKEN_TIMEOUTS = 5
+export const ABANDONED_TIMEOUTS = 5
 
 /**
  * Id of the change that the bootstrap node starts on its own. No event uses this id, and no caller waits for the
  * result.
  */
-const FOUNDING_CHANGE = 0
+const BOOTSTRAP_CHANGE_ID = 0
 
 /**
  * Leader only: starts a change or responds with a rejection. The change is validated once the current configuration is
@@ -50,13 +50,13 @@ export function beginChange(
   const { state } = core
   const to = { id, origin, boot }
   // The bootstrap change takes precedence. Clients don't know about it, so they are asked to retry.
-  if (state.founding !== null || state.change?.id === FOUNDING_CHANGE)
-    return answerChange(core, to, { type: 'retry', id })
+  if (state.founding !== null || state.change?.id === BOOTSTRAP_CHANGE_ID)
+    return respondToChange(core, to, { type: 'retry', id })
   if (state.transfer !== null)
-    return answerChange(core, to, { type: 'refused', id, reason: 'transferring', problem: '' })
-  const calledOff = calledOffBy(state.change, asked)
-  if (calledOff !== undefined) endChange(core, 'cancelled', calledOff)
-  if (state.change !== null) return answerChange(core, to, { type: 'refused', id, reason: 'pending', problem: '' })
+    return respondToChange(core, to, { type: 'refused', id, reason: 'transferring', problem: '' })
+  const removedLearnerId = removedLearner(state.change, asked)
+  if (removedLearnerId !== undefined) endChange(core, 'cancelled', removedLearnerId)
+  if (state.change !== null) return respondToChange(core, to, { type: 'refused', id, reason: 'pending', problem: '' })
   state.change = { ...to, asked, force, askedAt: state.now, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
@@ -64,7 +64,7 @@ export function beginChange(
  * Returns a learner that `change` is waiting for and `asked` removes, if any. This lets an operator remove a learner
  * that may never catch up.
  */
-function calledOffBy(change: Change | null, asked: Change['asked']): NodeId | undefined {
+function removedLearner(change: Change | null, asked: Change['asked']): NodeId | undefined {
   if (change === null || change.phase !== 'catchingUp' || asked.type !== 'remove') return undefined
   return change.catchUps.find(({ id }) => asked.members.some((member) => member.id === id))?.id
 }
@@ -98,7 +98,7 @@ export function endChange(core: Core, reason: ChangeEndReason, member: NodeId = 
   const { change } = core.state
   if (change === null) return
   core.state.change = null
-  answerChange(core, change, { type: 'ended', id: change.id, reason, member })
+  respondToChange(core, change, { type: 'ended', id: change.id, reason, member })
 }
 
 /**
@@ -109,7 +109,7 @@ export function continueMembership(core: Core): boolean {
   const { state, options, rules } = core
   const held = state.log.configurations.at(-1)
   assert(held !== undefined, 'a leader knows its configuration')
-  forsakeChange(core)
+  dropAbandonedChange(core)
   if (state.founding !== null && state.change === null) state.change = changeTo(state.founding)
   const { index, configuration } = held
   const isCommitted = rules.isConfigurationCommitted(index, state.commitIndex)
@@ -121,14 +121,14 @@ export function continueMembership(core: Core): boolean {
     appendConfiguration(core, { members: configuration.members, votersOutgoing: [] })
     return false
   }
-  forgetDeparted(core)
+  dropRemovedPeers(core)
   // Automatic step: bind each member to the store that acknowledged entries, before any further change relies on that
   // member. A departing leader leaves this to its successor, because the transfer target must have its whole log.
   if (!isLeaving && boundToStores(core, configuration) !== configuration) appendConfiguration(core, configuration)
   else if (state.change !== null) continueChange(core, state.change, configuration)
   else if (!isLeaving && state.departingSince === null) raiseStateVersion(core, configuration)
   if (state.log.configurations.at(-1) !== held) return false
-  return isLeaving && hasHandedOver(core)
+  return isLeaving && transferBeforeLeaving(core)
 }
 
 /**
@@ -146,22 +146,22 @@ function raiseStateVersion(core: Core, current: Configuration): void {
  * Otherwise the change would block all others for as long as a learner lags. If the node is still running, it is asked
  * to retry, as after a leader change.
  */
-function forsakeChange(core: Core): void {
+function dropAbandonedChange(core: Core): void {
   const { state, options } = core
   const { change } = state
   // Changes from local clients have their own deadlines. Time during which this node was stalled doesn't count as peer
   // silence.
   if (change === null || change.origin === null || change.phase === 'voting') return
   const silentMs = state.now - Math.max(change.askedAt, state.quorumCheckSince)
-  if (silentMs < FORSAKEN_TIMEOUTS * options.electionTimeoutMs) return
+  if (silentMs < ABANDONED_TIMEOUTS * options.electionTimeoutMs) return
   state.change = null
-  answerChange(core, change, { type: 'retry', id: change.id })
+  respondToChange(core, change, { type: 'retry', id: change.id })
 }
 
 function changeTo(members: readonly Member[]): Change {
   const asked = { type: 'set', members } as const
-  const nobody = { id: FOUNDING_CHANGE, origin: null, boot: 0, askedAt: 0 }
-  return { ...nobody, asked, force: false, phase: 'waiting', wanted: [], catchUps: [] }
+  const noRequester = { id: BOOTSTRAP_CHANGE_ID, origin: null, boot: 0, askedAt: 0 }
+  return { ...noRequester, asked, force: false, phase: 'waiting', wanted: [], catchUps: [] }
 }
 
 /** Reports the learners' progress to the node that requested the change. Runs with each scheduled heartbeat. */
@@ -170,7 +170,7 @@ export function reportCatchUp(core: Core): void {
   if (change === null) return
   for (const { id: member } of change.catchUps) {
     const matchIndex = progress.get(member)?.matchIndex ?? 0
-    answerChange(core, change, { type: 'progress', id: change.id, member, matchIndex, lastIndex: log.lastIndex })
+    respondToChange(core, change, { type: 'progress', id: change.id, member, matchIndex, lastIndex: log.lastIndex })
   }
 }
 
@@ -219,7 +219,7 @@ function sizeProblem(core: Core, current: Configuration, wanted: readonly Member
 
 function refuseChange(core: Core, change: Change, problem: string): void {
   core.state.change = null
-  answerChange(core, change, { type: 'refused', id: change.id, reason: 'invalid', problem })
+  respondToChange(core, change, { type: 'refused', id: change.id, reason: 'invalid', problem })
 }
 
 /** Starts the first catch-up round for every future voter (thesis §4.2.1). */
@@ -270,7 +270,7 @@ function finishChange(core: Core, change: Change): void {
   const held = state.log.configurations.at(-1)
   assert(held !== undefined, 'what was committed is in the log')
   state.change = null
-  answerChange(core, change, { type: 'done', id: change.id, ...held })
+  respondToChange(core, change, { type: 'done', id: change.id, ...held })
 }
 
 /**

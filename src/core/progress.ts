@@ -19,7 +19,7 @@ export interface LostEntries {
 /**
  * A rejected append: the peer was probed at `askedIndex`, and its log matches the leader's up to `heldIndex` at most.
  */
-export interface Refusal {
+export interface AppendRejection {
   readonly askedIndex: LogIndex
   readonly heldIndex: LogIndex
 }

@@ -10,11 +10,11 @@ export interface Quorum {
   readonly outgoing: readonly NodeId[]
 }
 
-const NOBODY: Quorum = { incoming: [], outgoing: [] }
+const EMPTY_QUORUM: Quorum = { incoming: [], outgoing: [] }
 
 /** Returns the quorum of a configuration, or an empty quorum if no configuration is known. */
 export function quorumOf(configuration: Configuration | null): Quorum {
-  if (configuration === null) return NOBODY
+  if (configuration === null) return EMPTY_QUORUM
   const incoming = configuration.members.filter((member) => member.suffrage === 'voter').map((member) => member.id)
   return { incoming, outgoing: configuration.votersOutgoing.map((member) => member.id) }
 }

@@ -3,7 +3,7 @@
 import { assert } from './assert.js'
 import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'
-import { forgetForwards } from './forward-origins.js'
+import { resetForwardOrigins } from './forward-origins.js'
 import { broadcastDueHeartbeat } from './heartbeat.js'
 import { restartWallClockTrial } from './log-time.js'
 import { endChange } from './membership.js'
@@ -40,15 +40,15 @@ export function becomePreCandidate(core: Core): void {
 
 /**
  * Starts an election: increments the term and votes for itself, which counts once it is durable (H6). Requires a won
- * pre-vote or a TimeoutNow from the leader (`isToldTo`, thesis §3.10).
+ * pre-vote or a TimeoutNow from the leader (`isTransfer`, thesis §3.10).
  */
-export function becomeCandidate(core: Core, isToldTo: boolean): void {
+export function becomeCandidate(core: Core, isTransfer: boolean): void {
   const { state, options, rules } = core
   const hasPreVotes = state.role === 'preCandidate' && rules.hasWon(state.quorum, state.votes)
-  assert(isToldTo || hasPreVotes, 'a quorum would vote for this node')
+  assert(isTransfer || hasPreVotes, 'a quorum would vote for this node')
   assert(isPromotable(core) && state.role !== 'leader', 'only a voter that does not lead campaigns')
   setTermAndVote(core, state.currentTerm + 1, options.id)
-  changeRole(core, 'candidate', isToldTo ? 'its leader told it to take over' : 'won the pre-vote')
+  changeRole(core, 'candidate', isTransfer ? 'its leader told it to take over' : 'won the pre-vote')
   resetElectionTimer(core)
 }
 
@@ -75,7 +75,7 @@ export function becomeLeader(core: Core): void {
   state.quorumCheckSince = state.now
   state.burstAfter = state.log.lastIndex
   restartWallClockTrial(state)
-  forgetForwards(core)
+  resetForwardOrigins(core)
   setLeader(core, options.id)
   state.termFirstIndex = appendToOwnLog(core, 'noop', [new Uint8Array(0)])
   broadcastDueHeartbeat(core)

@@ -9,7 +9,8 @@ import type { NodeId } from './types.js'
 
 /** Queues a message, either for immediate sending or until pending writes are durable. */
 export function send(core: Core, to: NodeId, message: OutboundMessage): void {
-  const slot = maySpeak(core.state) && !isPromise(message) ? 'messages' : 'messagesAfterPersist'
+  const slot =
+    isHardStateDurableEnough(core.state) && !requiresDurability(message) ? 'messages' : 'messagesAfterPersist'
   core.output.push(slot, { to, message })
 }
 
@@ -31,7 +32,7 @@ export function isTermDurable({ currentTerm, votedFor, persistedHardState }: Cor
  * Returns whether the hard state is durable enough to send messages. An unpersisted vote for the known leader doesn't
  * delay them: it decides no election, and a slow disk must not look like a dead follower.
  */
-function maySpeak(state: CoreState): boolean {
+function isHardStateDurableEnough(state: CoreState): boolean {
   if (isTermDurable(state)) return true
   return state.persistedHardState.currentTerm === state.currentTerm && state.votedFor === state.leaderId
 }
@@ -40,7 +41,7 @@ function maySpeak(state: CoreState): boolean {
  * Returns whether a message must wait for pending writes. Vote requests do too, or a candidate could claim unpersisted
  * entries, crash, and win on an old vote with a shorter log.
  */
-function isPromise(message: OutboundMessage): boolean {
+function requiresDurability(message: OutboundMessage): boolean {
   if (message.type === 'appendEntriesResponse') return message.outcome === 'success'
   if (message.type === 'installSnapshotResponse') return message.outcome === 'installed'
   return message.type === 'requestVote' || message.type === 'requestVoteResponse'

@@ -17,7 +17,7 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
   const { state, output } = core
   if (progress.state !== 'snapshot') {
     progress.transfer = 0
-    forgetFailures(progress)
+    resetTransferBackoff(progress)
     return
   }
   if (progress.transfer !== 0 || state.now < progress.transferAt) return
@@ -32,7 +32,7 @@ export function continueSnapshot(core: Core, peer: NodeId, progress: Progress): 
  * Aborts snapshot transfers to unresponsive peers. When a peer responds again, a new transfer starts with the latest
  * snapshot.
  */
-export function checkTransfersOfSnapshots(core: Core): void {
+export function checkSnapshotTransfers(core: Core): void {
   const { state, options } = core
   for (const progress of state.progress.values()) {
     if (progress.transfer === 0) continue
@@ -60,7 +60,7 @@ export function failTransfer(core: Core, progress: Progress): void {
 }
 
 /** Resets the snapshot backoff, because the peer no longer needs a snapshot or has restarted. */
-export function forgetFailures(progress: Progress): void {
+export function resetTransferBackoff(progress: Progress): void {
   progress.transferAt = 0
   progress.transferPauseMs = 0
 }
@@ -74,6 +74,6 @@ function wait({ state }: Core, progress: Progress, pauseMs: number): void {
  * Returns the first index that a peer will need after the snapshot being sent to it, or Infinity if no transfer is in
  * progress.
  */
-export function firstBehindTransfer({ transfer, transferIndex }: Progress): LogIndex {
+export function firstIndexAfterTransfer({ transfer, transferIndex }: Progress): LogIndex {
   return transfer === 0 ? Number.POSITIVE_INFINITY : transferIndex + 1
 }

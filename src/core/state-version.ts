@@ -4,7 +4,7 @@
 // supports a newer version itself.
 import { type Core, currentConfiguration } from './core.js'
 import type { StateVersionRequest, StateVersionResponse } from './messages.js'
-import { noteBoot, sessionWith } from './replication.js'
+import { recordPeerBoot, sessionWith } from './replication.js'
 import { send } from './send.js'
 import type { Configuration, NodeId } from './types.js'
 
@@ -57,7 +57,7 @@ export function handleStateVersionRequest(core: Core, from: NodeId, message: Sta
 export function handleStateVersionResponse(core: Core, from: NodeId, message: StateVersionResponse): void {
   const progress = sessionWith(core, from, message)
   if (progress === null) return
-  noteBoot(progress, message.boot)
+  recordPeerBoot(progress, message.boot)
   if (message.boot < progress.peerBoot) return
   progress.stateVersion = message.version
 }

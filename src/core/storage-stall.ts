@@ -6,14 +6,14 @@ import type { Core } from './core.js'
 import type { StorageStalledEvent } from './event.js'
 import { heardAt } from './progress.js'
 import { type CoreState, type CoreView, NO_STALL } from './state.js'
-import { beginTransfer, bestOf } from './transfer.js'
+import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /**
  * The disk counts as healthy after this multiple of the backoff without a stalled write. One timely write could be
  * luck.
  */
-const SOUND_AFTER = 10
+const HEALTHY_AFTER_FACTOR = 10
 
 /** Handles `storageStalled`: the log write in progress is taking too long. */
 export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalledEvent): void {
@@ -25,12 +25,12 @@ export function onStorageStalled(core: Core, { tookMs, limitMs }: StorageStalled
 }
 
 /** Records a completed log write. Resets the stall history and its backoff after a long period without stalls. */
-export function noteWriteEnded(state: CoreState): void {
+export function recordWriteCompleted(state: CoreState): void {
   const { storageStall } = state
   if (storageStall === NO_STALL) return
   const { since, lateAt, patienceMs } = storageStall
   if (since !== null) state.storageStall = { ...storageStall, since: null, lateAt: state.now }
-  else if (state.now - lateAt >= SOUND_AFTER * patienceMs) state.storageStall = NO_STALL
+  else if (state.now - lateAt >= HEALTHY_AFTER_FACTOR * patienceMs) state.storageStall = NO_STALL
 }
 
 /**
@@ -71,7 +71,7 @@ export function successorOf({ state, options, rules }: SuccessorContext): NodeId
   // Prefer a different successor than last time: that one didn't take over, or leadership came back to this stalled
   // node.
   const others = ahead.filter((id) => id !== state.storageStall.handedOverTo)
-  return bestOf({ state, options }, others.length > 0 ? others : ahead)
+  return mostUpToDate({ state, options }, others.length > 0 ? others : ahead)
 }
 
 /** The inputs for choosing a successor. */

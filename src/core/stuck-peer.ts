@@ -3,7 +3,7 @@ import type { Core } from './core.js'
 import type { Progress } from './progress.js'
 
 /** Marks the peer as not stuck: entries reach it, or it needs none. */
-export function noteArrival(progress: Progress): void {
+export function clearStuck(progress: Progress): void {
   progress.stuckSince = null
   progress.lostAt = null
 }
@@ -12,7 +12,7 @@ export function noteArrival(progress: Progress): void {
  * Records that entries sent to a stuck peer were lost: it rejected a later append for lack of them, or the connection
  * closed.
  */
-export function noteLoss({ state }: Core, progress: Progress): void {
+export function recordLoss({ state }: Core, progress: Progress): void {
   if (progress.stuckSince !== null) progress.lostAt = state.now
 }
 
@@ -20,6 +20,6 @@ export function noteLoss({ state }: Core, progress: Progress): void {
  * Returns whether the next probe should be empty. A large probe that is dropped gets no response, so the loss would
  * never be detected.
  */
-export function probesEmpty({ state, options }: Core, { stuckSince }: Progress): boolean {
+export function shouldProbeEmpty({ state, options }: Core, { stuckSince }: Progress): boolean {
   return stuckSince !== null && state.now - stuckSince >= options.electionTimeoutMs
 }

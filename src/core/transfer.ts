@@ -64,10 +64,10 @@ export function continueTransfer(core: Core): void {
  * Transfers leadership to the most up-to-date voter after a committed configuration has removed this leader's vote.
  * Returns true once TimeoutNow is sent or no target is available; the leader then steps down.
  */
-export function hasHandedOver(core: Core): boolean {
+export function transferBeforeLeaving(core: Core): boolean {
   const { state, options } = core
   if (state.transfer === null) {
-    const best = bestOf(
+    const best = mostUpToDate(
       core,
       state.quorum.incoming.filter((id) => id !== options.id),
     )
@@ -113,7 +113,7 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
   const others = state.quorum.incoming.filter((id) => id !== options.id && state.progress.has(id))
   if (to !== null) return others.includes(to) ? { id: to } : { refusal: to === options.id ? 'self' : 'notVoter' }
   if (others.length === 0) return { refusal: 'onlyVoter' }
-  const best = bestOf(core, others)
+  const best = mostUpToDate(core, others)
   return best === null ? { refusal: 'nobodyHeard' } : { id: best }
 }
 
@@ -121,7 +121,7 @@ function targetOf(core: Core, to: NodeId | null): { readonly id: NodeId } | { re
  * Returns the most up-to-date node in `others` that responded within an election timeout, or null. Ties go to the most
  * recent contact.
  */
-export function bestOf(
+export function mostUpToDate(
   { state, options }: { readonly state: CoreView; readonly options: Pick<CoreOptions, 'electionTimeoutMs'> },
   others: readonly NodeId[],
 ): NodeId | null {

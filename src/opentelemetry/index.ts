@@ -40,9 +40,9 @@ export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {})
     name: 'opentelemetry',
     perMessage,
     span(name, attributes, carrier) {
-      const above = parents.of(carrier)
-      if (isLeftOut(above)) return UNRECORDED
-      const span = tracer.startSpan(name, { attributes }, above)
+      const parentContext = parents.of(carrier)
+      if (isUnsampled(parentContext)) return UNRECORDED
+      const span = tracer.startSpan(name, { attributes }, parentContext)
       if (!span.isRecording()) return UNRECORDED
       const { traceId, spanId, traceFlags } = span.spanContext()
       return {
@@ -62,8 +62,8 @@ export function openTelemetryInstrumentation(options: OpenTelemetryOptions = {})
 /**
  * Whether the context's active span is unsampled. Its children are then unsampled too, so the SDK call can be skipped.
  */
-function isLeftOut(above: Context): boolean {
-  const span = trace.getSpan(above)
+function isUnsampled(parentContext: Context): boolean {
+  const span = trace.getSpan(parentContext)
   return span !== undefined && !span.isRecording() && (span.spanContext().traceFlags & TraceFlags.SAMPLED) === 0
 }
 

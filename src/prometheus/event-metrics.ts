@@ -56,7 +56,7 @@ const HISTOGRAMS: readonly Kind[] = [
   },
 ]
 
-interface Told<Metric> {
+interface RegisteredMetric<Metric> {
   readonly metric: Metric
   readonly kind: Kind
   /** Label values seen so far. */
@@ -64,19 +64,19 @@ interface Told<Metric> {
 }
 
 export class EventMetrics {
-  readonly #counters: ReadonlyMap<string, Told<Counter>>
-  readonly #histograms: ReadonlyMap<string, Told<Histogram>>
+  readonly #counters: ReadonlyMap<string, RegisteredMetric<Counter>>
+  readonly #histograms: ReadonlyMap<string, RegisteredMetric<Histogram>>
   /** The current peers of each node, by node key. */
   readonly #peers = new Map<string, readonly string[]>()
 
   constructor(shapeOf: (name: string, help: string, own: readonly string[]) => Shape) {
     const shape = ({ name, help, label }: Kind): Shape => shapeOf(name, help, label === undefined ? [] : [label])
-    const told = <Metric>(kind: Kind, metric: Metric): readonly [string, Told<Metric>] => {
+    const registered = <Metric>(kind: Kind, metric: Metric): readonly [string, RegisteredMetric<Metric>] => {
       return [kind.name, { metric, kind, values: new Set(kind.values) }]
     }
-    this.#counters = new Map(COUNTERS.map((kind) => told(kind, new Counter(shape(kind)))))
+    this.#counters = new Map(COUNTERS.map((kind) => registered(kind, new Counter(shape(kind)))))
     this.#histograms = new Map(
-      HISTOGRAMS.map((kind) => told(kind, new Histogram({ ...shape(kind), buckets: kind.buckets ?? SECONDS }))),
+      HISTOGRAMS.map((kind) => registered(kind, new Histogram({ ...shape(kind), buckets: kind.buckets ?? SECONDS }))),
     )
   }
 
@@ -107,17 +107,17 @@ export class EventMetrics {
 
   /** Increments a counter. Unknown metric names are ignored. */
   count(name: string, delta: number, labels: Labels): void {
-    const told = this.#counters.get(name)
-    if (told === undefined) return
-    note(told, labels)
-    told.metric.inc(labels, delta)
+    const registered = this.#counters.get(name)
+    if (registered === undefined) return
+    recordLabelValue(registered, labels)
+    registered.metric.inc(labels, delta)
   }
 
   observe(name: string, value: number, labels: Labels): void {
-    const told = this.#histograms.get(name)
-    if (told === undefined) return
-    note(told, labels)
-    told.metric.observe(labels, value)
+    const registered = this.#histograms.get(name)
+    if (registered === undefined) return
+    recordLabelValue(registered, labels)
+    registered.metric.observe(labels, value)
   }
 
   /** Removes all series of a node that has stopped. */
@@ -129,7 +129,7 @@ export class EventMetrics {
   }
 }
 
-function note({ kind: { label }, values }: Told<unknown>, labels: Labels): void {
+function recordLabelValue({ kind: { label }, values }: RegisteredMetric<unknown>, labels: Labels): void {
   if (label !== undefined) values.add(labels[label] ?? '')
 }
 

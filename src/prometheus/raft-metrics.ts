@@ -22,7 +22,7 @@ interface Watched {
 
 export class RaftMetrics {
   readonly labelNames: readonly string[]
-  readonly told: EventMetrics
+  readonly events: EventMetrics
   readonly #registers: AnyRegistry[]
   /** The watched nodes, keyed by their label values. */
   readonly #watched = new Map<string, Watched>()
@@ -52,7 +52,7 @@ export class RaftMetrics {
       ),
     ]
     this.#makeRpcErrors()
-    this.told = new EventMetrics((name, help, own) => this.#shape(name, help, own))
+    this.events = new EventMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
   /**
@@ -67,12 +67,12 @@ export class RaftMetrics {
     // Initialize to zero, because a counter that first appears with an event shows no rate for that event.
     for (const counter of this.#plainCounters()) counter.inc(labels, 0)
     for (const origin of ORIGINS) this.#snapshots.inc({ ...labels, origin }, 0)
-    this.told.begin(labels)
+    this.events.begin(labels)
     this.#listen(node, key, watched)
     return () => {
       if (this.#watched.get(key) !== watched) return
       this.#watched.delete(key)
-      this.told.forget(key, labels)
+      this.events.forget(key, labels)
       for (const counter of this.#plainCounters()) counter.remove(labels)
       for (const origin of ORIGINS) this.#snapshots.remove({ ...labels, origin })
     }
@@ -94,7 +94,7 @@ export class RaftMetrics {
     })
     node.on('configuration', ({ members, votersOutgoing }) => {
       const peers = [...members, ...votersOutgoing].flatMap(({ id }) => (id === node.id ? [] : id))
-      this.told.setPeers(key, labels, peers)
+      this.events.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
       // With a non-empty log, this event fires at startup, before any leader is known. Don't count the existing

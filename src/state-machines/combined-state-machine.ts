@@ -106,7 +106,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, meta: SnapshotMeta): Promise<void> {
-    await restoreParts({ parts: this.#parts, meta, before: this.#place() }, chunks)
+    await restoreParts({ parts: this.#parts, meta, before: this.#position() }, chunks)
     this.#meta = meta
     this.#applied = null
   }
@@ -138,7 +138,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     for (const [name, version] of Object.entries(versions)) this.#partIn({ part: name }, index).raise(version, index)
   }
 
-  #place(): SnapshotMeta {
+  #position(): SnapshotMeta {
     if (this.#applied === null) return this.#meta
     const { index, term, timestamp } = this.#applied
     return { ...this.#meta, lastIncludedIndex: index, lastIncludedTerm: term, lastIncludedTimestamp: timestamp }

@@ -32,7 +32,7 @@ export class DueTicker {
   readonly #options: DueTickerOptions
   readonly #clock: Clock
   readonly #logClock: LogClock
-  readonly #onApplied = (): void => this.#look()
+  readonly #onApplied = (): void => this.#check()
   readonly #onRole = (): void => this.#begin()
   #timer: Timer | null = null
   #armedFor: number | null = null
@@ -58,11 +58,11 @@ export class DueTicker {
 
   /** On a new leader, advances log time immediately, so that countdowns on all nodes start from a current value. */
   #begin(): void {
-    if (this.#nextDue() === null) this.#look()
+    if (this.#nextDue() === null) this.#check()
     else void this.#tick()
   }
 
-  #look(): void {
+  #check(): void {
     // Observe log time even if nothing is due. Observing it later would lose the time that passed in between.
     this.#logClock.observe()
     if (this.#isTicking || this.#isStopped) return
@@ -93,7 +93,7 @@ export class DueTicker {
     this.#disarm()
     // Tick only when the item is due. An earlier tick would carry a timestamp that expires nothing.
     if (next <= this.#logClock.now() || next <= this.#clock.wallTime()) void this.#tick()
-    else this.#look()
+    else this.#check()
   }
 
   async #tick(): Promise<void> {

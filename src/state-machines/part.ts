@@ -58,13 +58,13 @@ export class Part {
 
   /** @throws what `apply` of the state machine throws */
   apply(command: unknown, { index, term, timestamp }: ApplyContext): unknown {
-    const { machine } = this.sound()
+    const { machine } = this.requireIntact()
     this.#version = this.versionInForce
     return machine.apply(command, { index, term, timestamp, version: this.#version })
   }
 
   /** Returns the part if its state is intact. @throws Error if a failed restore left it inconsistent */
-  sound(): this {
+  requireIntact(): this {
     if (this.damage !== null) throw new Error(this.damage)
     return this
   }

@@ -6,7 +6,7 @@ import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/peekable-stream.js'
 import type { Part } from './part.js'
 import { readTable, type Section, SectionReader } from './sections.js'
-import { beginSnapshot, letGo } from './take-snapshot.js'
+import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
  * Maximum size of the rollback state kept for one part. Rollback matters at startup, when the parts are empty and the
@@ -114,7 +114,7 @@ async function keep(part: Part, { lastIncludedIndex, lastIncludedTerm }: Snapsho
       keptBytes += next.value.byteLength
       if (keptBytes <= MAX_KEPT_BYTES) continue
       controller.abort()
-      await letGo([snapshot])
+      await releaseSnapshots([snapshot])
       return null
     }
   } catch (error) {

@@ -23,14 +23,14 @@ export interface PartSnapshot {
 export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): Chunks | Promise<Chunks> {
   const begun: (PartSnapshot | Promise<PartSnapshot>)[] = []
   try {
-    for (const part of parts) begun.push(beginSnapshot(part.sound(), context))
+    for (const part of parts) begun.push(beginSnapshot(part.requireIntact(), context))
   } catch (error) {
-    void letGo(begun)
+    void releaseSnapshots(begun)
     throw error
   }
   if (!begun.some(isThenable)) return encode(begun as PartSnapshot[])
   return Promise.all(begun.map((each) => Promise.resolve(each))).then(encode, (error: unknown) => {
-    void letGo(begun)
+    void releaseSnapshots(begun)
     throw error
   })
 }
@@ -38,7 +38,7 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
 /** Starts the snapshot of one part. @throws the part's error, with its name */
 export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapshot | Promise<PartSnapshot> {
   const { version } = part
-  const open = (given: Chunks): PartSnapshot => ({ part, version, chunks: new Begun(given) })
+  const open = (given: Chunks): PartSnapshot => ({ part, version, chunks: new EagerChunks(given) })
   const fail = (error: unknown): never => {
     throw part.failed(error)
   }
@@ -51,7 +51,7 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
 }
 
 /** A chunk iterator that requests its first chunk eagerly, so that the snapshot reflects the state at construction. */
-class Begun implements AsyncIterator<Uint8Array> {
+class EagerChunks implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
   #first: Promise<IteratorResult<Uint8Array>> | null
 
@@ -89,11 +89,11 @@ async function* encode(snapshots: readonly PartSnapshot[]): AsyncGenerator<Uint8
       open.shift()
     }
   } finally {
-    await letGo(open)
+    await releaseSnapshots(open)
   }
 }
 
 /** Releases the iterators of these snapshots. Never rejects. */
-export async function letGo(snapshots: readonly (PartSnapshot | Promise<PartSnapshot>)[]): Promise<void> {
+export async function releaseSnapshots(snapshots: readonly (PartSnapshot | Promise<PartSnapshot>)[]): Promise<void> {
   await Promise.allSettled(snapshots.map(async (each) => (await each).chunks.return?.()))
 }

@@ -53,16 +53,16 @@ export class PageHandler {
   }
 
   /** Handles a request. Never rejects, because an unhandled rejection would crash a server that doesn't await it. */
-  async answer(request: PageRequest, response: PageResponse): Promise<void> {
+  async handle(request: PageRequest, response: PageResponse): Promise<void> {
     try {
-      await this.#answer(request, response)
+      await this.#respond(request, response)
     } catch (error) {
       response.statusCode = 500
       response.end(`The page could not be rendered: ${isError(error) ? error.message : String(error)}\n`)
     }
   }
 
-  async #answer({ method = 'GET', headers }: PageRequest, response: PageResponse): Promise<void> {
+  async #respond({ method = 'GET', headers }: PageRequest, response: PageResponse): Promise<void> {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     if (method !== 'GET' && method !== 'HEAD') {
       response.statusCode = 405

@@ -65,5 +65,5 @@ export function statusPage(
     clock: systemClock,
     queues: () => cluster?.queues() ?? [],
   })
-  return (request, response) => handler.answer(request, response)
+  return (request, response) => handler.handle(request, response)
 }

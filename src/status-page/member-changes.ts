@@ -1,10 +1,10 @@
 // Compares two configurations: who was added or removed, and whose vote or address changed.
 import type { Configuration, Member } from '../core/types.js'
-import { named } from '../node/diagnosis/finding.js'
+import { formatIds } from '../node/diagnosis/finding.js'
 
 /** The changes as text; empty if only metadata differs. @param before - null if `now` is the first configuration */
 export function changesBetween(before: Configuration | null, now: Configuration): string {
-  if (before === null) return `The members are ${named(now.members.map(({ id }) => id))}`
+  if (before === null) return `The members are ${formatIds(now.members.map(({ id }) => id))}`
   const earlier = new Map(before.members.map((member) => [member.id, member]))
   const present = new Set(now.members.map(({ id }) => id))
   const changed = (has: (now: Member, before: Member | undefined) => boolean): readonly string[] =>
@@ -30,6 +30,6 @@ export function changesBetween(before: Configuration | null, now: Configuration)
   ]
   return changes
     .filter(([ids]) => ids.length > 0)
-    .map(([ids, one, many]) => `${named(ids)} ${ids.length === 1 ? one : many}`)
+    .map(([ids, one, many]) => `${formatIds(ids)} ${ids.length === 1 ? one : many}`)
     .join('; ')
 }

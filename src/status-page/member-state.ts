@@ -27,7 +27,7 @@ export interface MemberState {
   readonly isHeard: boolean
 }
 
-export interface StandingFacts {
+export interface MemberStateFacts {
   readonly id: NodeId
   readonly suffrage: Member['suffrage']
   readonly isMember: boolean
@@ -44,46 +44,46 @@ export interface StandingFacts {
   readonly isAsked: boolean
 }
 
-export function standingOf(facts: StandingFacts): MemberState {
+export function memberStateOf(facts: MemberStateFacts): MemberState {
   const { id, isMember, own, peer, leaderId } = facts
-  if (own?.role === 'failed') return standing('down', 'Failed')
-  if (own?.role === 'stopped') return facts.mayStayAway ? standing('away', 'Away') : standing('down', 'Stopped')
-  if (typeof peer?.refusal === 'string') return standing('refused', 'Refused')
-  if (!isMember) return standing('outside', 'Not a member')
-  if (id === leaderId) return standing('leader', 'Leader', true)
+  if (own?.role === 'failed') return memberState('down', 'Failed')
+  if (own?.role === 'stopped') return facts.mayStayAway ? memberState('away', 'Away') : memberState('down', 'Stopped')
+  if (typeof peer?.refusal === 'string') return memberState('refused', 'Refused')
+  if (!isMember) return memberState('outside', 'Not a member')
+  if (id === leaderId) return memberState('leader', 'Leader', true)
   if (peer !== null) return byLeader(facts, peer)
   return byItself(facts)
 }
 
-function byLeader(facts: StandingFacts, peer: PeerStatus): MemberState {
+function byLeader(facts: MemberStateFacts, peer: PeerStatus): MemberState {
   const { own, suffrage } = facts
-  if (peer.silent === true) return own === null ? absence(facts) : standing('cutOff', 'Cut off')
-  if (isUnderRepair(peer)) return standing('behind', 'Being repaired', true)
-  if (peer.state === 'snapshot') return standing('behind', 'Receiving a snapshot', true)
-  if ((peer.behindMs ?? 0) >= BEHIND_MS) return standing('behind', 'Behind', true)
-  return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
+  if (peer.silent === true) return own === null ? absence(facts) : memberState('cutOff', 'Cut off')
+  if (isUnderRepair(peer)) return memberState('behind', 'Being repaired', true)
+  if (peer.state === 'snapshot') return memberState('behind', 'Receiving a snapshot', true)
+  if ((peer.behindMs ?? 0) >= BEHIND_MS) return memberState('behind', 'Behind', true)
+  return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
 }
 
 /** Derives the state from the member's own status, when the leader's view isn't available. */
-function byItself(facts: StandingFacts): MemberState {
+function byItself(facts: MemberStateFacts): MemberState {
   const { own, suffrage, isAsked, isMissed } = facts
-  if (own === null) return isMissed ? absence(facts) : standing('unknown', isAsked ? 'No answer' : 'Not asked')
-  if (own.standstill) return standing('candidate', 'Waiting for a leader')
-  if (own.role === 'candidate' || own.role === 'preCandidate') return standing('candidate', 'Candidate')
-  if (own.role === 'leader') return standing('cutOff', 'Leader without a majority')
-  if (!own.quorumOk) return standing('candidate', 'Waiting for a leader')
-  return suffrage === 'learner' ? standing('learner', 'Learner', true) : standing('follower', 'Follower', true)
+  if (own === null) return isMissed ? absence(facts) : memberState('unknown', isAsked ? 'No answer' : 'Not asked')
+  if (own.standstill) return memberState('candidate', 'Waiting for a leader')
+  if (own.role === 'candidate' || own.role === 'preCandidate') return memberState('candidate', 'Candidate')
+  if (own.role === 'leader') return memberState('cutOff', 'Leader without a majority')
+  if (!own.quorumOk) return memberState('candidate', 'Waiting for a leader')
+  return suffrage === 'learner' ? memberState('learner', 'Learner', true) : memberState('follower', 'Follower', true)
 }
 
 /**
  * Classifies an unresponsive member. Silence alone doesn't prove that the process has exited: it may be frozen or
  * partitioned.
  */
-function absence({ mayStayAway, isRefused }: StandingFacts): MemberState {
-  if (mayStayAway) return standing('away', 'Away')
-  return isRefused ? standing('down', 'Down') : standing('silent', 'Silent')
+function absence({ mayStayAway, isRefused }: MemberStateFacts): MemberState {
+  if (mayStayAway) return memberState('away', 'Away')
+  return isRefused ? memberState('down', 'Down') : memberState('silent', 'Silent')
 }
 
-function standing(kind: MemberState['kind'], word: string, isHeard: boolean = false): MemberState {
+function memberState(kind: MemberState['kind'], word: string, isHeard: boolean = false): MemberState {
   return { kind, word, isHeard }
 }

@@ -2,13 +2,13 @@
 import type { Member, NodeId } from '../core/types.js'
 import { diagnose } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
-import { duration, type Finding, named } from '../node/diagnosis/finding.js'
-import { mayStayAway } from '../node/diagnosis/votes.js'
+import { duration, type Finding, formatIds } from '../node/diagnosis/finding.js'
+import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 import { tagsOf } from '../node/rules/member-tags.js'
-import type { Answers } from './status-poller.js'
-import { type MemberState, standingOf } from './member-state.js'
+import type { PollResult } from './status-poller.js'
+import { type MemberState, memberStateOf } from './member-state.js'
 
 /** One member, as it reports itself and as the leader sees it. */
 export interface MemberView {
@@ -41,7 +41,7 @@ export interface Overview {
 }
 
 /** @param answers - the other members' responses; null if the page doesn't poll them */
-export function overviewOf(self: RaftStatus, answers: Answers | null): Overview {
+export function overviewOf(self: RaftStatus, answers: PollResult | null): Overview {
   // This node's own status is fresher than any copy among the answers.
   const statuses = [self, ...(answers?.statuses ?? []).filter(({ id }) => id !== self.id)]
   const evidence = evidenceAround(self, statuses)
@@ -75,7 +75,7 @@ export function overviewOf(self: RaftStatus, answers: Answers | null): Overview 
 function aboutSilence(finding: Finding, members: readonly MemberView[]): Finding {
   const concerned = members.filter(({ member }) => finding.members.includes(member.id))
   if (finding.kind !== 'down' || !concerned.some(({ standing }) => standing.kind === 'silent')) return finding
-  const [who, peer] = [named(finding.members), concerned[0]?.peer ?? null]
+  const [who, peer] = [formatIds(finding.members), concerned[0]?.peer ?? null]
   const [is, it] = concerned.length === 1 ? ['is', 'It'] : ['are', 'They']
   const since = typeof peer?.lastContactMs === 'number' ? `for ${duration(peer.lastContactMs)}` : 'since the election'
   const cause =
@@ -112,8 +112,8 @@ function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
     const peer = leader?.peers.find(({ id }) => id === member.id) ?? null
     const isMember = listed.includes(member)
     const { id, suffrage } = member
-    const absence = { mayStayAway: mayStayAway(id, evidence), isMissed: known.missed.includes(id) }
-    const standing = standingOf({ id, suffrage, isMember, own, peer, ...absence, ...known })
+    const absence = { mayStayAway: isAbsenceHarmless(id, evidence), isMissed: known.missed.includes(id) }
+    const standing = memberStateOf({ id, suffrage, isMember, own, peer, ...absence, ...known })
     return { member, standing, own, peer, lag: lagOf(leader, peer) }
   })
   const rank = (view: MemberView): string => `${groupOf(view, known)}${view.member.id}`

@@ -3,7 +3,7 @@
 // observation.
 import type { NodeId } from '../core/types.js'
 import { evidenceOf } from '../node/diagnosis/evidence.js'
-import { mayStayAway } from '../node/diagnosis/votes.js'
+import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
 import type { PageEvent, Timeline } from './timeline.js'
@@ -40,7 +40,7 @@ export class PeerWatch {
       const before = this.#contacts.get(peer.id)
       const seen = contactOf(peer)
       // Every deployment leaves some departed non-voters behind, so their silence is not an event.
-      const isExpected = seen === 'silent' && evidence !== null && mayStayAway(peer.id, evidence)
+      const isExpected = seen === 'silent' && evidence !== null && isAbsenceHarmless(peer.id, evidence)
       const contact = isExpected || seen === null ? before : seen
       if (contact === undefined) continue
       contacts.set(peer.id, contact)

@@ -56,10 +56,10 @@ export class Recorder {
     node.on('snapshot', (meta, origin) => {
       if (origin === 'leader') this.#appliedIndex = meta.lastIncludedIndex
       const what = origin === 'leader' ? 'received a snapshot from the leader' : 'took a snapshot'
-      this.#note('snapshot', `'${node.id}' ${what}, up to entry ${count(meta.lastIncludedIndex)}`, 'snapshot')
+      this.#record('snapshot', `'${node.id}' ${what}, up to entry ${count(meta.lastIncludedIndex)}`, 'snapshot')
     })
     node.on('diverged', ({ index }) => {
-      this.#note('trouble', `Members have different states after applying entry ${count(index)}`, 'diverged')
+      this.#record('trouble', `Members have different states after applying entry ${count(index)}`, 'diverged')
     })
     this.#sampleSoon()
   }
@@ -94,30 +94,31 @@ export class Recorder {
 
   #onRole({ role, previous, term, reason }: RaftNodeEvents['role'][0]): void {
     const { id } = this.#node
-    if (role === 'candidate') this.#note('election', `'${id}' started an election for term ${count(term)}`, 'election')
-    if (previous === 'leader' && this.#hadLeader) this.#note('election', `'${id}' stepped down: ${reason}`)
+    if (role === 'candidate')
+      this.#record('election', `'${id}' started an election for term ${count(term)}`, 'election')
+    if (previous === 'leader' && this.#hadLeader) this.#record('election', `'${id}' stepped down: ${reason}`)
   }
 
   #onLeader(leader: Member | null, term: number): void {
     const { id } = this.#node
     this.#isLeader = leader?.id === id
     if (leader === null) {
-      if (this.#hadLeader) this.#note('trouble', `'${id}' has no leader`, 'leaderless')
+      if (this.#hadLeader) this.#record('trouble', `'${id}' has no leader`, 'leaderless')
       return
     }
     this.#hadLeader = true
-    this.#note('leader', `'${leader.id}' became the leader in term ${count(term)}`)
+    this.#record('leader', `'${leader.id}' became the leader in term ${count(term)}`)
     this.#peers.onElection(term, this.#clock.wallTime())
     this.#sampleSoon()
   }
 
   #onConfiguration(configuration: Configuration): void {
     const text = changesBetween(this.#members, configuration)
-    if (text !== '') this.#note('members', text)
+    if (text !== '') this.#record('members', text)
     this.#members = configuration
   }
 
-  #note(kind: EventKind, text: string, topic: string | null = null): void {
+  #record(kind: EventKind, text: string, topic: string | null = null): void {
     this.timeline.add({ atMs: this.#clock.wallTime(), kind, text, topic })
   }
 }

@@ -4,13 +4,13 @@ import type { RaftStatus } from '../node/driver/status.js'
 type Fields = Readonly<Record<string, unknown>>
 type Check = (value: unknown) => boolean
 
-const MOST = 2 ** 52
+const MAX_NUMBER = 2 ** 52
 /** Enough for two configurations of 64 members, plus some that have just left. */
-const MOST_MEMBERS = 256
-const MOST_CONNECTED = 4_096
+const MAX_MEMBERS = 256
+const MAX_CONNECTED = 4_096
 const isText: Check = (value) => typeof value === 'string'
 /** Accepts numbers up to 2^52. A larger ms value isn't a valid date, and indexes and terms stay below it. */
-const isNumber: Check = (value) => typeof value === 'number' && Math.abs(value) <= MOST
+const isNumber: Check = (value) => typeof value === 'number' && Math.abs(value) <= MAX_NUMBER
 const isFlag: Check = (value) => typeof value === 'boolean'
 const isMissing: Check = (value) => value === undefined || value === null
 const maybe =
@@ -22,7 +22,7 @@ const maybe =
  * block the node.
  */
 const listOf =
-  (check: Check, most: number = MOST_MEMBERS): Check =>
+  (check: Check, most: number = MAX_MEMBERS): Check =>
   (value) =>
     Array.isArray(value) && value.length <= most && value.every(check)
 const having =
@@ -72,7 +72,7 @@ const isWhole = having({
   ),
   ...Object.fromEntries(['clusterId', 'foundingId', 'address'].map((name) => [name, maybe(isText)])),
   largeMessagesLostTo: (value) => value === undefined || listOf(isText)(value),
-  connected: maybe(listOf(isText, MOST_CONNECTED)),
+  connected: maybe(listOf(isText, MAX_CONNECTED)),
   standstill: maybe(having({ commitIndex: isNumber, toldBy: isText })),
   failure: maybe(isFields),
 })

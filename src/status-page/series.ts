@@ -8,19 +8,19 @@ export class Series {
   #newest = Number.NEGATIVE_INFINITY
 
   add(nowMs: number, value: number): void {
-    const second = this.#turn(nowMs)
+    const second = this.#advance(nowMs)
     const held = this.#values[second % SECONDS] ?? Number.NaN
     this.#values[second % SECONDS] = (Number.isNaN(held) ? 0 : held) + value
   }
 
   set(nowMs: number, value: number): void {
-    const second = this.#turn(nowMs)
+    const second = this.#advance(nowMs)
     this.#values[second % SECONDS] = value
   }
 
   /** Returns the values oldest first, excluding the current second; null where nothing was recorded. */
   last(nowMs: number): readonly (number | null)[] {
-    const second = this.#turn(nowMs)
+    const second = this.#advance(nowMs)
     return Array.from({ length: SECONDS - 1 }, (_, at) => {
       const value = this.#values[(second + 1 + at) % SECONDS] ?? Number.NaN
       return Number.isNaN(value) ? null : value
@@ -28,7 +28,7 @@ export class Series {
   }
 
   /** Drops expired values and returns the current second. */
-  #turn(nowMs: number): number {
+  #advance(nowMs: number): number {
     const second = Math.floor(nowMs / 1_000)
     for (let each = Math.max(this.#newest + 1, second - SECONDS + 1); each <= second; each += 1)
       this.#values[each % SECONDS] = Number.NaN

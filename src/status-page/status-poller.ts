@@ -15,7 +15,7 @@ export interface MembersToAsk {
 /** Returns the statuses of the other members, in any order. Rejected and late ones are left out. */
 export type Others = (asked: MembersToAsk) => readonly unknown[] | Promise<readonly unknown[]>
 
-export interface Answers {
+export interface PollResult {
   readonly statuses: readonly RaftStatus[]
   /**
    * Number of refused connections, which mean that no process is listening. A frozen process still accepts connections.
@@ -26,7 +26,7 @@ export interface Answers {
 }
 
 /** Maximum number of pending requests, so that requests that never settle can't exhaust memory. */
-const MOST_OPEN = 256
+const MAX_PENDING = 256
 
 export class StatusPoller {
   readonly #others: Others
@@ -40,8 +40,8 @@ export class StatusPoller {
   }
 
   /** Polls the members for their statuses. Never rejects. */
-  async ask(members: readonly Member[]): Promise<Answers> {
-    if (this.#open >= MOST_OPEN)
+  async ask(members: readonly Member[]): Promise<PollResult> {
+    if (this.#open >= MAX_PENDING)
       return failed(`${this.#open} earlier requests are still pending. Cancel them when their signal aborts.`)
     const stop = new AbortController()
     const late = Symbol('late')
@@ -79,7 +79,7 @@ export class StatusPoller {
   }
 }
 
-function failed(problem: string): Answers {
+function failed(problem: string): PollResult {
   return { statuses: [], refusals: 0, problem }
 }
 

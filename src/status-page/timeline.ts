@@ -21,7 +21,7 @@ interface HeldEvent extends PageEvent {
   readonly times: number
 }
 
-const MOST_EVENTS = 40
+const MAX_EVENTS = 40
 
 export class Timeline {
   #events: readonly HeldEvent[] = []
@@ -38,6 +38,6 @@ export class Timeline {
     const isRepeated = earlier !== undefined && event.topic !== null && earlier.topic === event.topic
     const held = { ...event, times: isRepeated ? earlier.times + 1 : 1 }
     const others = this.#events.slice(isRepeated ? before + 1 : before)
-    this.#events = [...this.#events.slice(0, before), held, ...others].slice(0, MOST_EVENTS)
+    this.#events = [...this.#events.slice(0, before), held, ...others].slice(0, MAX_EVENTS)
   }
 }

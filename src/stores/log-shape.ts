@@ -43,14 +43,16 @@ export function shapeAfter(shape: LogShape, batch: LogWrite): LogShape {
   const [first] = batch.entries ?? []
   if (batch.entries === undefined || first === undefined) return start
   if (!Number.isSafeInteger(first.index) || first.index <= start.baseIndex || first.index > start.lastIndex + 1) {
-    throw misfit(`entries from index ${first.index} don't fit a log of ${start.baseIndex + 1}..${start.lastIndex}`)
+    throw invalidWriteError(
+      `entries from index ${first.index} don't fit a log of ${start.baseIndex + 1}..${start.lastIndex}`,
+    )
   }
   return append(truncate(start, first.index), batch.entries)
 }
 
 /** Returns the shape after compacting up to `index`, or the same object if there is nothing to compact. */
 export function shapeCompacted(shape: LogShape, index: LogIndex): LogShape {
-  if (!Number.isSafeInteger(index) || index < 0) throw misfit(`${index} is not an index to compact to`)
+  if (!Number.isSafeInteger(index) || index < 0) throw invalidWriteError(`${index} is not an index to compact to`)
   const baseIndex = Math.min(index, shape.lastIndex)
   if (baseIndex <= shape.baseIndex) return shape
   const runs = shape.runs.filter((_, i) => (shape.runs[i + 1]?.first ?? shape.lastIndex + 1) > baseIndex + 1)
@@ -107,7 +109,7 @@ function resetShape(position: { readonly index: LogIndex; readonly term: Term })
   const { index, term } = position
   // firstIndex is index + 1, which must also be a safe integer.
   if (!Number.isSafeInteger(index + 1) || index < 0 || !Number.isSafeInteger(term) || term < 0) {
-    throw misfit(`{ index: ${index}, term: ${term} } is not a position to reset to`)
+    throw invalidWriteError(`{ index: ${index}, term: ${term} } is not a position to reset to`)
   }
   return { baseIndex: index, baseTerm: term, lastIndex: index, runs: [], configurations: [] }
 }
@@ -148,16 +150,16 @@ function append(shape: LogShape, entries: readonly LogEntry[]): LogShape {
 
 function checkEntry(entry: LogEntry, expected: LogIndex, previousTerm: Term): void {
   const { index, term, timestamp } = entry
-  if (index !== expected) throw misfit(`an entry has index ${index} instead of ${expected}`)
-  if (!Number.isSafeInteger(index)) throw misfit(`index ${index} is not below 2^53`)
+  if (index !== expected) throw invalidWriteError(`an entry has index ${index} instead of ${expected}`)
+  if (!Number.isSafeInteger(index)) throw invalidWriteError(`index ${index} is not below 2^53`)
   if (!Number.isSafeInteger(term) || term < 1 || term < previousTerm) {
-    throw misfit(`entry ${index} has term ${term} after term ${previousTerm}`)
+    throw invalidWriteError(`entry ${index} has term ${term} after term ${previousTerm}`)
   }
-  if (!Number.isFinite(timestamp)) throw misfit(`entry ${index} has the timestamp ${timestamp}`)
-  if (!isBytes(entry.data)) throw misfit(`the data of entry ${index} is not a Uint8Array`)
+  if (!Number.isFinite(timestamp)) throw invalidWriteError(`entry ${index} has the timestamp ${timestamp}`)
+  if (!isBytes(entry.data)) throw invalidWriteError(`the data of entry ${index} is not a Uint8Array`)
 }
 
-function misfit(what: string): RaftError {
+function invalidWriteError(what: string): RaftError {
   return new RaftError(
     'RAFT_INVARIANT',
     `The log write was refused and nothing was stored: ${what}. This is a bug in the caller: report it.`,

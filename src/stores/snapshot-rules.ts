@@ -69,7 +69,7 @@ export function checkOffset(fromOffset: number, sizeBytes: number): void {
 }
 
 /** Returns the commit error if the content differs from what the source announced, or null if it matches. */
-export function damagedSource(content: SnapshotSource, source: SnapshotSource): RaftError | null {
+export function sourceMismatchError(content: SnapshotSource, source: SnapshotSource): RaftError | null {
   if (content.sizeBytes !== source.sizeBytes) {
     const sizes = `${content.sizeBytes} bytes came, ${source.sizeBytes} were announced`
     return new RaftError('RAFT_CORRUPTION', `The received snapshot was dropped: ${sizes}. Fetch it again.`)
@@ -80,18 +80,18 @@ export function damagedSource(content: SnapshotSource, source: SnapshotSource): 
 }
 
 /** Builds the error for a write beyond the announced size, so that a sender can't fill the disk (H91). */
-export function excessBytes(sizeBytes: number, source: SnapshotSource): RaftError {
+export function excessBytesError(sizeBytes: number, source: SnapshotSource): RaftError {
   const sizes = `${sizeBytes} bytes would be more than the ${source.sizeBytes} that were announced`
   return new RaftError('RAFT_CORRUPTION', `A chunk of a received snapshot was refused: ${sizes}. Abort the transfer.`)
 }
 
 /** Builds the error for a `create` while a sink of the same kind is open (H56). */
-export function openSink(kind: 'local' | 'received'): RaftError {
+export function sinkOpenError(kind: 'local' | 'received'): RaftError {
   return new RaftError('RAFT_INVARIANT', `A ${kind} snapshot is being written already. Commit or abort it first.`)
 }
 
 /** Builds the error for a call on a sink that was committed or aborted, or whose store was closed. */
-export function spentSink(call: string): RaftError {
+export function sinkEndedError(call: string): RaftError {
   return new RaftError('RAFT_STOPPED', `${call} was called on a snapshot sink that has ended. Create a new one.`)
 }
 

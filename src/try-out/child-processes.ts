@@ -35,11 +35,11 @@ export class ChildProcesses {
   /** Runs the copies. Resolves with an exit code when all have exited and their directory is removed. */
   async run(): Promise<number> {
     const { ids, program } = this.#options
-    checkIsThere(program)
+    checkExists(program)
     this.#directory = await mkdtemp(join(tmpdir(), 'helios-raft-try-'))
     try {
       this.#ports = await freePorts(2 * ids.length)
-      this.#say(
+      this.#print(
         `${ids.length} copies of ${program}: ${ids.join(', ')}. Type 'kill ${ids[0]}' or 'start ${ids[0]}'; Ctrl+C ends all`,
       )
       const ended = new Promise<void>((resolve) => (this.#onEnded = resolve))
@@ -53,17 +53,17 @@ export class ChildProcesses {
   }
 
   /** Runs a command that the user typed. */
-  obey(line: string): void {
+  runCommand(line: string): void {
     const [command = '', id = ''] = line.split(/\s+/)
     if (command === '') return
     if (command === 'quit' || command === 'exit') return void this.end()
     if (!COMMANDS.has(command) || !this.#options.ids.includes(id)) {
-      return this.#say(`Type kill, stop or start and one of ${this.#options.ids.join(', ')}, or quit`)
+      return this.#print(`Type kill, stop or start and one of ${this.#options.ids.join(', ')}, or quit`)
     }
     const child = this.#running.get(id)
-    if (command === 'start') return child === undefined ? this.#start(id) : this.#say(`${id} runs already`)
-    if (child === undefined) return this.#say(`${id} does not run: type 'start ${id}'`)
-    this.#say(command === 'kill' ? `killing ${id}` : `stopping ${id}`)
+    if (command === 'start') return child === undefined ? this.#start(id) : this.#print(`${id} runs already`)
+    if (child === undefined) return this.#print(`${id} does not run: type 'start ${id}'`)
+    this.#print(command === 'kill' ? `killing ${id}` : `stopping ${id}`)
     child.kill(command === 'kill' ? 'SIGKILL' : 'SIGTERM')
   }
 
@@ -96,14 +96,14 @@ export class ChildProcesses {
     this.#running.set(id, child)
     if (child.stdout !== null) this.#lines.follow(id, child.stdout, process.stdout)
     if (child.stderr !== null) this.#lines.follow(id, child.stderr, process.stderr)
-    child.on('error', ({ message }) => this.#say(`${id} can't be started: ${message}`))
+    child.on('error', ({ message }) => this.#print(`${id} can't be started: ${message}`))
     child.once('close', (code, signal) => this.#onClose(id, code, signal))
   }
 
   #onClose(id: string, code: number | null, signal: string | null): void {
     this.#running.delete(id)
     if (!this.#isEnding)
-      this.#say(
+      this.#print(
         `${id} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}; 'start ${id}' starts it again`,
       )
     if (code !== null && code !== 0) this.#exitCode = code
@@ -112,8 +112,8 @@ export class ChildProcesses {
     if (this.#running.size === 0 && isOver) this.#onEnded()
   }
 
-  #say(text: string): void {
-    this.#lines.say(text)
+  #print(text: string): void {
+    this.#lines.print(text)
   }
 }
 
@@ -121,7 +121,7 @@ export class ChildProcesses {
  * Checks once that the program exists, so that each copy doesn't print its own stack trace. @throws Error if node
  * wouldn't find it either
  */
-function checkIsThere(program: string): void {
+function checkExists(program: string): void {
   try {
     createRequire(import.meta.url).resolve(resolve(program))
   } catch {

@@ -26,7 +26,7 @@ export class Lines {
   }
 
   /** Prints a message from `helios-raft try` itself. */
-  say(text: string): void {
+  print(text: string): void {
     process.stdout.write(`${'-'.repeat(this.#width)} | ${text}\n`)
   }
 }

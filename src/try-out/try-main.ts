@@ -35,7 +35,7 @@ async function tryOut(options: TryArguments): Promise<number> {
   process.on('SIGHUP', end)
   onShellGone(end)
   const input = createInterface({ input: process.stdin })
-  input.on('line', (line) => copies.obey(line.trim()))
+  input.on('line', (line) => copies.runCommand(line.trim()))
   try {
     return await copies.run()
   } finally {

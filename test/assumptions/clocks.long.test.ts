@@ -3,7 +3,7 @@ import type { ReadOptions } from 'helios-raft'
 import type { Held } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'
 import type { Machine } from './machine.js'
-import { World } from './world.js'
+import { WalCluster } from './world.js'
 
 const LEASE = { consistency: 'lease', timeoutMs: 1_000 } as const
 const LINEARIZABLE = { consistency: 'linearizable', timeoutMs: 1_000 } as const
@@ -13,19 +13,19 @@ const REFUSED = { code: expect.stringMatching(/^RAFT_(TIMEOUT|NO_LEADER)$/) }
  * Isolates leader a, which holds a lease, while its clocks run at `rate`. Resolves when the next leader has
  * acknowledged a write.
  */
-async function replaceLeader(rate: number, maxClockDriftRatio?: number): Promise<World> {
-  const world = await World.ofThree({ maxClockDriftRatio })
+async function replaceLeader(rate: number, maxClockDriftRatio?: number): Promise<WalCluster> {
+  const walCluster = await WalCluster.ofThree({ maxClockDriftRatio })
   // A short election timeout makes b campaign soon after its lease promise to a expires.
-  world.at('b').node.reconfigure({ electionTimeoutMs: 150, heartbeatIntervalMs: 30 })
-  await world.write('a', 'old')
-  await world.read('a', LEASE)
-  await world.run(1_000)
-  expect(world.at('a').node.status().leaseRemainingMs).toBeGreaterThan(0)
-  world.at('a').machine.rate = rate
-  world.partition(['b', 'c'])
-  await world.until(() => world.at('b').node.isLeader || world.at('c').node.isLeader)
-  await world.write('b', 'new')
-  return world
+  walCluster.at('b').node.reconfigure({ electionTimeoutMs: 150, heartbeatIntervalMs: 30 })
+  await walCluster.write('a', 'old')
+  await walCluster.read('a', LEASE)
+  await walCluster.run(1_000)
+  expect(walCluster.at('a').node.status().leaseRemainingMs).toBeGreaterThan(0)
+  walCluster.at('a').machine.rate = rate
+  walCluster.partition(['b', 'c'])
+  await walCluster.until(() => walCluster.at('b').node.isLeader || walCluster.at('c').node.isLeader)
+  await walCluster.write('b', 'new')
+  return walCluster
 }
 
 interface Holder {
@@ -35,9 +35,9 @@ interface Holder {
 }
 
 /** Lets c acquire a lock while b waits for it. Each task exits `lingersMs` after its signal aborts. */
-async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; second: Holder }> {
-  const world = await World.empty()
-  const [, b, c] = [await world.open('a'), await world.open('b'), await world.open('c')]
+async function contend(lingersMs = 0): Promise<{ world: WalCluster; first: Holder; second: Holder }> {
+  const walCluster = await WalCluster.empty()
+  const [, b, c] = [await walCluster.open('a'), await walCluster.open('b'), await walCluster.open('c')]
   const take = ({ machine, cluster }: typeof b): Holder => {
     const holder: Holder = { machine, held: null, isWorking: false }
     const task = async (held: Held): Promise<void> => {
@@ -51,30 +51,30 @@ async function contend(lingersMs = 0): Promise<{ world: World; first: Holder; se
     return holder
   }
   const first = take(c)
-  await world.until(() => first.isWorking)
+  await walCluster.until(() => first.isWorking)
   const second = take(b)
-  await world.run(1_000)
+  await walCluster.run(1_000)
   expect(second.isWorking).toBe(false)
-  return { world, first, second }
+  return { world: walCluster, first, second }
 }
 
 /** Isolates the lock holder while its clocks run at `rate`. Resolves when the other process has acquired the lock. */
 async function replaceHolder(rate: number, lingersMs = 0): ReturnType<typeof contend> {
-  const { world, first, second } = await contend(lingersMs)
+  const { world: walCluster, first, second } = await contend(lingersMs)
   first.machine.rate = rate
-  world.partition(['a', 'b'])
-  await world.until(() => second.isWorking)
-  return { world, first, second }
+  walCluster.partition(['a', 'b'])
+  await walCluster.until(() => second.isWorking)
+  return { world: walCluster, first, second }
 }
 
 describe('clock-drift', () => {
   it('a deposed leader whose clock runs at half speed serves a stale lease read, undetected', async () => {
-    const world = await replaceLeader(0.5)
-    expect(await world.read('a', LEASE)).toEqual(['old'])
-    expect(new Set(world.warnings)).toEqual(new Set(['Peer unreachable']))
-    world.heal()
-    await world.run(1_000)
-    expect(await world.read('a', LEASE)).toEqual(['old', 'new'])
+    const walCluster = await replaceLeader(0.5)
+    expect(await walCluster.read('a', LEASE)).toEqual(['old'])
+    expect(new Set(walCluster.warnings)).toEqual(new Set(['Peer unreachable']))
+    walCluster.heal()
+    await walCluster.run(1_000)
+    expect(await walCluster.read('a', LEASE)).toEqual(['old', 'new'])
   })
 
   it.each<[string, number, ReadOptions, number?]>([
@@ -82,17 +82,17 @@ describe('clock-drift', () => {
     ['with a maxClockDriftRatio that covers it', 0.5, LEASE, 1],
     ['if the read is linearizable', 0.5, LINEARIZABLE],
   ])('control: a deposed leader with a slow clock serves no stale read %s', async (_, rate, options, ratio) => {
-    const world = await replaceLeader(rate, ratio)
-    await expect(world.read('a', options)).rejects.toMatchObject(REFUSED)
+    const walCluster = await replaceLeader(rate, ratio)
+    await expect(walCluster.read('a', options)).rejects.toMatchObject(REFUSED)
   })
 
   it("two processes hold one lock if the first one's clock runs at half speed, but their fencing tokens differ", async () => {
-    const { world, first, second } = await replaceHolder(0.5)
+    const { world: walCluster, first, second } = await replaceHolder(0.5)
     expect(first.held?.signal.aborted).toBe(false)
     expect(second.held?.token).toBeGreaterThan(first.held!.token)
-    await world.run(4_000)
+    await walCluster.run(4_000)
     expect(first.isWorking).toBe(true)
-    await world.until(() => !first.isWorking, 3_000)
+    await walCluster.until(() => !first.isWorking, 3_000)
   })
 
   it('control: within the allowed clock drift, the first lock holder stops before the second starts', async () => {
@@ -104,45 +104,45 @@ describe('clock-drift', () => {
 describe('paused-vm', () => {
   const PAUSE_MS = 20_000
 
-  async function resumeLeader({ isWallClockSet }: { isWallClockSet: boolean }): Promise<World> {
-    const world = await replaceLeader(0)
-    await world.run(PAUSE_MS)
-    Object.assign(world.at('a').machine, { rate: 1, wallOffsetMs: isWallClockSet ? PAUSE_MS : 0 })
-    return world
+  async function resumeLeader({ isWallClockSet }: { isWallClockSet: boolean }): Promise<WalCluster> {
+    const walCluster = await replaceLeader(0)
+    await walCluster.run(PAUSE_MS)
+    Object.assign(walCluster.at('a').machine, { rate: 1, wallOffsetMs: isWallClockSet ? PAUSE_MS : 0 })
+    return walCluster
   }
 
   it('a deposed leader whose monotonic and wall clocks were both paused serves a stale lease read', async () => {
-    const world = await resumeLeader({ isWallClockSet: false })
+    const walCluster = await resumeLeader({ isWallClockSet: false })
     // The partition heals, but the read runs before any message arrives.
-    world.heal()
-    expect(await world.read('a', LEASE)).toEqual(['old'])
-    await world.run(200)
-    expect(await world.read('a', LEASE)).toEqual(['old', 'new'])
+    walCluster.heal()
+    expect(await walCluster.read('a', LEASE)).toEqual(['old'])
+    await walCluster.run(200)
+    expect(await walCluster.read('a', LEASE)).toEqual(['old', 'new'])
   })
 
   it('a deposed leader whose clocks were paused serves a local read that violates maxStalenessMs', async () => {
-    const world = await resumeLeader({ isWallClockSet: false })
-    expect(await world.read('a', { consistency: 'local', maxStalenessMs: 500 })).toEqual(['old'])
+    const walCluster = await resumeLeader({ isWallClockSet: false })
+    expect(await walCluster.read('a', { consistency: 'local', maxStalenessMs: 500 })).toEqual(['old'])
   })
 
   it('control: a paused leader rejects a lease read if its wall clock advanced during the pause', async () => {
-    const world = await resumeLeader({ isWallClockSet: true })
-    await expect(world.read('a', LEASE)).rejects.toMatchObject(REFUSED)
+    const walCluster = await resumeLeader({ isWallClockSet: true })
+    await expect(walCluster.read('a', LEASE)).rejects.toMatchObject(REFUSED)
   })
 
   it('control: a paused and deposed leader rejects a linearizable read', async () => {
-    const world = await resumeLeader({ isWallClockSet: false })
-    await expect(world.read('a', LINEARIZABLE)).rejects.toMatchObject(REFUSED)
+    const walCluster = await resumeLeader({ isWallClockSet: false })
+    await expect(walCluster.read('a', LINEARIZABLE)).rejects.toMatchObject(REFUSED)
   })
 
   it('a paused lock holder keeps working after losing the lock, until it reconnects to the cluster', async () => {
-    const { world, first, second } = await replaceHolder(0)
+    const { world: walCluster, first, second } = await replaceHolder(0)
     first.machine.rate = 1
-    await world.run(4_000)
+    await walCluster.run(4_000)
     expect([first.isWorking, second.isWorking]).toEqual([true, true])
     expect(second.held?.token).toBeGreaterThan(first.held!.token)
-    world.heal()
-    await world.until(() => !first.isWorking, 1_000)
+    walCluster.heal()
+    await walCluster.until(() => !first.isWorking, 1_000)
     expect(first.machine.warnings).toContainEqual(expect.stringMatching(/heard nothing of this process/))
   })
 })
@@ -151,18 +151,18 @@ describe('ignored-signal', () => {
   const STILL_RUNS = expect.stringMatching(/task is still running/)
 
   it('a task that ignores its abort signal overlaps with the next lock holder, and its process logs a warning', async () => {
-    const { world, first, second } = await replaceHolder(1, 60_000)
+    const { world: walCluster, first, second } = await replaceHolder(1, 60_000)
     expect(first.held?.signal.aborted).toBe(true)
     expect([first.isWorking, second.isWorking]).toEqual([true, true])
     expect(second.held?.token).toBeGreaterThan(first.held!.token)
-    await world.run(5_000)
+    await walCluster.run(5_000)
     expect(first.machine.warnings.filter((line) => STILL_RUNS.asymmetricMatch(line))).toHaveLength(1)
   })
 
   it('control: a task that stops within 1 s of the abort does not overlap the next holder and causes no warning', async () => {
-    const { world, first } = await replaceHolder(1, 1_000)
+    const { world: walCluster, first } = await replaceHolder(1, 1_000)
     expect(first.isWorking).toBe(false)
-    await world.run(5_000)
+    await walCluster.run(5_000)
     expect(first.machine.warnings).not.toContainEqual(STILL_RUNS)
   })
 })

@@ -2,13 +2,13 @@
 import { copyFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { placeBatch, sizeOfBatch } from '../../src/stores/wal/batch.js'
+import { stampBatch, sizeOfBatch } from '../../src/stores/wal/batch.js'
 import { SEGMENT_HEADER_BYTES } from '../../src/stores/wal/segment-header.js'
-import { A_WHILE_MS, ComparedList, IDS, World } from './world.js'
+import { SETTLE_MS, ListWithDigest, IDS, WalCluster } from './world.js'
 
 const SEGMENT = '0000000001.wal'
 const SECTOR_BYTES = 512
-const FORGOTTEN = expect.stringMatching(/forgotten/)
+const ROLLBACK_WARNING = expect.stringMatching(/forgotten/)
 
 async function change(disk: string, edit: (segment: Buffer<ArrayBuffer>) => void): Promise<string> {
   const segment = await readFile(join(disk, SEGMENT))
@@ -18,123 +18,130 @@ async function change(disk: string, edit: (segment: Buffer<ArrayBuffer>) => void
 }
 
 /** Cuts power to all three nodes, then restarts each on the disk that `left` returns for it. */
-async function powerCut(world: World, left: (disk: string, id: string) => Promise<string> | string): Promise<void> {
-  const disks = await Promise.all(IDS.map((id) => world.powerOff(id)))
-  await world.run(A_WHILE_MS)
-  for (const [at, id] of IDS.entries()) await world.start(id, { disk: await left(disks[at]!, id) })
+async function powerCut(
+  cluster: WalCluster,
+  left: (disk: string, id: string) => Promise<string> | string,
+): Promise<void> {
+  const disks = await Promise.all(IDS.map((id) => cluster.powerOff(id)))
+  await cluster.run(SETTLE_MS)
+  for (const [at, id] of IDS.entries()) await cluster.start(id, { disk: await left(disks[at]!, id) })
 }
 
 describe('old-disk', () => {
   /** Commits a write on a and b only, then isolates a and restarts b. */
-  async function failTwice({ isPutBack }: { isPutBack: boolean }): Promise<World> {
-    const world = await World.ofThree()
-    const old = await world.copyDisk('b')
-    world.partition(['a', 'b'])
-    await world.write('a', 'confirmed')
-    world.partition(['b', 'c'])
-    const current = await world.powerOff('b')
-    await world.run(A_WHILE_MS)
-    await world.start('b', { disk: isPutBack ? old : current })
-    await world.write('b', 'later')
-    return world
+  async function failTwice({ isPutBack }: { isPutBack: boolean }): Promise<WalCluster> {
+    const cluster = await WalCluster.ofThree()
+    const old = await cluster.copyDisk('b')
+    cluster.partition(['a', 'b'])
+    await cluster.write('a', 'confirmed')
+    cluster.partition(['b', 'c'])
+    const current = await cluster.powerOff('b')
+    await cluster.run(SETTLE_MS)
+    await cluster.start('b', { disk: isPutBack ? old : current })
+    await cluster.write('b', 'later')
+    return cluster
   }
 
   it('a rolled-back disk plus a second failure loses an acknowledged write, and only the old leader detects it', async () => {
-    const world = await failTwice({ isPutBack: true })
-    expect(await world.read('c')).toEqual(['later'])
-    expect(world.warnings).not.toContainEqual(FORGOTTEN)
+    const cluster = await failTwice({ isPutBack: true })
+    expect(await cluster.read('c')).toEqual(['later'])
+    expect(cluster.warnings).not.toContainEqual(ROLLBACK_WARNING)
 
-    world.heal()
-    await world.until(() => world.at('a').fatal !== null)
-    expect(world.at('a').fatal).toMatchObject({
+    cluster.heal()
+    await cluster.until(() => cluster.at('a').fatal !== null)
+    expect(cluster.at('a').fatal).toMatchObject({
       code: 'RAFT_INVARIANT',
       message: expect.stringMatching(/is committed and never dropped/),
     })
-    expect(world.at('a').list.items).toEqual(['confirmed'])
+    expect(cluster.at('a').list.items).toEqual(['confirmed'])
 
     // A restart recovers a, but overwrites the last copy of the write.
-    await world.run(100)
-    await world.start('a', { disk: await world.powerOff('a') })
-    expect(await world.read('a')).toEqual(['later'])
+    await cluster.run(100)
+    await cluster.start('a', { disk: await cluster.powerOff('a') })
+    expect(await cluster.read('a')).toEqual(['later'])
   })
 
   it('control: a partition plus a restart on an intact disk loses no write', async () => {
-    const world = await failTwice({ isPutBack: false })
-    world.heal()
-    expect(await world.read('a')).toEqual(['confirmed', 'later'])
+    const cluster = await failTwice({ isPutBack: false })
+    cluster.heal()
+    expect(await cluster.read('a')).toEqual(['confirmed', 'later'])
   })
 
   it('control: the leader reports and repairs a rolled-back disk when nothing else fails', async () => {
-    const world = await World.ofThree()
-    const old = await world.copyDisk('b')
-    await world.write('a', 'confirmed')
-    await world.run(A_WHILE_MS)
-    await world.powerOff('b')
-    await world.start('b', { disk: old })
-    expect(await world.read('b')).toEqual(['confirmed'])
-    expect(world.at('a').machine.warnings).toContainEqual(FORGOTTEN)
+    const cluster = await WalCluster.ofThree()
+    const old = await cluster.copyDisk('b')
+    await cluster.write('a', 'confirmed')
+    await cluster.run(SETTLE_MS)
+    await cluster.powerOff('b')
+    await cluster.start('b', { disk: old })
+    expect(await cluster.read('b')).toEqual(['confirmed'])
+    expect(cluster.at('a').machine.warnings).toContainEqual(ROLLBACK_WARNING)
   })
 })
 
 describe('old-clock', () => {
   /** Proposes on b after a restart, rolls b's disk back to before that restart, and proposes again. */
-  async function proposeTwice({ isClockBack }: { isClockBack: boolean }): Promise<{ world: World; result: string }> {
-    const world = await World.ofThree()
-    await world.run(A_WHILE_MS)
-    const [old, current] = [await world.copyDisk('b'), await world.powerOff('b')]
-    const copiedAtMs = world.nowMs
-    await world.start('b', { disk: current })
-    await world.write('b', 'first')
-    await world.run(A_WHILE_MS)
-    await world.powerOff('b')
-    await world.start('b', { disk: old, wallOffsetMs: isClockBack ? copiedAtMs - world.nowMs : 0 })
+  async function proposeTwice({
+    isClockBack,
+  }: {
+    isClockBack: boolean
+  }): Promise<{ world: WalCluster; result: string }> {
+    const cluster = await WalCluster.ofThree()
+    await cluster.run(SETTLE_MS)
+    const [old, current] = [await cluster.copyDisk('b'), await cluster.powerOff('b')]
+    const copiedAtMs = cluster.nowMs
+    await cluster.start('b', { disk: current })
+    await cluster.write('b', 'first')
+    await cluster.run(SETTLE_MS)
+    await cluster.powerOff('b')
+    await cluster.start('b', { disk: old, wallOffsetMs: isClockBack ? copiedAtMs - cluster.nowMs : 0 })
     // Propose before the leader detects that b's disk was rolled back.
-    const { result } = await world.settle(world.at('b').node.propose('second'))
-    return { world, result }
+    const { result } = await cluster.settle(cluster.at('b').node.propose('second'))
+    return { world: cluster, result }
   }
 
   it("if disk and wall clock both roll back, a proposal resolves with an earlier one's result and is never applied", async () => {
-    const { world, result } = await proposeTwice({ isClockBack: true })
-    expect([result, await world.read('a')]).toEqual(['first', ['first']])
-    expect(world.at('a').machine.warnings).toContainEqual(FORGOTTEN)
+    const { world: cluster, result } = await proposeTwice({ isClockBack: true })
+    expect([result, await cluster.read('a')]).toEqual(['first', ['first']])
+    expect(cluster.at('a').machine.warnings).toContainEqual(ROLLBACK_WARNING)
   })
 
   it('control: after a disk rollback with a correct wall clock, a proposal gets its own result', async () => {
-    const { world, result } = await proposeTwice({ isClockBack: false })
-    expect([result, await world.read('a')]).toEqual(['second', ['first', 'second']])
+    const { world: cluster, result } = await proposeTwice({ isClockBack: false })
+    expect([result, await cluster.read('a')]).toEqual(['second', ['first', 'second']])
   })
 })
 
 describe('no-sync', () => {
   /** Copies each disk as its synced state, then makes a write that stands for data left in the disk caches. */
-  async function writeIntoCaches(): Promise<{ world: World; synced: Record<string, string> }> {
-    const world = await World.ofThree()
-    await world.write('a', 'synced')
-    await world.run(A_WHILE_MS)
+  async function writeIntoCaches(): Promise<{ world: WalCluster; synced: Record<string, string> }> {
+    const cluster = await WalCluster.ofThree()
+    await cluster.write('a', 'synced')
+    await cluster.run(SETTLE_MS)
     const synced: Record<string, string> = {}
-    for (const id of IDS) synced[id] = await world.copyDisk(id)
-    await world.write('a', 'cached')
-    await world.run(A_WHILE_MS)
-    return { world, synced }
+    for (const id of IDS) synced[id] = await cluster.copyDisk(id)
+    await cluster.write('a', 'cached')
+    await cluster.run(SETTLE_MS)
+    return { world: cluster, synced }
   }
 
   it('if no disk honours fsync, a power cut loses acknowledged writes, undetected', async () => {
-    const { world, synced } = await writeIntoCaches()
-    await powerCut(world, (_, id) => synced[id]!)
-    expect(await world.read('a')).toEqual(['synced'])
-    expect(world.warnings).toEqual([])
+    const { world: cluster, synced } = await writeIntoCaches()
+    await powerCut(cluster, (_, id) => synced[id]!)
+    expect(await cluster.read('a')).toEqual(['synced'])
+    expect(cluster.warnings).toEqual([])
   })
 
   it('startup detects lost writes if the high-water mark file reached the disk', async () => {
-    const { world, synced } = await writeIntoCaches()
-    await copyFile(join(await world.powerOff('b'), 'reached'), join(synced['b']!, 'reached'))
-    await expect(world.start('b', { disk: synced['b']! })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    const { world: cluster, synced } = await writeIntoCaches()
+    await copyFile(join(await cluster.powerOff('b'), 'reached'), join(synced['b']!, 'reached'))
+    await expect(cluster.start('b', { disk: synced['b']! })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
   it('control: a power cut loses no write if only one disk ignores fsync', async () => {
-    const { world, synced } = await writeIntoCaches()
-    await powerCut(world, (disk, id) => (id === 'a' ? synced[id]! : disk))
-    expect(await world.read('a')).toEqual(['synced', 'cached'])
+    const { world: cluster, synced } = await writeIntoCaches()
+    await powerCut(cluster, (disk, id) => (id === 'a' ? synced[id]! : disk))
+    expect(await cluster.read('a')).toEqual(['synced', 'cached'])
   })
 })
 
@@ -148,34 +155,34 @@ describe('torn-sector', () => {
       segment.fill(0, last - (last % SECTOR_BYTES))
     })
 
-  async function written(): Promise<World> {
-    const world = await World.ofThree()
-    await world.run(A_WHILE_MS)
-    for (const item of ITEMS) await world.write('a', item)
-    await world.run(10)
-    return world
+  async function written(): Promise<WalCluster> {
+    const cluster = await WalCluster.ofThree()
+    await cluster.run(SETTLE_MS)
+    for (const item of ITEMS) await cluster.write('a', item)
+    await cluster.run(10)
+    return cluster
   }
 
   it('a torn sector on every disk loses the last acknowledged writes, undetected', async () => {
-    const world = await written()
-    await powerCut(world, tear)
-    const left = await world.read('a')
+    const cluster = await written()
+    await powerCut(cluster, tear)
+    const left = await cluster.read('a')
     expect(left.length).toBeLessThan(ITEMS.length)
     expect(left).toEqual(ITEMS.slice(0, left.length))
-    expect(world.warnings).toEqual([])
+    expect(cluster.warnings).toEqual([])
   })
 
   it('startup detects a torn sector if the lost writes are more than a second old', async () => {
-    const world = await written()
-    await world.run(1_100)
-    const disk = await tear(await world.powerOff('b'))
-    await expect(world.start('b', { disk })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    const cluster = await written()
+    await cluster.run(1_100)
+    const disk = await tear(await cluster.powerOff('b'))
+    await expect(cluster.start('b', { disk })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 
   it('control: a torn sector on only one disk loses no write', async () => {
-    const world = await written()
-    await powerCut(world, (disk, id) => (id === 'a' ? tear(disk) : disk))
-    expect(await world.read('a')).toEqual(ITEMS)
+    const cluster = await written()
+    await powerCut(cluster, (disk, id) => (id === 'a' ? tear(disk) : disk))
+    expect(await cluster.read('a')).toEqual(ITEMS)
   })
 })
 
@@ -185,39 +192,41 @@ describe('valid-checksum', () => {
     const mark = segment.readUInt32BE(SEGMENT_HEADER_BYTES)
     let batch = segment.subarray(SEGMENT_HEADER_BYTES)
     for (let size = sizeOfBatch(batch, mark); size > 0; size = sizeOfBatch(batch, mark)) {
-      placeBatch(batch.subarray(0, size), { mark, number: Number(batch.readBigUInt64BE(8)) })
+      stampBatch(batch.subarray(0, size), { mark, number: Number(batch.readBigUInt64BE(8)) })
       batch = batch.subarray(size)
     }
   }
 
-  async function damage(world: World, { isSealed }: { isSealed: boolean }): Promise<void> {
-    await world.write('a', 'pay 100')
-    await world.run(A_WHILE_MS)
-    const disk = await change(await world.powerOff('b'), (segment) => {
+  async function damage(cluster: WalCluster, { isSealed }: { isSealed: boolean }): Promise<void> {
+    await cluster.write('a', 'pay 100')
+    await cluster.run(SETTLE_MS)
+    const disk = await change(await cluster.powerOff('b'), (segment) => {
       segment.write('pay 900', segment.indexOf('pay 100'))
       if (isSealed) sealAgain(segment)
     })
-    await world.start('b', { disk })
+    await cluster.start('b', { disk })
   }
 
   it('corruption with a valid checksum gives wrong linearizable reads on one member, undetected without a digest', async () => {
-    const world = await World.ofThree()
-    await damage(world, { isSealed: true })
-    await world.run(30_000)
-    expect([await world.read('a'), await world.read('b')]).toEqual([['pay 100'], ['pay 900']])
-    expect(new Set(world.warnings)).toEqual(new Set(['Peer unreachable']))
+    const cluster = await WalCluster.ofThree()
+    await damage(cluster, { isSealed: true })
+    await cluster.run(30_000)
+    expect([await cluster.read('a'), await cluster.read('b')]).toEqual([['pay 100'], ['pay 900']])
+    expect(new Set(cluster.warnings)).toEqual(new Set(['Peer unreachable']))
   })
 
   it('a state digest detects corruption with a valid checksum, and replacing the member repairs it', async () => {
-    const world = await World.ofThree({ list: () => new ComparedList() })
-    await damage(world, { isSealed: true })
-    await world.until(() => world.at('a').node.status().divergence !== null, 30_000)
-    expect(world.at('a').node.status().divergence?.groups).toEqual([['a', 'c'], ['b']])
-    await world.replace('b', 'a')
-    expect(await world.read('b')).toEqual(['pay 100'])
+    const cluster = await WalCluster.ofThree({ list: () => new ListWithDigest() })
+    await damage(cluster, { isSealed: true })
+    await cluster.until(() => cluster.at('a').node.status().divergence !== null, 30_000)
+    expect(cluster.at('a').node.status().divergence?.groups).toEqual([['a', 'c'], ['b']])
+    await cluster.replace('b', 'a')
+    expect(await cluster.read('b')).toEqual(['pay 100'])
   })
 
   it('control: corruption that breaks the checksum fails startup with RAFT_CORRUPTION', async () => {
-    await expect(damage(await World.ofThree(), { isSealed: false })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
+    await expect(damage(await WalCluster.ofThree(), { isSealed: false })).rejects.toMatchObject({
+      code: 'RAFT_CORRUPTION',
+    })
   })
 })

@@ -21,7 +21,7 @@ import { DirectoryFiles } from '../../src/stores/wal/directory-files.js'
 const EPOCH_MS = 1_700_000_000_000
 const SEGMENT_BYTES = 65_536
 /** The interval at which `DirectoryFiles` persists the high-water mark. */
-const NOTE_EVERY_MS = 1_000
+const HIGH_WATER_MARK_INTERVAL_MS = 1_000
 
 interface Network {
   readonly nowMs: number
@@ -39,9 +39,9 @@ export class Machine implements Clock {
   /** Offset added to the wall clock. */
   wallOffsetMs = 0
   /** Rewrites an outgoing message, or returns null to drop it. */
-  says: (message: Message, to: string) => Message | null = (message) => message
+  rewriteOutgoing: (message: Message, to: string) => Message | null = (message) => message
   /** Rewrites the bytes of an incoming message. */
-  hears: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes
+  rewriteIncoming: (bytes: Uint8Array) => Uint8Array = (bytes) => bytes
   /** Error codes with which `decodeMessage` rejected incoming messages. */
   readonly refused: unknown[] = []
   readonly #network: Network
@@ -123,7 +123,7 @@ export class Machine implements Clock {
     }
   }
 
-  #later<T>(work: () => Promise<T> | T): Promise<T> {
+  #enqueue<T>(work: () => Promise<T> | T): Promise<T> {
     return new Promise((resolve, reject) => this.#work.push(() => (async () => work())().then(resolve, reject)))
   }
 
@@ -134,28 +134,28 @@ export class Machine implements Clock {
     files.inAWhile = (note) => {
       // `note` returns no promise, so wait for it with a no-op compaction, which a closed store rejects.
       const noteAndWait = (): Promise<void> => Promise.resolve(note()).then(() => store.compact(0).catch(() => {}))
-      this.schedule(this.#nowMs + NOTE_EVERY_MS, () => void this.#later(noteAndWait))
+      this.schedule(this.#nowMs + HIGH_WATER_MARK_INTERVAL_MS, () => void this.#enqueue(noteAndWait))
     }
     return {
-      open: () => this.#later(() => store.open()),
-      write: (batch) => this.#later(() => store.write(batch)),
-      read: (first, last, maxBytes) => this.#later(() => store.read(first, last, maxBytes)),
-      compact: (index) => this.#later(() => store.compact(index)),
-      noteCommitted: (position) => this.#later(() => store.noteCommitted(position)),
-      close: () => this.#later(() => store.close()),
+      open: () => this.#enqueue(() => store.open()),
+      write: (batch) => this.#enqueue(() => store.write(batch)),
+      read: (first, last, maxBytes) => this.#enqueue(() => store.read(first, last, maxBytes)),
+      compact: (index) => this.#enqueue(() => store.compact(index)),
+      noteCommitted: (position) => this.#enqueue(() => store.noteCommitted(position)),
+      close: () => this.#enqueue(() => store.close()),
     }
   }
 
   #transport(): Transport {
-    const whoIsAt = (address: string): Promise<string> => this.#later(() => this.#greet(address).id)
+    const whoIsAt = (address: string): Promise<string> => this.#enqueue(() => this.#handshake(address).id)
     return {
       maxMessageBytes: 8 * 1024 * 1024,
       address: this.address,
       start: async (local) => void (this.#local = local),
       stop: async () => void (this.#local = null),
       send: (to, message) => {
-        const said = this.says(message, to.id)
-        if (said !== null) void this.#later(() => this.#deliver(to, encodeMessage(said)))
+        const said = this.rewriteOutgoing(message, to.id)
+        if (said !== null) void this.#enqueue(() => this.#deliver(to, encodeMessage(said)))
       },
       whoIsAt,
       answersAt: async (id, address) => (await whoIsAt(address).catch(() => null)) === id,
@@ -163,7 +163,7 @@ export class Machine implements Clock {
   }
 
   /** Performs the hello handshake. Throws if no machine is listening, or if either end rejects the other. */
-  #greet(address: string): { readonly peer: Machine; readonly id: string } {
+  #handshake(address: string): { readonly peer: Machine; readonly id: string } {
     const peer = this.#network.find(this, address)
     const [own, theirs] = [this.#local, peer && peer.#local]
     if (!peer || !own || !theirs) throw new Error(`nobody answers at ${address}`)
@@ -175,7 +175,7 @@ export class Machine implements Clock {
     const known = this.#links.get(to.id)
     if (known?.isListening) return known
     try {
-      const { peer, id } = this.#greet(to.address ?? '')
+      const { peer, id } = this.#handshake(to.address ?? '')
       if (id !== to.id) return null
       this.#links.set(id, peer)
       peer.#links.set(ownId, this)
@@ -192,7 +192,7 @@ export class Machine implements Clock {
     const peer = id === undefined ? null : this.#connect(to, id)
     if (id === undefined || peer === null) return
     try {
-      peer.#local?.receive(id, decodeMessage(peer.hears(bytes)))
+      peer.#local?.receive(id, decodeMessage(peer.rewriteIncoming(bytes)))
     } catch (error) {
       peer.refused.push((error as { code?: unknown }).code)
     }

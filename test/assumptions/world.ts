@@ -11,8 +11,8 @@ import { Machine } from './machine.js'
 
 export const IDS = ['a', 'b', 'c'] as const
 /** Long enough for several elections. */
-export const A_WHILE_MS = 4_000
-const PATIENCE_MS = 60_000
+export const SETTLE_MS = 4_000
+const DEFAULT_TIMEOUT_MS = 60_000
 
 /** A state machine that appends every command to a list. */
 export class List implements StateMachine<string, string> {
@@ -35,7 +35,7 @@ export class List implements StateMachine<string, string> {
 }
 
 /** A `List` with a digest, so that the leader can compare the members' states. */
-export class ComparedList extends List {
+export class ListWithDigest extends List {
   digest(): string {
     return this.items.join()
   }
@@ -49,7 +49,7 @@ export interface Member {
   fatal: RaftError | null
 }
 
-interface Start extends Partial<Omit<RaftNodeOptions<string, string>, 'stateMachine'>> {
+interface StartOptions extends Partial<Omit<RaftNodeOptions<string, string>, 'stateMachine'>> {
   /** A directory from `copyDisk` or `powerOff`. @defaultValue an empty directory */
   readonly disk?: string
   /** @defaultValue the id */
@@ -58,32 +58,32 @@ interface Start extends Partial<Omit<RaftNodeOptions<string, string>, 'stateMach
   readonly wallOffsetMs?: number
 }
 
-export class World {
+export class WalCluster {
   nowMs = 0
   readonly #root: string
-  readonly #usual: Start
+  readonly #defaults: StartOptions
   readonly #machines: Machine[] = []
   readonly #members = new Map<string, Member>()
   readonly #stops: (() => Promise<void>)[] = []
   #groups: readonly (readonly string[])[] | null = null
   #disks = 0
 
-  private constructor(root: string, usual: Start) {
+  private constructor(root: string, defaults: StartOptions) {
     this.#root = root
-    this.#usual = usual
-    onTestFinished(() => this.#end())
+    this.#defaults = defaults
+    onTestFinished(() => this.#dispose())
   }
 
-  static async empty(usual: Start = {}): Promise<World> {
-    return new World(await mkdtemp(join(tmpdir(), 'helios-assumptions-')), usual)
+  static async empty(defaults: StartOptions = {}): Promise<WalCluster> {
+    return new WalCluster(await mkdtemp(join(tmpdir(), 'helios-assumptions-')), defaults)
   }
 
   /** Starts voters a, b and c with the default timings, and makes a the leader. */
-  static async ofThree(usual: Start = {}): Promise<World> {
-    const world = await World.empty(usual)
-    for (const id of IDS) await world.start(id)
-    await world.elect('a')
-    return world
+  static async ofThree(defaults: StartOptions = {}): Promise<WalCluster> {
+    const walCluster = await WalCluster.empty(defaults)
+    for (const id of IDS) await walCluster.start(id)
+    await walCluster.elect('a')
+    return walCluster
   }
 
   /** Returns the most recently started member at the address. */
@@ -96,8 +96,8 @@ export class World {
     return IDS.flatMap((id) => this.at(id).machine.warnings)
   }
 
-  async start(id: string, given: Start = {}): Promise<Member> {
-    const { disk, address = id, list: makeList, wallOffsetMs = 0, ...options } = { ...this.#usual, ...given }
+  async start(id: string, given: StartOptions = {}): Promise<Member> {
+    const { disk, address = id, list: makeList, wallOffsetMs = 0, ...options } = { ...this.#defaults, ...given }
     const machine = Object.assign(this.#boot(address, disk), { wallOffsetMs })
     const list = makeList?.() ?? new List()
     const bootstrap = IDS.map((each) => ({ id: each, address: each }))
@@ -183,7 +183,7 @@ export class World {
     await this.until(() => this.nowMs >= untilMs, ms)
   }
 
-  async until(condition: () => boolean, withinMs = PATIENCE_MS): Promise<void> {
+  async until(condition: () => boolean, withinMs = DEFAULT_TIMEOUT_MS): Promise<void> {
     await nextTurn()
     for (const untilMs = this.nowMs + withinMs; !condition(); ) {
       if (this.nowMs >= untilMs) throw new Error(`not within ${withinMs} ms: ${String(condition)}`)
@@ -214,7 +214,7 @@ export class World {
     return machine
   }
 
-  async #end(): Promise<void> {
+  async #dispose(): Promise<void> {
     this.partition()
     for (const machine of this.#machines) machine.rate = 1
     await this.settle(Promise.allSettled(this.#stops.map((stop) => stop())))

@@ -33,11 +33,11 @@ test.each<readonly [string, RegExp, (input: Uint8Array) => void | Promise<void>]
   ],
   ['a failed check', /^Fault: it lied/, () => demand(false, 'it lied')],
   ['a parser that modifies its input', /^the parser changed its input$/, (input) => void input.fill(0x21)],
-])('the fuzzer reports %s once, with a minimal input that reproduces it', async (_what, told, harm) => {
+])('the fuzzer reports %s once, with a minimal input that reproduces it', async (_what, expected, harm) => {
   const { faults } = await fuzzTarget(parser(harm), run)
   expect(faults).toHaveLength(1)
   const [{ what, input, seed }] = faults as [(typeof faults)[number]]
-  expect(what).toMatch(told)
+  expect(what).toMatch(expected)
   expect(input.length).toBeLessThanOrEqual(2)
   const again = await fuzzTarget(parser(harm), { ...run, firstSeed: seed, inputs: 1 })
   expect(again.faults).toEqual(faults)

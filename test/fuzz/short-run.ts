@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { sized } from '../support/sized.js'
 import { fuzzTarget } from './src/harness/fuzz-target.js'
 import type { FuzzTarget } from './src/harness/target.js'
-import { tried } from './src/harness/trial.js'
+import { runTrial } from './src/harness/trial.js'
 
 export function describeTargets(targets: readonly FuzzTarget[]): void {
   const inputCount = sized({ quick: 40, long: 150 })
@@ -20,13 +20,13 @@ export function describeTargets(targets: readonly FuzzTarget[]): void {
 
     test('no input in the regression corpus causes a fault', async () => {
       for (const input of target.corpus ?? []) {
-        expect({ input, ...(await tried(target, input)) }).toMatchObject({ fault: null })
+        expect({ input, ...(await runTrial(target, input)) }).toMatchObject({ fault: null })
       }
     })
 
     test('the parser accepts its unmodified samples', async () => {
       for (const sample of await target.samples())
-        expect(await tried(target, sample)).toEqual({ isTaken: true, fault: null })
+        expect(await runTrial(target, sample)).toEqual({ isTaken: true, fault: null })
     })
   })
 }

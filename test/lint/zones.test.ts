@@ -229,7 +229,7 @@ const ELSEWHERE: readonly Case[] = [
   },
 ]
 
-const INNOCENT: Readonly<Record<string, string>> = {
+const VALID: Readonly<Record<string, string>> = {
   'src/core/good.ts': "import { assert } from './assert.js'\nassert(Math.max(1, 2) === 2, 'two is more')\n",
   'src/interfaces/good.ts': "import type { NodeId } from '../core/types.js'\nexport type Names = readonly NodeId[]\n",
   'src/codec/good.ts':
@@ -263,7 +263,7 @@ describe('the lint zones', () => {
     ).not.toEqual([])
   })
 
-  it.each(Object.entries(INNOCENT))('the linter accepts %s', async (file, text) => {
+  it.each(Object.entries(VALID))('the linter accepts %s', async (file, text) => {
     expect(await rulesAgainst(file, text)).toEqual([])
   })
 })

@@ -11,7 +11,7 @@ import { execute, root } from './user-project.js'
 const AUTHOR = ['-c', 'user.name=test', '-c', 'user.email=test@localhost']
 
 /** Returns the id of the commit. */
-export async function plantRepository(directory: string): Promise<string> {
+export async function createRepository(directory: string): Promise<string> {
   const listed = await execute('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], { cwd: root })
   for (const path of listed.stdout.split('\0')) {
     if (path !== '' && existsSync(join(root, path))) cpSync(join(root, path), join(directory, path))

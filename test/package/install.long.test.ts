@@ -6,7 +6,7 @@ import { cpSync, mkdirSync, rmSync } from 'node:fs'
 import type { Server } from 'node:http'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { plantRepository, serveRepository } from './git-repository.js'
+import { createRepository, serveRepository } from './git-repository.js'
 import {
   compile,
   env,
@@ -16,12 +16,12 @@ import {
   makeDirectory,
   npm,
   pack,
-  plantProject,
+  createProject,
   root,
 } from './user-project.js'
 
-const workshop = makeDirectory('install')
-const tools = join(workshop, 'node_modules')
+const tempRoot = makeDirectory('install')
+const tools = join(tempRoot, 'node_modules')
 const COMMANDS = {
   npm: ['npm'],
   pnpm: [join(tools, 'pnpm/pnpm')],
@@ -33,21 +33,21 @@ const PACKAGES = ['pnpm@12.29.0', 'yarn@1.22.22', '@yarnpkg/cli-dist@4.18.1']
 /** Keeps the package managers' downloads and caches in the temporary directory, which is removed afterwards. */
 const environment = {
   ...env,
-  XDG_DATA_HOME: join(workshop, 'data'),
-  XDG_CACHE_HOME: join(workshop, 'cache'),
-  YARN_CACHE_FOLDER: join(workshop, 'cache/yarn'),
-  YARN_GLOBAL_FOLDER: join(workshop, 'data/yarn'),
+  XDG_DATA_HOME: join(tempRoot, 'data'),
+  XDG_CACHE_HOME: join(tempRoot, 'cache'),
+  YARN_CACHE_FOLDER: join(tempRoot, 'cache/yarn'),
+  YARN_GLOBAL_FOLDER: join(tempRoot, 'data/yarn'),
 }
 
-const sources = join(workshop, 'helios-raft')
-const template = plantProject()
+const sources = join(tempRoot, 'helios-raft')
+const template = createProject()
 const projects = [template]
 let server: Server | undefined
 let url = ''
 let commit = ''
 let packed = ''
 
-interface Way {
+interface InstallMethod {
   readonly manager: keyof typeof COMMANDS
   readonly from: 'git' | 'a folder' | 'the packed file'
   readonly commands: () => readonly (readonly string[])[]
@@ -59,7 +59,7 @@ const allowed = ['--allow-build=classic-level', '--allow-build=msgpackr-extract'
  * open.
  */
 const nodeModules = ['config', 'set', 'nodeLinker', 'node-modules']
-const WAYS: readonly Way[] = [
+const INSTALL_METHODS: readonly InstallMethod[] = [
   { manager: 'npm', from: 'git', commands: () => [['install', '--allow-git=root', `git+file://${sources}`]] },
   { manager: 'npm', from: 'a folder', commands: () => [['install', root]] },
   { manager: 'npm', from: 'the packed file', commands: () => [['install', packed]] },
@@ -85,7 +85,7 @@ const WAYS: readonly Way[] = [
   { manager: 'yarn 4', from: 'the packed file', commands: () => [nodeModules, ['add', `helios-raft@${packed}`]] },
 ]
 
-const isWanted = ({ manager, from }: Way): boolean =>
+const isWanted = ({ manager, from }: InstallMethod): boolean =>
   from !== 'git' || manager === 'npm' || process.env['EVERY_INSTALL'] === '1'
 
 /** Returns a copy of the compiled user project, with nothing installed. */
@@ -98,20 +98,20 @@ function copyProject(): string {
 
 beforeAll(async () => {
   mkdirSync(sources)
-  commit = await plantRepository(sources)
+  commit = await createRepository(sources)
   ;({ server, url } = await serveRepository(sources))
-  packed = await pack(workshop)
-  await npm(['install', '--no-audit', '--no-fund', '--loglevel=error', '--prefix', workshop, ...PACKAGES], workshop)
+  packed = await pack(tempRoot)
+  await npm(['install', '--no-audit', '--no-fund', '--loglevel=error', '--prefix', tempRoot, ...PACKAGES], tempRoot)
   expect(await compile(template, 'tsconfig.json', { options: ['--noCheck'] })).toBe('')
 }, 600_000)
 
 afterAll(() => {
   server?.close()
-  for (const directory of [workshop, ...projects]) rmSync(directory, { recursive: true, force: true })
+  for (const directory of [tempRoot, ...projects]) rmSync(directory, { recursive: true, force: true })
 }, 600_000)
 
 describe('installing the package', () => {
-  it.each(WAYS.filter(isWanted))(
+  it.each(INSTALL_METHODS.filter(isWanted))(
     'the package installs with $manager from $from, and runs nodes',
     async ({ manager, commands }) => {
       const project = copyProject()

@@ -10,14 +10,14 @@ import {
   expectThreeNodesInMemory,
   npm,
   pack,
-  plantProject,
+  createProject,
   root,
   runProgram,
 } from './user-project.js'
 
 const QUIET = ['--no-audit', '--no-fund', '--ignore-scripts', '--prefer-offline', '--loglevel=error']
 const OLDEST_TYPESCRIPT = '5.7'
-const project = plantProject()
+const project = createProject()
 
 beforeAll(async () => {
   await npm(['install', ...QUIET, await pack(project)], project)

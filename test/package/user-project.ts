@@ -27,7 +27,7 @@ export function makeDirectory(name: string): string {
 }
 
 /** Creates a copy of the fixture, with nothing installed. */
-export function plantProject(): string {
+export function createProject(): string {
   const project = makeDirectory('user')
   cpSync(join(root, 'test/package/fixture'), project, { recursive: true })
   return project

@@ -1,10 +1,10 @@
 // Combined state machines in a few simulated clusters. Many more are in combine.long.test.ts.
 import { describe, it } from 'vitest'
-import { changesRulesTogether, survivesFaults } from './combined-runs.js'
+import { checkRollingUpgrade, survivesFaults } from './combined-runs.js'
 
 describe('a combined state machine', () => {
   it('a combined state machine stays identical on all nodes under faults', () => survivesFaults(2))
 
   it('all nodes switch a part of a combined state machine to its new version at the same entry in a rolling upgrade', () =>
-    changesRulesTogether(1))
+    checkRollingUpgrade(1))
 })

@@ -50,7 +50,7 @@ const restarts = ['n2', 'n3', 'n1'].flatMap((node, at) => [
 ])
 
 /** Restarts each node with version 2. All must switch versions at the same entry, or their sums would differ. */
-export async function changesRulesTogether(seed: number): Promise<void> {
+export async function checkRollingUpgrade(seed: number): Promise<void> {
   let made = 0
   const { stateMachines } = await simulate({
     // The first three instances are the nodes before the upgrade.

@@ -3,15 +3,15 @@ import { describe, expect, it } from 'vitest'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 const SEEDS = 300
-const IN_A_TEST = 25
+const SEEDS_PER_TEST = 25
 
 describe('the deployments profile', () => {
-  const firstSeeds = Array.from({ length: SEEDS / IN_A_TEST }, (_, at) => 1 + at * IN_A_TEST)
+  const firstSeeds = Array.from({ length: SEEDS / SEEDS_PER_TEST }, (_, at) => 1 + at * SEEDS_PER_TEST)
 
   it.each(firstSeeds)(
-    `the deployments profile finds no violation in ${IN_A_TEST} seeds starting at %i`,
+    `the deployments profile finds no violation in ${SEEDS_PER_TEST} seeds starting at %i`,
     async (first) => {
-      for (let seed = BigInt(first); seed < first + IN_A_TEST; seed++) {
+      for (let seed = BigInt(first); seed < first + SEEDS_PER_TEST; seed++) {
         expect(await runSeed(seed, { profile: 'deployments' })).toMatchObject({ seed, violation: null })
       }
     },

@@ -54,8 +54,8 @@ describe('the deployments profile', () => {
     const fleet = new Fleet(settings, random, { writerOf: () => null })
     const founders = [await fleet.add('may'), await fleet.add('may'), await fleet.add('may')]
     await fleet.poll(10, () => founders.every(isReady))
-    const judge = new VotesChecker(fleet)
-    fleet.onEvent = () => judge.look()
+    const checker = new VotesChecker(fleet)
+    fleet.onEvent = () => checker.look()
     const pod = founders.find(({ id }) => id !== fleet.cluster.leader?.id)!
     fleet.kill(pod)
     fleet.cluster.process(pod.id)?.wipe()

@@ -21,7 +21,7 @@ import { sized } from '../support/sized.js'
 
 const INVARIANTS = { electionSafety, leaderAppendOnly, logMatching, leaderCompleteness, stateMachineSafety }
 /** Maximum number of seeds to try before a bug must be found. */
-const MOST_SEEDS = 30
+const MAX_SEEDS = 30
 
 type Adder = Cluster<{ add: number }, number, Counter>
 
@@ -40,7 +40,7 @@ describe('the five invariants', () => {
     const internals = BUGS[bug]?.internals
     expect(internals).toBeDefined()
     let found: string | null = null
-    for (let seed = 1; seed <= MOST_SEEDS && found === null; seed++) {
+    for (let seed = 1; seed <= MAX_SEEDS && found === null; seed++) {
       found = INVARIANTS[name](await play(seed, { internals, voters: bug === 'half-elects' ? 4 : 5 }))
     }
     expect(found).toMatch(problem)
@@ -69,7 +69,7 @@ async function play(
   const chance = random.fork('faults')
   const moments: ClusterMoment[] = []
   cluster.startAll()
-  await cluster.untilFounded()
+  await cluster.untilBootstrapped()
   for (let round = 0; round < 24; round++) {
     for (const fault of drawFaults(cluster.ids, chance, round)) cluster.inject(fault)
     for (const { current } of cluster.processes) {
@@ -86,14 +86,14 @@ function drawFaults(ids: readonly string[], chance: SimulationRandom, round: num
   const pair = [chance.pick(ids), chance.pick(ids)]
   const groups = [ids.filter((id) => pair.includes(id)), ids.filter((id) => !pair.includes(id))]
   const restarts = ids.map((node) => ({ type: 'restart', node }) as const)
-  const harm: readonly FaultKind[] = chance.pick([
+  const faults: readonly FaultKind[] = chance.pick([
     [{ type: 'heal' }, { type: 'partition', groups }],
     [{ type: 'crash', node: pair[0] as string }],
     [{ type: 'crash', node: 'leader' }],
     [{ type: 'heal' }],
     restarts,
   ])
-  return round % 3 === 2 ? [...harm, ...restarts] : harm
+  return round % 3 === 2 ? [...faults, ...restarts] : faults
 }
 
 /** Runs until `untilMs`, and records a `ClusterMoment` whenever a node's state changes. */

@@ -15,7 +15,7 @@ const MAP = 'settings'
 const IDS = ['n1', 'n2', 'n3']
 
 /** A watcher that mirrors the map, and keeps its copy across restarts of its node. */
-class Follower {
+class MapMirror {
   readonly id: string
   readonly copy = new Map<string, unknown>()
   /** Errors found in the received changes. */
@@ -23,23 +23,23 @@ class Follower {
   version = 0
   resets = 0
   #node: Node | null = null
-  #life = new AbortController()
+  #watchAbort = new AbortController()
 
   constructor(id: string) {
     this.id = id
   }
 
   /** Restarts the watch if the node has been restarted. */
-  look(node: Node | undefined, state: ClusterState | undefined): void {
+  attach(node: Node | undefined, state: ClusterState | undefined): void {
     if (node === undefined || state === undefined || node === this.#node) return
-    this.#life.abort()
-    this.#life = new AbortController()
+    this.#watchAbort.abort()
+    this.#watchAbort = new AbortController()
     this.#node = node
     // Stubs are enough, because watchers never write and need no delays.
     const clock = { now: () => 0, wallTime: () => 0, schedule: (_: number, fire: () => void) => queueMicrotask(fire) }
     const liveness = { closeSignal: new AbortController().signal }
     const maps = new ClusterMaps({ node, state, clock, liveness } as unknown as Engine)
-    void this.#follow(maps, this.#life.signal)
+    void this.#follow(maps, this.#watchAbort.signal)
   }
 
   async #follow(maps: ClusterMaps, signal: AbortSignal): Promise<void> {
@@ -75,22 +75,22 @@ const writes = fc.record({
   value: fc.option(fc.nat(9), { freq: 4 }),
   ttlMs: fc.option(fc.constantFrom(50, 1_000), { nil: undefined }),
 })
-const stories = fc.array(fc.record({ fault: fc.option(faults), all: fc.array(writes, { maxLength: 12 }) }), {
+const scenarios = fc.array(fc.record({ fault: fc.option(faults), all: fc.array(writes, { maxLength: 12 }) }), {
   minLength: 4,
   maxLength: 12,
 })
 
-async function live(story: typeof stories extends fc.Arbitrary<infer Story> ? Story : never, seed: number) {
+async function runScenario(story: typeof scenarios extends fc.Arbitrary<infer Story> ? Story : never, seed: number) {
   const options = { snapshot: { everyEntries: 15, trailingEntries: 3 } }
   await using cluster = new SimulatedCluster<ClusterCommand, ClusterAnswer, ClusterState>({
     stateMachine: () => new ClusterState(),
     cluster: { voters: IDS.length, options },
     seed,
   })
-  const followers = IDS.map((id) => new Follower(id))
+  const followers = IDS.map((id) => new MapMirror(id))
   const run = async (ms: number): Promise<void> => {
     await cluster.advance(ms)
-    for (const each of followers) each.look(cluster.nodes.get(each.id), cluster.stateMachines.get(each.id))
+    for (const each of followers) each.attach(cluster.nodes.get(each.id), cluster.stateMachines.get(each.id))
   }
   await run(3_000)
   const hello = { type: 'hello', id: 'writer', after: 0, aliveMs: 10_000, foundingId: 'one' } as const
@@ -131,8 +131,8 @@ it('a map watcher that resumes from its last seen version receives each change o
 }, async () => {
   let resets = 0
   await fc.assert(
-    fc.asyncProperty(stories, fc.nat(), async (story, seed) => {
-      resets += await live(story, seed)
+    fc.asyncProperty(scenarios, fc.nat(), async (story, seed) => {
+      resets += await runScenario(story, seed)
     }),
     { numRuns: 6 },
   )

@@ -3,29 +3,29 @@
 import { describe, expect, it } from 'vitest'
 import { SimulatedCluster } from '../../src/testing/index.js'
 import { Counter } from '../support/counter.js'
-import { Stage } from './stage.js'
+import { ScriptedCluster } from './stage.js'
 
 describe('a rolled-back disk', () => {
   it.each(['entries', 'level', 'wal'] as const)(
     'putBack rolls a disk stored as %s back to its copy, and the leader repairs it',
     async (storedAs) => {
-      const stage = new Stage(3, 1n, null, storedAs)
-      const { cluster } = stage
+      const sim = new ScriptedCluster(3, 1n, null, storedAs)
+      const { cluster } = sim
       cluster.startAll()
-      const leader = await stage.leader()
+      const leader = await sim.leader()
       const [old, other] = cluster.processes.filter((process) => process !== leader)
-      await stage.run(500)
+      await sim.run(500)
       const { lastIndex } = old!.disk
       cluster.inject({ type: 'copyDisk', node: old!.id })
-      await stage.commit(leader)
-      await stage.run(500)
+      await sim.commit(leader)
+      await sim.run(500)
       cluster.inject({ type: 'putBack', node: old!.id })
       expect([old!.disk.lastIndex, leader.disk.lastIndex]).toEqual([lastIndex, lastIndex + 1])
       cluster.inject({ type: 'crash', node: other!.id })
       cluster.inject({ type: 'restart', node: old!.id })
-      await stage.commit(leader)
+      await sim.commit(leader)
       expect(cluster.invariants.leaderChanges).toBe(1)
-      await stage.agree()
+      await sim.converge()
     },
   )
 
@@ -57,13 +57,13 @@ describe('disk rollbacks that the simulator skips', () => {
    * Copies all disks, commits a command, and rolls back the given nodes. Returns how many disks then lack the command.
    */
   async function putBack(voters: number, nodes: readonly string[], { isFounding = false } = {}): Promise<number> {
-    const stage = new Stage(voters, 1n)
-    const { cluster } = stage
+    const sim = new ScriptedCluster(voters, 1n)
+    const { cluster } = sim
     cluster.startAll()
     await cluster.run(1_000, () => isFounding && cluster.invariants.committed.lastIndex > 0)
     for (const node of cluster.ids) cluster.inject({ type: 'copyDisk', node })
-    await stage.commit(await stage.leader())
-    await stage.run(500)
+    await sim.commit(await sim.leader())
+    await sim.run(500)
     for (const node of nodes) cluster.inject({ type: 'putBack', node })
     return cluster.processes.filter(({ disk }) => disk.lastIndex < cluster.invariants.committed.lastIndex).length
   }

@@ -6,7 +6,7 @@ import { replay } from '../../src/testing/flight/replay.js'
 import { traceHeader } from '../../src/testing/trace/format.js'
 import { TraceWriter } from '../../src/testing/trace/trace-writer.js'
 import { sized } from '../support/sized.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, ScriptedCluster } from './stage.js'
 
 type Changes = Parameters<NonNullable<Process['current']>['node']['reconfigure']>[0]
 
@@ -14,12 +14,12 @@ const TO_WAN: readonly Changes[] = [{ electionTimeoutMs: presets.wan.electionTim
 const TO_LAN: readonly Changes[] = [{ heartbeatIntervalMs: presets.lan.heartbeatIntervalMs }, presets.lan]
 
 /** Applies each step to one node at a time, while proposing commands. */
-async function changeAll(stage: Stage, steps: readonly Changes[]): Promise<void> {
+async function changeAll(sim: ScriptedCluster, steps: readonly Changes[]): Promise<void> {
   for (const changes of steps) {
-    for (const process of stage.cluster.processes) {
+    for (const process of sim.cluster.processes) {
       process.current?.node.reconfigure(changes)
-      stage.propose(await stage.leader())
-      await stage.run(stage.random.between(1, 400))
+      sim.propose(await sim.leader())
+      await sim.run(sim.random.between(1, 400))
     }
   }
 }
@@ -27,19 +27,19 @@ async function changeAll(stage: Stage, steps: readonly Changes[]): Promise<void>
 describe('changing timings at runtime', () => {
   it('switching from LAN to WAN timings and back in the documented order causes no election', async () => {
     for (let seed = 1n; seed <= sized({ quick: 1n, long: 4n }); seed++) {
-      const stage = new Stage(3, seed)
-      stage.cluster.startAll()
-      const leader = await stage.leader()
+      const sim = new ScriptedCluster(3, seed)
+      sim.cluster.startAll()
+      const leader = await sim.leader()
       const term = leader.current?.node.status().currentTerm
-      await changeAll(stage, TO_WAN)
-      await stage.run(5_000)
-      await changeAll(stage, TO_LAN)
-      await stage.run(5_000)
-      expect((await stage.leader()).current?.node.status(), `seed ${seed}`).toMatchObject({
+      await changeAll(sim, TO_WAN)
+      await sim.run(5_000)
+      await changeAll(sim, TO_LAN)
+      await sim.run(5_000)
+      expect((await sim.leader()).current?.node.status(), `seed ${seed}`).toMatchObject({
         id: leader.id,
         currentTerm: term,
       })
-      await stage.agree()
+      await sim.converge()
     }
   }, 180_000)
 
@@ -47,26 +47,26 @@ describe('changing timings at runtime', () => {
     const seedCount = sized({ quick: 2, long: 12 })
     let elections = 0
     for (let seed = 1n; seed <= seedCount; seed++) {
-      const stage = new Stage(seed % 2n === 0n ? 3 : 5, seed)
-      stage.cluster.startAll()
-      await stage.leader()
+      const sim = new ScriptedCluster(seed % 2n === 0n ? 3 : 5, seed)
+      sim.cluster.startAll()
+      await sim.leader()
       for (let round = 0; round < 12; round++) {
-        const process = stage.random.pick(stage.cluster.processes)
-        process.current?.node.reconfigure(stage.random.pick([...TO_WAN, ...TO_LAN]))
-        const { leader } = stage.cluster
-        for (let count = 0; leader !== null && count < 3; count++) stage.propose(leader)
+        const process = sim.random.pick(sim.cluster.processes)
+        process.current?.node.reconfigure(sim.random.pick([...TO_WAN, ...TO_LAN]))
+        const { leader } = sim.cluster
+        for (let count = 0; leader !== null && count < 3; count++) sim.propose(leader)
         const fault = round % 3
-        const others = stage.ids.filter((id) => id !== leader?.id)
-        if (leader !== null && fault === 1) stage.cluster.inject({ type: 'crash', node: leader.id })
-        if (leader !== null && fault === 2) stage.cluster.inject({ type: 'partition', groups: [[leader.id], others] })
-        await stage.run(stage.random.between(50, 1_500))
-        if (leader !== null && fault === 1) stage.cluster.inject({ type: 'restart', node: leader.id })
-        stage.cluster.inject({ type: 'heal' })
+        const others = sim.ids.filter((id) => id !== leader?.id)
+        if (leader !== null && fault === 1) sim.cluster.inject({ type: 'crash', node: leader.id })
+        if (leader !== null && fault === 2) sim.cluster.inject({ type: 'partition', groups: [[leader.id], others] })
+        await sim.run(sim.random.between(50, 1_500))
+        if (leader !== null && fault === 1) sim.cluster.inject({ type: 'restart', node: leader.id })
+        sim.cluster.inject({ type: 'heal' })
       }
-      for (const { current } of stage.cluster.processes) current?.node.reconfigure(presets.lan)
-      await stage.run(3_000)
-      await stage.agree()
-      elections += stage.senders.size
+      for (const { current } of sim.cluster.processes) current?.node.reconfigure(presets.lan)
+      await sim.run(3_000)
+      await sim.converge()
+      elections += sim.senders.size
     }
     expect(elections).toBeGreaterThan(2 * seedCount)
   }, 360_000)
@@ -74,12 +74,12 @@ describe('changing timings at runtime', () => {
   it('timing changes are recorded in the trace, and replay applies them', async () => {
     const lines: string[] = []
     const header = traceHeader({ source: 'sim', seed: '7', bug: null, cluster: null, epochMs: 0 })
-    const stage = new Stage(3, 7n, new TraceWriter((line) => lines.push(line), header))
-    stage.cluster.startAll()
-    await stage.leader()
-    await changeAll(stage, [...TO_WAN, ...TO_LAN])
-    await stage.run(1_000)
-    stage.cluster.trace.writer?.end(stage.cluster.nowMs, { violation: null, traceHash: '' })
+    const sim = new ScriptedCluster(3, 7n, new TraceWriter((line) => lines.push(line), header))
+    sim.cluster.startAll()
+    await sim.leader()
+    await changeAll(sim, [...TO_WAN, ...TO_LAN])
+    await sim.run(1_000)
+    sim.cluster.trace.writer?.end(sim.cluster.nowMs, { violation: null, traceHash: '' })
     const changed = lines.findIndex((line) => line.includes('"step":"reconfigure"'))
     expect(changed).toBeGreaterThan(0)
     expect((await replay(lines.join('\n'))).divergedAt).toBeNull()

@@ -6,7 +6,7 @@ import { bytesCodec } from '../../src/codec/bytes.js'
 import { encodedSize } from '../../src/codec/message-codec.js'
 import { SimulationRandom } from '../../src/testing/base/prng.js'
 import { Cluster } from '../../src/testing/cluster/cluster.js'
-import { CALM_LINKS } from '../../src/testing/world/link-faults.js'
+import { HEALTHY_LINKS } from '../../src/testing/world/link-faults.js'
 
 /** A state machine whose snapshot is as large as all its commands together. */
 class Heap implements StateMachine<Uint8Array, number> {
@@ -44,7 +44,7 @@ async function leftBehind(commandSizes: readonly number[], { usesTcp = true, isC
   })
   const run = (ms: number, isDone?: () => boolean) => cluster.run(cluster.nowMs + ms, isDone)
   cluster.startAll()
-  await cluster.untilFounded()
+  await cluster.untilBootstrapped()
   await run(3_000)
   const leader = cluster.leader!
   const far = cluster.processes.find((process) => process !== leader)!
@@ -79,32 +79,32 @@ describe('a snapshot', () => {
   ])(
     'a snapshot arrives over a $kbitPerSecond kbit/s link without retransmission',
     async ({ kbitPerSecond, sizeBytes }) => {
-      const stage = await leftBehind([sizeBytes, sizeBytes], { isCompacted: true })
-      stage.comeBack(kbitPerSecond)
-      await stage.run((1.25 * 2 * 8 * sizeBytes) / kbitPerSecond, stage.isLevel)
-      expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
-      expect(stage.chunkSizes().reduce((sum, size) => sum + size)).toBeLessThan(2 * sizeBytes + 1_000)
+      const scenario = await leftBehind([sizeBytes, sizeBytes], { isCompacted: true })
+      scenario.comeBack(kbitPerSecond)
+      await scenario.run((1.25 * 2 * 8 * sizeBytes) / kbitPerSecond, scenario.isLevel)
+      expect([scenario.cluster.invariants.violation, scenario.isLevel()]).toEqual([null, true])
+      expect(scenario.chunkSizes().reduce((sum, size) => sum + size)).toBeLessThan(2 * sizeBytes + 1_000)
     },
   )
 
   it('a snapshot transfer resumes after each connection reset with little retransmission', async () => {
-    const stage = await leftBehind([ONE_MB, ONE_MB], { isCompacted: true })
-    stage.comeBack(1_000)
-    for (let breaks = 0; breaks < 12 && !stage.isLevel(); breaks++) {
-      await stage.run(3_000)
-      stage.reset()
+    const scenario = await leftBehind([ONE_MB, ONE_MB], { isCompacted: true })
+    scenario.comeBack(1_000)
+    for (let breaks = 0; breaks < 12 && !scenario.isLevel(); breaks++) {
+      await scenario.run(3_000)
+      scenario.reset()
     }
-    expect(stage.isLevel()).toBe(true)
-    expect(stage.sentRatio()).toBeLessThan(1.3)
+    expect(scenario.isLevel()).toBe(true)
+    expect(scenario.sentRatio()).toBeLessThan(1.3)
   })
 
   it('snapshot chunks quickly grow beyond 1 MB on a fast link, even with high latency', async () => {
-    const stage = await leftBehind(Array(8).fill(ONE_MB), { isCompacted: true })
-    stage.cluster.setLinks({ ...CALM_LINKS, latencyMs: [150, 155] })
-    stage.comeBack(1_000_000)
-    await stage.run(6_000, stage.isLevel)
-    expect(stage.isLevel()).toBe(true)
-    expect(Math.max(...stage.chunkSizes())).toBeGreaterThan(ONE_MB)
+    const scenario = await leftBehind(Array(8).fill(ONE_MB), { isCompacted: true })
+    scenario.cluster.setLinks({ ...HEALTHY_LINKS, latencyMs: [150, 155] })
+    scenario.comeBack(1_000_000)
+    await scenario.run(6_000, scenario.isLevel)
+    expect(scenario.isLevel()).toBe(true)
+    expect(Math.max(...scenario.chunkSizes())).toBeGreaterThan(ONE_MB)
   })
 })
 
@@ -113,22 +113,22 @@ describe('large entries', () => {
     { way: 'TCP', usesTcp: true },
     { way: 'any transport', usesTcp: false },
   ])('large entries arrive over a 1 Mbit/s link through $way without retransmission (H93)', async ({ usesTcp }) => {
-    const stage = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
-    stage.comeBack(1_000)
-    await stage.run(15_000)
-    expect(stage.isLevel()).toBe(false)
-    await stage.run(3_000, stage.isLevel)
-    expect([stage.cluster.invariants.violation, stage.isLevel()]).toEqual([null, true])
-    expect(stage.sentRatio()).toBeLessThan(1.05)
+    const scenario = await leftBehind([ONE_MB, ONE_MB], { usesTcp })
+    scenario.comeBack(1_000)
+    await scenario.run(15_000)
+    expect(scenario.isLevel()).toBe(false)
+    await scenario.run(3_000, scenario.isLevel)
+    expect([scenario.cluster.invariants.violation, scenario.isLevel()]).toEqual([null, true])
+    expect(scenario.sentRatio()).toBeLessThan(1.05)
   })
 
   it('large entries are resent after a connection reset', async () => {
-    const stage = await leftBehind([ONE_MB])
-    stage.comeBack(1_000)
-    await stage.run(4_000)
-    stage.reset()
-    await stage.run(10_000, stage.isLevel)
-    expect(stage.isLevel()).toBe(true)
+    const scenario = await leftBehind([ONE_MB])
+    scenario.comeBack(1_000)
+    await scenario.run(4_000)
+    scenario.reset()
+    await scenario.run(10_000, scenario.isLevel)
+    expect(scenario.isLevel()).toBe(true)
   })
 
   it('large entries in flight do not keep a connection to an unresponsive peer open (H95)', async () => {

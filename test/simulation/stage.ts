@@ -24,7 +24,7 @@ class Recorder implements StateMachine<Uint8Array, number> {
 
 export type Process = SimulatedProcess<Uint8Array, number, Recorder>
 
-export class Stage {
+export class ScriptedCluster {
   readonly cluster: Cluster<Uint8Array, number, Recorder>
   readonly random: SimulationRandom
   /** The nodes that sent AppendEntries or heartbeats, by term. */
@@ -70,7 +70,7 @@ export class Stage {
   /** Runs until one of `among` is leader of the latest term. */
   async leader(among: readonly string[] = this.ids): Promise<Process> {
     const { cluster } = this
-    if (cluster.invariants.configurations.newest === null) await cluster.untilFounded()
+    if (cluster.invariants.configurations.newest === null) await cluster.untilBootstrapped()
     const isLed = () => cluster.leader !== null && among.includes(cluster.leader.id)
     await cluster.run(cluster.nowMs + 40 * ELECTION_TIMEOUT_MS, isLed)
     this.check()
@@ -110,7 +110,7 @@ export class Stage {
   /**
    * Heals all faults, runs until all nodes have caught up, and asserts that their logs and applied commands are equal.
    */
-  async agree(): Promise<void> {
+  async converge(): Promise<void> {
     healAll(this.cluster)
     await this.commit(await this.leader())
     const { lastIndex } = this.cluster.invariants.committed

@@ -162,7 +162,7 @@ export class SimulatedNode {
     checkState(this.core.state)
     checkStep(before, this.core.state)
     this.#hooks.onStep?.(this, event)
-    this.#carryOut(output)
+    this.#processOutput(output)
     return output
   }
 
@@ -300,7 +300,7 @@ export class SimulatedNode {
     return { type: 'appendEntries', term, addedAt, prevLogIndex, prevLogTerm, leaderCommit, entries }
   }
 
-  #carryOut(output: Output): void {
+  #processOutput(output: Output): void {
     const { append, hardState } = output
     if (append !== undefined) {
       this.log.length = (append.entries[0] as LogEntry).index - this.durable.baseIndex - 1

@@ -22,7 +22,7 @@ export interface Held {
 }
 
 /** State of the directory after a crash. */
-export interface Wreck {
+export interface CrashImage {
   readonly files: VirtualFiles
   /** Description of the crash point and crash mode. */
   readonly name: string
@@ -35,10 +35,10 @@ export const SEGMENT_BYTES = 4096
 const MAX_CUTS = 250
 
 /** Contents of a new, empty log. */
-export const NOTHING: Held = { restored: new LogModel().restored(), entries: [] }
+export const EMPTY_CONTENTS: Held = { restored: new LogModel().restored(), entries: [] }
 
 /** Returns the expected contents after each call. */
-export function heldAfter({ restored, entries }: Held, calls: readonly Call[]): readonly Held[] {
+export function contentsAfter({ restored, entries }: Held, calls: readonly Call[]): readonly Held[] {
   const { hardState, identity, firstIndex, previousTerm } = restored
   const base = { baseIndex: firstIndex - 1, baseTerm: previousTerm }
   const model = Object.assign(new LogModel(), { hardState, identity, ...base, entries: [...entries] })
@@ -49,7 +49,7 @@ export function heldAfter({ restored, entries }: Held, calls: readonly Call[]): 
   })
 }
 
-export function openStore(files: VirtualFiles, access: FileAccess = promptAccess(files)): WalLogStore {
+export function openStore(files: VirtualFiles, access: FileAccess = immediateAccess(files)): WalLogStore {
   let seed = 0x5eed
   return new WalLogStore({
     directory: 'simulated',
@@ -59,7 +59,7 @@ export function openStore(files: VirtualFiles, access: FileAccess = promptAccess
 }
 
 /** Returns a `FileAccess` that completes every operation immediately. */
-export function promptAccess(files: VirtualFiles): FileAccess {
+export function immediateAccess(files: VirtualFiles): FileAccess {
   return {
     look: async (answer) => answer(),
     change: async (change) => files.commit(change),
@@ -74,7 +74,7 @@ export interface Play {
   /** Whether preparing a new segment takes longer than many writes. */
   readonly isSlowToPrepare?: boolean
   /** Called with each directory state that a crash could leave. */
-  readonly onWreck?: (wreck: Wreck) => void
+  readonly onWreck?: (image: CrashImage) => void
   /** Whether to try every sector subset and truncation point of a write, instead of a few. */
   readonly isThorough?: boolean
   /** Whether the log persists its high-water mark only on open and close. */
@@ -88,11 +88,11 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
   let allowed = options.allowed
   let at = 'open'
   const leave = (change: FileChange): void => {
-    for (const [way, wreck] of wrecks(files, change, isThorough)) {
-      onWreck?.({ name: `${at}, ${way}`, files: wreck, allowed })
+    for (const [way, image] of crashImages(files, change, isThorough)) {
+      onWreck?.({ name: `${at}, ${way}`, files: image, allowed })
       const others = [...pending].filter((other) => other !== change)
       if (others.length === 0) continue
-      const both = new VirtualFiles(wreck)
+      const both = new VirtualFiles(image)
       for (const other of others) {
         // A file whose directory entry was lost can't be renamed.
         if (other.kind !== 'rename' || both.names.includes(other.from)) both.commit(other)
@@ -114,10 +114,10 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
     inAWhile: isQuiet ? undefined : (work) => void Promise.resolve().then(work),
   }
   let store = openStore(files, access)
-  let held = await expectHeld(store, allowed)
+  let held = await expectContents(store, allowed)
   allowed = [held]
   const calls = options.calls(held)
-  const due = heldAfter(held, calls)
+  const due = contentsAfter(held, calls)
   for (const [number, call] of calls.entries()) {
     const next = due[number] ?? held
     allowed = [held, next]
@@ -125,7 +125,7 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
     if (call === 'reopen') {
       await store.close()
       store = openStore(files, access)
-      await expectHeld(store, allowed)
+      await expectContents(store, allowed)
     } else if ('write' in call) await store.write(call.write)
     else await store.compact(call.compact)
     held = next
@@ -137,7 +137,7 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
 }
 
 /** Opens the store and returns the element of `allowed` that matches its contents. Throws if none does. */
-export async function expectHeld(store: WalLogStore, allowed: readonly Held[]): Promise<Held> {
+export async function expectContents(store: WalLogStore, allowed: readonly Held[]): Promise<Held> {
   const restored = await store.open()
   const held = allowed.find((each) => isDeepStrictEqual(each.restored, restored))
   if (held === undefined) throw new Error(`restored ${JSON.stringify(restored)}`)
@@ -151,21 +151,21 @@ export async function expectHeld(store: WalLogStore, allowed: readonly Held[]): 
   return same
 }
 
-function* wrecks(
+function* crashImages(
   files: VirtualFiles,
   change: FileChange,
   isThorough: boolean,
 ): Generator<readonly [name: string, wreck: VirtualFiles]> {
   const text = change.kind === 'write' ? `a write at ${change.position}` : JSON.stringify(change)
-  const after = (work: (wreck: VirtualFiles) => void): VirtualFiles => {
-    const wreck = new VirtualFiles(files)
-    work(wreck)
-    return wreck
+  const after = (work: (image: VirtualFiles) => void): VirtualFiles => {
+    const image = new VirtualFiles(files)
+    work(image)
+    return image
   }
   yield [
     `before ${text}`,
-    after((wreck) =>
-      wreck.cutPower(
+    after((image) =>
+      image.cutPower(
         () => 0,
         () => true,
       ),
@@ -173,20 +173,20 @@ function* wrecks(
   ]
   yield [
     `before ${text}, new names lost`,
-    after((wreck) =>
-      wreck.cutPower(
+    after((image) =>
+      image.cutPower(
         (count) => count,
         () => true,
       ),
     ),
   ]
-  yield [`killed in ${text}`, after((wreck) => (wreck.leave(change), wreck.kill()))]
+  yield [`killed in ${text}`, after((image) => (image.leave(change), image.kill()))]
   yield [
     `after ${text}`,
     after(
-      (wreck) => (
-        wreck.commit(change),
-        wreck.cutPower(
+      (image) => (
+        image.commit(change),
+        image.cutPower(
           () => 0,
           () => true,
         )
@@ -196,9 +196,9 @@ function* wrecks(
   if (change.kind !== 'write') return
   const torn = (isNew: (position: number) => boolean): VirtualFiles =>
     after(
-      (wreck) => (
-        wreck.tear(change, isNew),
-        wreck.cutPower(
+      (image) => (
+        image.tear(change, isNew),
+        image.cutPower(
           () => 0,
           () => true,
         )

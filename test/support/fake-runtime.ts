@@ -20,7 +20,7 @@ import type {
   RunningOptions,
   SnapshotsRuntime,
 } from '../../src/node/runtime/runtime.js'
-import { CORE_OPTIONS, EMPTY_STORES, ManualClock } from './test-cluster.js'
+import { CORE_OPTIONS, EMPTY_STORES, TestClock } from './test-cluster.js'
 import { memoryStorage } from '../../src/index.js'
 
 type Given = Partial<NodeOptions<unknown, unknown, never>>
@@ -59,7 +59,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   /** @param given - options, as for `new RaftNode` */
   constructor(given: Given = {}) {
     const stateMachine = { apply: nothing, async *snapshot() {}, restore: async () => {} }
-    const plugins = { stateMachine, transport: NO_TRANSPORT, clock: new ManualClock(), logger: SILENT }
+    const plugins = { stateMachine, transport: NO_TRANSPORT, clock: new TestClock(), logger: SILENT }
     const options = resolveOptions({ id: 'a', ...memoryStorage(), ...plugins, ...given })
     this.clock = options.clock
     this.settings = new Settings(options)

@@ -4,6 +4,6 @@ import { bootstrapConfiguration } from '../../src/core/configuration.js'
 import { INTERNALS } from '../../src/node/rules/internals.js'
 
 /** Returns options to spread into a node's options. Member `a` gets the address `a:1`. */
-export function founded(...ids: readonly string[]): object {
+export function preBootstrapped(...ids: readonly string[]): object {
   return { [INTERNALS]: { founding: bootstrapConfiguration(ids.map((id) => ({ id, address: `${id}:1` }))) } }
 }

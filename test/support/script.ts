@@ -9,7 +9,7 @@ import { describeOutput, describePacket, describeState, options } from './script
 
 /** Runs a script and returns it with each command's output regenerated. */
 export function runScript(script: string): string {
-  const stage = new Stage()
+  const stage = new ScriptRunner()
   const lines: string[] = []
   for (const line of script.split('\n')) {
     if (line.startsWith('  ') && stage.isAfterCommand) continue
@@ -22,23 +22,23 @@ export function runScript(script: string): string {
   return lines.join('\n')
 }
 
-class Stage {
+class ScriptRunner {
   isAfterCommand = false
   #cluster: CoreCluster | null = null
-  #said: string[] = []
+  #output: string[] = []
   readonly #disks: Record<NodeId, ReturnType<typeof diskOf>> = {}
 
   run(words: readonly string[]): readonly string[] {
-    this.#said = []
+    this.#output = []
     const [command = '', ...rest] = words
     const run = this.#commands[command]
     try {
       if (run === undefined) throw new Error(`there is no command '${command}'`)
       run(rest)
     } catch (error) {
-      this.#said.push(`${(error as Error).name}: ${(error as Error).message}`)
+      this.#output.push(`${(error as Error).name}: ${(error as Error).message}`)
     }
-    return this.#said
+    return this.#output
   }
 
   get #nodes(): CoreCluster {
@@ -60,9 +60,9 @@ class Stage {
       const limits = { inflightMessages: Number(window), appendEntries: Number(batch) }
       const extra = { learners: learners.split(',').filter((id) => id !== ''), disks: this.#disks }
       this.#cluster = new CoreCluster({ voters, checkFreshness: false, ...limits, ...extra })
-      this.#cluster.onDeliver = (packet) => this.#say(describePacket(packet))
+      this.#cluster.onDeliver = (packet) => this.#print(describePacket(packet))
       this.#cluster.onOutput = (node, output) => {
-        for (const line of describeOutput(node, output)) this.#say(line)
+        for (const line of describeOutput(node, output)) this.#print(line)
       }
     },
     campaign: ([id = '']) => void this.#nodes.campaign(id),
@@ -82,9 +82,9 @@ class Stage {
     settle: (words) => void this.#nodes.settle(this.#match(words)),
     /** Runs another command and suppresses its output. */
     quietly: ([command = '', ...words]) => {
-      const kept = this.#said.slice()
+      const kept = this.#output.slice()
       this.#commands[command]?.(words)
-      this.#said = kept
+      this.#output = kept
     },
     /** Delivers the newest matching message ahead of all others. */
     overtake: (words) => {
@@ -92,14 +92,14 @@ class Stage {
       if (packet === undefined) throw new Error('nothing matches')
       this.#nodes.deliverPacket(packet)
     },
-    drop: (words) => this.#say(`${this.#nodes.drop(this.#match(words))} lost`),
+    drop: (words) => this.#print(`${this.#nodes.drop(this.#match(words))} lost`),
     duplicate: (words) => {
       const packets = this.#nodes.network.filter(this.#match(words))
       for (const packet of packets) this.#nodes.duplicate(packet)
-      this.#say(`${packets.length} twice on their way`)
+      this.#print(`${packets.length} twice on their way`)
     },
     network: () => {
-      for (const packet of this.#nodes.network) this.#say(describePacket(packet))
+      for (const packet of this.#nodes.network) this.#print(describePacket(packet))
     },
     cut: ([link = '']) => this.#nodes.cut(...(link.split('->') as [NodeId, NodeId])),
     /** `partition a | b c` */
@@ -139,21 +139,21 @@ class Stage {
     log: ([id = 'all']) => {
       for (const node of this.#chosen(id)) {
         const [memory, disk] = [node.log, node.durable.log].map((log) => log.map(({ term }) => term).join(' '))
-        this.#say(`${node.id}: ${memory}${memory === disk ? '' : `   on disk: ${disk}`}`)
+        this.#print(`${node.id}: ${memory}${memory === disk ? '' : `   on disk: ${disk}`}`)
       }
     },
     status: ([id = 'all']) => {
-      for (const node of this.#chosen(id)) this.#say(describeState(node))
+      for (const node of this.#chosen(id)) this.#print(describeState(node))
     },
     progress: ([id = '']) => {
       for (const [peer, { state, matchIndex, nextIndex, inflight }] of this.#nodes.node(id).state.progress) {
-        this.#say(`${peer}: ${state} match=${matchIndex} next=${nextIndex} inflight=${inflight.join(',') || 'none'}`)
+        this.#print(`${peer}: ${state} match=${matchIndex} next=${nextIndex} inflight=${inflight.join(',') || 'none'}`)
       }
     },
   }
 
-  #say(line: string): void {
-    this.#said.push(line)
+  #print(line: string): void {
+    this.#output.push(line)
   }
 
   #chosen(id: string): readonly SimulatedNode[] {

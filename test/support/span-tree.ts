@@ -1,7 +1,7 @@
 // Test instrumentation that records every span and prints the spans as a tree with virtual timestamps.
 import { type Instrumentation, isRaftError } from 'helios-raft'
 
-interface KeptSpan {
+interface RecordedSpan {
   readonly name: string
   readonly attributes: Readonly<Record<string, string | number>>
   readonly carrier: string
@@ -12,7 +12,7 @@ interface KeptSpan {
 }
 
 export class SpanTree {
-  readonly spans: KeptSpan[] = []
+  readonly spans: RecordedSpan[] = []
   /** Length that each span's `carrier` is padded to. */
   carrierLength = 0
   readonly #now: () => number
@@ -26,7 +26,7 @@ export class SpanTree {
       name: 'span tree',
       span: (name, attributes, parent) => {
         const carrier = `span-${this.spans.length + 1}`.padEnd(this.carrierLength, '-')
-        const span: KeptSpan = {
+        const span: RecordedSpan = {
           name,
           attributes,
           carrier,
@@ -52,10 +52,10 @@ export class SpanTree {
    * Returns one `name node from..to` line per span, indented under its parent. Times are relative to the first span
    * shown.
    */
-  text(isRoot: (span: KeptSpan) => boolean = ({ parent }) => parent === undefined): string[] {
+  text(isRoot: (span: RecordedSpan) => boolean = ({ parent }) => parent === undefined): string[] {
     const roots = this.spans.filter(isRoot)
     const from = roots[0]?.beganAt ?? 0
-    const show = (span: KeptSpan, depth: number): string[] => {
+    const show = (span: RecordedSpan, depth: number): string[] => {
       const { name, attributes, beganAt, endedAt, error } = span
       const peer = attributes['raft.peer'] === undefined ? '' : ` to ${attributes['raft.peer']}`
       const end = endedAt === null ? 'open' : String(endedAt - from)

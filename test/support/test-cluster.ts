@@ -1,6 +1,6 @@
 // A small test cluster with a manually advanced clock, an inspectable network, and stores whose writes a test can
 // block, release or fail. Nothing here waits on real time.
-import { founded } from './founded.js'
+import { preBootstrapped } from './founded.js'
 import { type CoreOptions, type RestoredState, termRunsOf } from 'helios-raft/core'
 import {
   bytesCodec,
@@ -28,7 +28,7 @@ export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
-export class ManualClock implements Clock {
+export class TestClock implements Clock {
   #now: number
   #sequence = 0
   #timers: { at: number; sequence: number; fire: () => void }[] = []
@@ -156,10 +156,10 @@ export class TestNetwork {
   readonly sent: Sent[] = []
   isLost: (sent: Sent) => boolean = () => false
   latencyMs = 1
-  readonly #clock: ManualClock
+  readonly #clock: TestClock
   readonly #locals = new Map<string, TransportLocal>()
 
-  constructor(clock: ManualClock) {
+  constructor(clock: TestClock) {
     this.#clock = clock
   }
 
@@ -251,7 +251,7 @@ export function memberOptions(id: string, ids: readonly string[], clock: Clock) 
   return {
     id,
     bootstrap: ids.map((member) => ({ id: member, address: `${member}:1` })),
-    ...founded(...ids),
+    ...preBootstrapped(...ids),
     codec: bytesCodec as Codec<Uint8Array>,
     clock,
     seed: id.charCodeAt(0),
@@ -261,7 +261,7 @@ export function memberOptions(id: string, ids: readonly string[], clock: Clock) 
 }
 
 export class TestCluster {
-  readonly clock = new ManualClock()
+  readonly clock = new TestClock()
   readonly network: TestNetwork = new TestNetwork(this.clock)
   readonly stores = new Map<string, TestLogStore>()
   readonly machines = new Map<string, Adder>()

@@ -21,10 +21,10 @@ const MAX_WAIT_MS = 600_000
 
 export class CircuitBreaker {
   readonly waitMs: number
-  readonly #mayGoOn: boolean
+  readonly #failOpen: boolean
   readonly #probe: () => Promise<unknown>
-  readonly #onBegin: ((reason: RaftError) => void) | undefined
-  #isOn = false
+  readonly #onTrip: ((reason: RaftError) => void) | undefined
+  #isTripped = false
 
   /**
    * @param probe - resolves when the cluster responds
@@ -36,13 +36,13 @@ export class CircuitBreaker {
       refuse(`waitMs is ${show(waitMs)}: use a number of ms from 1 to ${MAX_WAIT_MS}`)
     checkBoolean('alone', alone)
     this.waitMs = waitMs
-    this.#mayGoOn = alone
+    this.#failOpen = alone
     this.#probe = probe
-    this.#onBegin = onBegin
+    this.#onTrip = onBegin
   }
 
-  get isOn(): boolean {
-    return this.#isOn
+  get isTripped(): boolean {
+    return this.#isTripped
   }
 
   /**
@@ -50,24 +50,24 @@ export class CircuitBreaker {
    * @throws the call's error, if `failOpen` is false or the cluster is closed
    */
   async attempt<T>(call: () => Promise<T>): Promise<T | null> {
-    if (this.#isOn) return null
+    if (this.#isTripped) return null
     try {
       return await call()
     } catch (error) {
-      if (!this.#mayGoOn || !isRaftError(error) || error.code === 'RAFT_STOPPED') throw error
-      void this.#last(error)
+      if (!this.#failOpen || !isRaftError(error) || error.code === 'RAFT_STOPPED') throw error
+      void this.#tripUntilRecovered(error)
       return null
     }
   }
 
-  async #last(reason: RaftError): Promise<void> {
-    if (this.#isOn) return
-    this.#isOn = true
-    this.#onBegin?.(reason)
+  async #tripUntilRecovered(reason: RaftError): Promise<void> {
+    if (this.#isTripped) return
+    this.#isTripped = true
+    this.#onTrip?.(reason)
     // Only these two errors take time to occur, so only they are retried. After any other error, the next call tries
     // the cluster itself.
-    const isSilence = (error: unknown): boolean =>
+    const isUnavailable = (error: unknown): boolean =>
       isRaftError(error, 'RAFT_TIMEOUT') || isRaftError(error, 'RAFT_NO_LEADER')
-    while (this.#isOn) this.#isOn = await this.#probe().then(() => false, isSilence)
+    while (this.#isTripped) this.#isTripped = await this.#probe().then(() => false, isUnavailable)
   }
 }

@@ -9,14 +9,14 @@ export interface Count {
   readonly leftMs: number
 }
 
-interface Lone {
+interface LocalCounter {
   used: number
   /** End of the window, on this process's clock. */
   readonly endsAt: number
 }
 
 /** Number of counters evicted, oldest first, when the cluster's counter limit is reached: one tenth. */
-const FORGOTTEN_AT_ONCE = RATE_LIMITS.counters / 10
+const EVICTION_BATCH_SIZE = RATE_LIMITS.counters / 10
 /** How long the number of members is cached, ms. */
 const MEMBERS_MS = 1_000
 
@@ -25,7 +25,7 @@ export class FallbackCounts {
   /**
    * Counters by key. They outlive an outage, so that a second outage in the same window doesn't grant a second share.
    */
-  readonly #counts = new Map<string, Lone>()
+  readonly #counts = new Map<string, LocalCounter>()
   #lastEnd = 0
   #members = { count: 1, until: Number.NEGATIVE_INFINITY }
 
@@ -36,24 +36,24 @@ export class FallbackCounts {
   /** @param known - the cluster's counter as last seen by this process */
   hit(key: string, windowMs: number, known: Count | null): Count {
     const now = this.#engine.clock.now()
-    const lone = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
-    const count = (known?.count ?? 0) + lone.used * this.#memberCount(now) + 1
-    lone.used += 1
-    return { count, leftMs: lone.endsAt - now }
+    const counter = this.#current(key) ?? this.#add(key, now + (known?.leftMs ?? windowMs))
+    const count = (known?.count ?? 0) + counter.used * this.#memberCount(now) + 1
+    counter.used += 1
+    return { count, leftMs: counter.endsAt - now }
   }
 
   read(key: string, known: Count | null): Count | null {
     const now = this.#engine.clock.now()
-    const lone = this.#current(key)
-    if (lone === undefined) return known
-    return { count: (known?.count ?? 0) + lone.used * this.#memberCount(now), leftMs: lone.endsAt - now }
+    const counter = this.#current(key)
+    if (counter === undefined) return known
+    return { count: (known?.count ?? 0) + counter.used * this.#memberCount(now), leftMs: counter.endsAt - now }
   }
 
   /** Refunds one request. Returns false if there was none to refund. */
   refund(key: string): boolean {
-    const lone = this.#current(key)
-    if (lone === undefined || lone.used === 0) return false
-    lone.used -= 1
+    const counter = this.#current(key)
+    if (counter === undefined || counter.used === 0) return false
+    counter.used -= 1
     return true
   }
 
@@ -61,24 +61,24 @@ export class FallbackCounts {
     this.#counts.delete(key)
   }
 
-  forgetIfOver(): void {
+  clearIfExpired(): void {
     if (this.#counts.size > 0 && this.#engine.clock.now() >= this.#lastEnd) this.#counts.clear()
   }
 
-  #current(key: string): Lone | undefined {
-    const lone = this.#counts.get(key)
-    return lone !== undefined && this.#engine.clock.now() < lone.endsAt ? lone : undefined
+  #current(key: string): LocalCounter | undefined {
+    const counter = this.#counts.get(key)
+    return counter !== undefined && this.#engine.clock.now() < counter.endsAt ? counter : undefined
   }
 
-  #add(key: string, endsAt: number): Lone {
+  #add(key: string, endsAt: number): LocalCounter {
     this.#counts.delete(key)
     if (this.#counts.size >= RATE_LIMITS.counters) {
-      for (const old of [...this.#counts.keys()].slice(0, FORGOTTEN_AT_ONCE)) this.#counts.delete(old)
+      for (const old of [...this.#counts.keys()].slice(0, EVICTION_BATCH_SIZE)) this.#counts.delete(old)
     }
-    const lone = { used: 0, endsAt }
-    this.#counts.set(key, lone)
+    const counter = { used: 0, endsAt }
+    this.#counts.set(key, counter)
     this.#lastEnd = Math.max(this.#lastEnd, endsAt)
-    return lone
+    return counter
   }
 
   /** Returns the number of configured members. During an outage there is no way to know which of them are alive. */

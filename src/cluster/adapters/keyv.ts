@@ -31,7 +31,7 @@ export interface KeyvStoreOptions {
 }
 
 /** Number of keys that `clear` deletes concurrently. */
-const CLEARED_AT_ONCE = 256
+const CLEAR_CONCURRENCY = 256
 
 /**
  * A store for Keyv 5 and 6 over a replicated map. Give each Keyv its own store; with different namespaces they may
@@ -58,7 +58,7 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
       return map.get(key) as Value | undefined
     },
     async set(key, value, ttlMs) {
-      await map.set(key, value, endOf(ttlMs))
+      await map.set(key, value, expiryOf(ttlMs))
       return true
     },
     async delete(key) {
@@ -71,7 +71,7 @@ export function keyvStore(map: ReplicatedMap<unknown>, options: KeyvStoreOptions
     async clear() {
       await sync?.()
       const keys = [...keysOf(map, this.namespace)]
-      while (keys.length > 0) await Promise.all(keys.splice(-CLEARED_AT_ONCE).map((key) => map.delete(key)))
+      while (keys.length > 0) await Promise.all(keys.splice(-CLEAR_CONCURRENCY).map((key) => map.delete(key)))
     },
     async *iterator<Value>(namespace?: string) {
       await sync?.()
@@ -98,7 +98,7 @@ function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() =>
  * Converts Keyv's TTL, which may be negative or infinite, to `SetOptions`. Keyv stores the exact expiry in the value
  * itself.
  */
-function endOf(ttlMs: number | undefined): SetOptions {
+function expiryOf(ttlMs: number | undefined): SetOptions {
   return ttlMs === undefined || !Number.isFinite(ttlMs) ? {} : { ttlMs: Math.max(1, ttlMs) }
 }
 

@@ -34,7 +34,7 @@ export interface Run {
 }
 
 /** The local context, in addition to `Runs`, that a process supplies when it tries to claim a run. */
-export interface Asking {
+export interface ClaimContext {
   readonly lock: string | undefined
   readonly noOverlap: boolean
   readonly nextAt: number | null
@@ -64,17 +64,17 @@ export function isDecided({ open, past = [] }: Runs, { key, dueAt }: Run): boole
 }
 
 /** Claims or skips a run that is still undecided. */
-export function decide(before: Runs, run: Run, asking: Asking): Decision {
+export function decide(before: Runs, run: Run, context: ClaimContext): Decision {
   const inState = (state: string): readonly string[] =>
-    before.open.filter((key) => asking.stateOf(key, before.locks?.[key]) === state)
+    before.open.filter((key) => context.stateOf(key, before.locks?.[key]) === state)
   const running = inState('running')
-  const skippedFor = asking.noOverlap && running[0] !== undefined ? runOfKey(running[0]) : null
+  const skippedFor = context.noOverlap && running[0] !== undefined ? runOfKey(running[0]) : null
   const open = skippedFor === null ? [...running, run.key] : running
-  const missed = missedBefore(before, run, asking)
+  const missed = missedBefore(before, run, context)
   const runs = {
     open,
-    nextAt: asking.nextAt === null ? null : Math.max(asking.nextAt, before.nextAt ?? 0),
-    locks: locksOf(open, { ...before.locks, ...(asking.lock !== undefined && { [run.key]: asking.lock }) }),
+    nextAt: context.nextAt === null ? null : Math.max(context.nextAt, before.nextAt ?? 0),
+    locks: locksOf(open, { ...before.locks, ...(context.lock !== undefined && { [run.key]: context.lock }) }),
     // A run reported as missed must never run later, because the application may have compensated for it.
     past: [...(before.past ?? []), ...(missed === null ? [] : [missed.dueAt]), run.dueAt].slice(-MAX_PAST),
   }
@@ -88,10 +88,10 @@ export function withoutRun(before: Runs, { key }: Run, skippedUntil: number | nu
   return { ...before, open, nextAt, locks: locksOf(open, before.locks) }
 }
 
-function missedBefore(before: Runs, { name, dueAt }: Run, asking: Asking): Run | null {
+function missedBefore(before: Runs, { name, dueAt }: Run, context: ClaimContext): Run | null {
   if (before.nextAt === null || before.nextAt >= dueAt) return null
   const expected = runOfKey(`${name}:${new Date(before.nextAt).toISOString()}`)
-  return !isDecided(before, expected) && asking.isMissed(expected) ? expected : null
+  return !isDecided(before, expected) && context.isMissed(expected) ? expected : null
 }
 
 function locksOf(open: readonly string[], locks: Runs['locks'] = {}): Readonly<Record<string, string>> {

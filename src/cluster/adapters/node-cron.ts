@@ -5,7 +5,7 @@
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
 import {
-  type Asking,
+  type ClaimContext,
   type Decision,
   decide,
   isDecided,
@@ -72,7 +72,7 @@ interface OwnRun extends Run {
   readonly lock: string | undefined
   /** Handlers for node-cron's events on this run. Any event that arrives before the run starts cancels it. */
   readonly on: Record<'complete' | 'task:stopped' | 'task:failed', () => void>
-  isCalledOff: boolean
+  isCancelled: boolean
 }
 
 const MAP = 'node-cron'
@@ -104,7 +104,7 @@ class Coordinator implements RunCoordinator {
   readonly #onLost: (run: LostRun) => void
   readonly #own = new Map<string, OwnRun>()
   /** Tasks that already have listeners. Each task is subscribed to once, however many of its runs overlap. */
-  readonly #followed = new WeakSet<CronTask>()
+  readonly #subscribed = new WeakSet<CronTask>()
 
   constructor(cluster: CronCluster, tasks: () => ReadonlyMap<string, CronTask>, onLost: (run: LostRun) => void) {
     this.#cluster = cluster
@@ -114,24 +114,24 @@ class Coordinator implements RunCoordinator {
 
   readonly shouldRun = (key: string, ttlMs: number): Promise<boolean> =>
     new Promise((resolve, reject) => {
-      this.#ask(runOfKey(key), ttlMs, () => resolve(true)).then(() => resolve(false), reject)
+      this.#tryRun(runOfKey(key), ttlMs, () => resolve(true)).then(() => resolve(false), reject)
     })
 
   readonly onComplete = (key: string): void => this.#own.get(key)?.on.complete()
 
   /** Tries to claim the run. If this process wins, calls `begin` and resolves when the run has finished. */
-  async #ask(asked: Run, forMs: number, begin: () => void): Promise<void> {
+  async #tryRun(asked: Run, forMs: number, begin: () => void): Promise<void> {
     const { key, name } = asked
     const waitMs = longestWaitMs(forMs)
     if (this.#isClosing) return
     if (this.#own.has(key) || isDecided(this.#cluster.map<Runs>(MAP).get(name) ?? NO_RUNS, asked)) return
-    const callOff = (): void => void (run.isCalledOff = true)
-    const on = { complete: callOff, 'task:stopped': callOff, 'task:failed': callOff }
+    const cancel = (): void => void (run.isCancelled = true)
+    const on = { complete: cancel, 'task:stopped': cancel, 'task:failed': cancel }
     const lock = this.#cluster.lock === undefined ? undefined : `${MAP} ${globalThis.crypto.randomUUID()}`
-    const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCalledOff: false }
+    const run: OwnRun = { ...asked, task: this.#taskOf(name), lock, on, isCancelled: false }
     this.#own.set(key, run)
     const attempt = async (): Promise<void> => {
-      if (run.isCalledOff || this.#isClosing || !(await this.#take(run))) return
+      if (run.isCancelled || this.#isClosing || !(await this.#claim(run))) return
       if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
       // A process on an earlier release got there first. Keep the run open while that process is executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
@@ -154,8 +154,8 @@ class Coordinator implements RunCoordinator {
 
   #taskOf(name: string): CronTask | undefined {
     const task = [...this.#tasks().values()].find((each) => each.name === name)
-    if (task === undefined || this.#followed.has(task)) return task
-    this.#followed.add(task)
+    if (task === undefined || this.#subscribed.has(task)) return task
+    this.#subscribed.add(task)
     for (const event of ['task:stopped', 'task:failed'] as const) {
       task.on?.(event, () => {
         for (const run of this.#own.values()) if (run.task === task) run.on[event]()
@@ -165,14 +165,14 @@ class Coordinator implements RunCoordinator {
   }
 
   /** Resolves with true if this process has claimed the run. */
-  async #take(run: OwnRun): Promise<boolean> {
+  async #claim(run: OwnRun): Promise<boolean> {
     // A key that doesn't come from node-cron identifies neither the task nor the due time.
     if (Number.isNaN(run.dueAt) || run.name === '') return true
     let decision = null as Decision | null
     try {
       await this.#cluster.map<Runs>(MAP).update(run.name, (runs = NO_RUNS) => {
         if (isDecided(runs, run) || this.#cluster.runOf(run.key) !== null) throw DECIDED
-        decision = decide(runs, run, this.#askingOf(run))
+        decision = decide(runs, run, this.#claimContextOf(run))
         return decision.runs
       })
     } catch (error) {
@@ -183,23 +183,23 @@ class Coordinator implements RunCoordinator {
       throw error
     }
     const { broken = [], missed = null, skippedFor = null } = decision ?? {}
-    for (const each of broken) void this.#tell(each, 'broken')
-    if (missed !== null) void this.#tell(missed, 'missed')
+    for (const each of broken) void this.#reportLost(each, 'broken')
+    if (missed !== null) void this.#reportLost(missed, 'missed')
     if (skippedFor !== null)
       warn(run, `was skipped: that of ${new Date(skippedFor.dueAt).toISOString()} is still at work`)
     return skippedFor === null
   }
 
-  #askingOf({ task, lock }: OwnRun): Asking {
+  #claimContextOf({ task, lock }: OwnRun): ClaimContext {
     const cluster = this.#cluster
     return {
       ...{ lock, noOverlap: hasNoOverlap(task), nextAt: nextAtOf(task) },
-      stateOf: (key, its) => {
+      stateOf: (key, runLock) => {
         const outcome = cluster.runOf(key)?.outcome
-        if (outcome === 'running' || this.#lockOf(its)?.holder) return 'running'
+        if (outcome === 'running' || this.#lockOf(runLock)?.holder) return 'running'
         // `failed` means only that `once` gave up on the run. Without a lock there is no evidence that the run was
         // interrupted.
-        return outcome === 'done' || (outcome === 'failed' && its === undefined) ? 'ended' : 'broken'
+        return outcome === 'done' || (outcome === 'failed' && runLock === undefined) ? 'ended' : 'broken'
       },
       // Check the date against the task, because its schedule may have changed since.
       isMissed: ({ key, dueAt }) =>
@@ -207,7 +207,7 @@ class Coordinator implements RunCoordinator {
     }
   }
 
-  async #tell({ name, dueAt }: Run, reason: LostRun['reason']): Promise<void> {
+  async #reportLost({ name, dueAt }: Run, reason: LostRun['reason']): Promise<void> {
     const lost = { name, date: new Date(dueAt), reason }
     try {
       await Promise.resolve(this.#onLost(lost))
@@ -223,7 +223,7 @@ class Coordinator implements RunCoordinator {
   #work(run: OwnRun, signal: AbortSignal, begin: () => void): Promise<void> {
     return new Promise((resolve, reject) => {
       const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
-      if (run.isCalledOff) return fail('did not begin: its task was stopped')
+      if (run.isCancelled) return fail('did not begin: its task was stopped')
       // Another process may have reported this run as broken, or started the next run concurrently.
       if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
       let ended: Promise<void> | null = null

@@ -6,7 +6,7 @@ import { BoundedMap } from '../../node/platform/bounded-map.js'
 import { show } from '../../option-checks.js'
 import type { Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
-import { THIRD_WANTED } from '../state/cluster-state.js'
+import { THIRD_VERSION_REQUEST } from '../state/cluster-state.js'
 import { THIRD_VERSION } from '../state/command-schema.js'
 import { type Counter, type Drawn, RATE_LIMITS, type RateAnswer, type RateCommand } from '../state/rates.js'
 import { VersionGate } from '../engine/version-gate.js'
@@ -47,21 +47,24 @@ const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
  * State shared by all limiters of a process. The version gate is shared because it stays subscribed for the life of the
  * process.
  */
-const OF_PROCESS = new WeakMap<Engine, { readonly gate: VersionGate; readonly counters: Map<string, RateCounter> }>()
+const SHARED_BY_ENGINE = new WeakMap<
+  Engine,
+  { readonly gate: VersionGate; readonly counters: Map<string, RateCounter> }
+>()
 
 export class RateCounter {
   readonly #engine: Engine
   readonly #name: string
   readonly #gate: VersionGate
-  readonly #outage: CircuitBreaker
-  readonly #lone: FallbackCounts
+  readonly #breaker: CircuitBreaker
+  readonly #fallback: FallbackCounts
   /**
    * Blocks, weakly keyed by the replicated counter. A block is dropped when its counter expires, is reset or is
    * evicted, so the state's limit bounds this map too.
    */
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
   /** Requests that arrived while a `draw` for their key was in flight, by key. */
-  readonly #lines = new Map<string, Waiter[]>()
+  readonly #queued = new Map<string, Waiter[]>()
   /** Time at which each warning was last logged, by message text. */
   readonly #warnedAt = new Map<string, number>()
 
@@ -71,11 +74,11 @@ export class RateCounter {
    * @throws RaftError RAFT_INVALID_OPTION
    */
   static of(engine: Engine, name: string, options: OutageOptions): RateCounter {
-    const shared = OF_PROCESS.get(engine) ?? {
-      gate: new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_WANTED, what: 'rate limits' }),
+    const shared = SHARED_BY_ENGINE.get(engine) ?? {
+      gate: new VersionGate(engine, { version: THIRD_VERSION, wanted: THIRD_VERSION_REQUEST, what: 'rate limits' }),
       counters: new BoundedMap<string, RateCounter>(RATE_LIMITS.names),
     }
-    OF_PROCESS.set(engine, shared)
+    SHARED_BY_ENGINE.set(engine, shared)
     const key = `${show(options.waitMs)} ${show(options.alone)} ${name}`
     const counter = shared.counters.get(key) ?? new RateCounter(engine, shared.gate, name, options)
     shared.counters.set(key, counter)
@@ -86,12 +89,12 @@ export class RateCounter {
     this.#engine = engine
     this.#gate = gate
     this.#name = name
-    this.#lone = new FallbackCounts(engine)
+    this.#fallback = new FallbackCounts(engine)
     const probe = async (): Promise<void> => {
       await this.#gate.opened(() => FOREVER)
       await engine.propose('rates', { type: 'refund', name, key: '', window: 0 })
     }
-    this.#outage = new CircuitBreaker(options, probe, ({ message }) => {
+    this.#breaker = new CircuitBreaker(options, probe, ({ message }) => {
       const fields = { limiter: name, reason: message }
       this.#warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
     })
@@ -105,11 +108,11 @@ export class RateCounter {
    */
   async hit(key: string, rule: Rule): Promise<Count> {
     return (
-      this.#atOnce(key, rule) ??
+      this.#hitLocally(key, rule) ??
       new Promise((resolve, reject) => {
-        const line = this.#lines.get(key)
-        if (line === undefined) void this.#serve(key, [{ rule, resolve, reject }])
-        else line.push({ rule, resolve, reject })
+        const queued = this.#queued.get(key)
+        if (queued === undefined) void this.#serve(key, [{ rule, resolve, reject }])
+        else queued.push({ rule, resolve, reject })
       })
     )
   }
@@ -120,8 +123,10 @@ export class RateCounter {
    */
   async read(key: string): Promise<Count | null> {
     const { node, clock } = this.#engine
-    await this.#outage.attempt(() => node.read(() => undefined, { timeoutMs: this.#outage.waitMs }))
-    return this.#outage.isOn ? this.#lone.read(key, this.#known(key, clock.now())) : this.#known(key, clock.now())
+    await this.#breaker.attempt(() => node.read(() => undefined, { timeoutMs: this.#breaker.waitMs }))
+    return this.#breaker.isTripped
+      ? this.#fallback.read(key, this.#known(key, clock.now()))
+      : this.#known(key, clock.now())
   }
 
   /** Refunds one request, and resolves with the new count. */
@@ -130,17 +135,17 @@ export class RateCounter {
     const block = counter && this.#blocks.get(counter)
     // A request that the cluster never counted must not be subtracted from the cluster's counter.
     if (block !== undefined && block.beyond > 0) block.beyond -= 1
-    else if (!this.#lone.refund(key) && counter !== undefined) {
+    else if (!this.#fallback.refund(key) && counter !== undefined) {
       const command = { type: 'refund', name: this.#name, key, window: counter.window } as const
-      await this.#outage.attempt(() => this.#propose(command))
+      await this.#breaker.attempt(() => this.#propose(command))
     }
     return this.#known(key, this.#engine.clock.now())
   }
 
   /** Ends the key's window. During an outage, only the local count is reset. */
   async reset(key: string): Promise<void> {
-    this.#lone.reset(key)
-    await this.#outage.attempt(() => this.#propose({ type: 'reset', name: this.#name, key }))
+    this.#fallback.reset(key)
+    await this.#breaker.attempt(() => this.#propose({ type: 'reset', name: this.#name, key }))
   }
 
   #counterOf(key: string): Readonly<Counter> | undefined {
@@ -148,7 +153,7 @@ export class RateCounter {
   }
 
   /** Counts a request without contacting the cluster. Returns null if a new block must be reserved. */
-  #atOnce(key: string, rule: Rule): Count | null {
+  #hitLocally(key: string, rule: Rule): Count | null {
     const now = this.#engine.clock.now()
     const counter = this.#counterOf(key)
     const block = counter && this.#blocks.get(counter)
@@ -160,7 +165,7 @@ export class RateCounter {
       }
       if (counter.drawn >= rule.limit) return { count: counter.drawn + ++block.beyond, leftMs }
     }
-    return this.#outage.isOn ? this.#lone.hit(key, rule.windowMs, this.#known(key, now)) : null
+    return this.#breaker.isTripped ? this.#fallback.hit(key, rule.windowMs, this.#known(key, now)) : null
   }
 
   /** Returns the key's count as last seen by this process. */
@@ -177,25 +182,25 @@ export class RateCounter {
   /** Serves all queued requests with one `draw`, and repeats until none are left. */
   async #serve(key: string, first: Waiter[]): Promise<void> {
     for (let served = first; served[0] !== undefined; ) {
-      const line: Waiter[] = served.splice(RATE_LIMITS.want)
-      this.#lines.set(key, line)
+      const queued: Waiter[] = served.splice(RATE_LIMITS.want)
+      this.#queued.set(key, queued)
       try {
         const count = await this.#draw(key, served[0].rule, served.length)
         if (count === null) {
           const known = this.#known(key, this.#engine.clock.now())
-          for (const { rule, resolve } of served) resolve(this.#lone.hit(key, rule.windowMs, known))
+          for (const { rule, resolve } of served) resolve(this.#fallback.hit(key, rule.windowMs, known))
         } else for (const [at, { resolve }] of served.entries()) resolve({ ...count, count: count.count + at })
       } catch (error) {
         const failure = withCallContext(`the rate limit '${this.#name}'`, error)
-        for (const { reject } of [...served, ...line.splice(0)]) reject(failure)
+        for (const { reject } of [...served, ...queued.splice(0)]) reject(failure)
       }
-      served = line.filter(({ rule, resolve }) => {
-        const count = this.#atOnce(key, rule)
+      served = queued.filter(({ rule, resolve }) => {
+        const count = this.#hitLocally(key, rule)
         if (count !== null) resolve(count)
         return count === null
       })
     }
-    this.#lines.delete(key)
+    this.#queued.delete(key)
   }
 
   /**
@@ -207,13 +212,13 @@ export class RateCounter {
     const want = Math.max(needed, this.#blockSize(key, rule))
     const sentAt = clock.now()
     const command = { type: 'draw', name: this.#name, key, want, windowMs: rule.windowMs } as const
-    const answer = await this.#outage.attempt(() => this.#propose(command))
+    const answer = await this.#breaker.attempt(() => this.#propose(command))
     if (answer === null) return null
     if (answer.type !== 'drawn') {
       const text = `${RATE_LIMITS.names} other limiters have counters: give a limiter a fixed name, and tell clients apart by the key`
       throw new RaftError('RAFT_OVERLOADED', text, { retryable: false })
     }
-    this.#answered(answer)
+    this.#handleDrawn(answer)
     const { first, window } = answer
     const endsAt = sentAt + answer.leftMs
     const counter = this.#counterOf(key)
@@ -239,13 +244,13 @@ export class RateCounter {
   }
 
   async #propose(command: RateCommand): Promise<RateAnswer> {
-    const left = this.#engine.deadline({ timeoutMs: this.#outage.waitMs })
+    const left = this.#engine.deadline({ timeoutMs: this.#breaker.waitMs })
     if (!this.#gate.isOpen) await this.#gate.opened(left)
     return this.#engine.propose('rates', command, left())
   }
 
-  #answered({ crowded }: Drawn): void {
-    this.#lone.forgetIfOver()
+  #handleDrawn({ crowded }: Drawn): void {
+    this.#fallback.clearIfExpired()
     if (crowded === undefined) return
     const fields = { limiter: crowded, counters: RATE_LIMITS.counters }
     this.#warn(fields, 'Rate limits have too many keys: windows are ended early. Use shorter windows, or fewer keys')

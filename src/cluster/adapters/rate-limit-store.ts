@@ -125,15 +125,15 @@ function routeStoreOf(counter: RateCounter): new (options: object) => RouteLimit
     }
 
     incr(key: string, done: RouteLimitCallback, windowMs: number, limit: number): void {
-      answer(done, async () => counter.hit(keyOf(this.#scope + key), ruleOf({ windowMs, limit })))
+      toCallback(done, async () => counter.hit(keyOf(this.#scope + key), ruleOf({ windowMs, limit })))
     }
 
     read(key: string, done: RouteLimitCallback): void {
-      answer(done, () => counter.read(keyOf(this.#scope + key)))
+      toCallback(done, () => counter.read(keyOf(this.#scope + key)))
     }
 
     decr(key: string, done: RouteLimitCallback): void {
-      answer(done, () => counter.refund(keyOf(this.#scope + key)))
+      toCallback(done, () => counter.refund(keyOf(this.#scope + key)))
     }
 
     child(settings: RouteSettings): RouteLimitStore {
@@ -153,7 +153,7 @@ function scopeOf({ routeInfo, groupId, max, timeWindow }: RouteSettings): string
   return `${[max, timeWindow].map((value) => (typeof value === 'number' ? value : '?')).join(' in ')}\n`
 }
 
-function answer(done: RouteLimitCallback, call: () => Promise<Count | null>): void {
+function toCallback(done: RouteLimitCallback, call: () => Promise<Count | null>): void {
   call().then((result) => done(null, { current: result?.count ?? 0, ttl: Math.ceil(result?.leftMs ?? 0) }), done)
 }
 

@@ -8,13 +8,13 @@ import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { Cluster, ReplicatedMap } from '../types.js'
 import { CircuitBreaker } from './circuit-breaker.js'
 import type { SessionStore, SessionStoreOptions } from './session-types.js'
-import { isCurrent, isOvertaken, isRenewal, type Stored, sessionOf } from './stored-session.js'
+import { isCurrent, isStaleRenewal, isRenewal, type Stored, sessionOf } from './stored-session.js'
 
 const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
 const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
 /** An extended expiry is written only once it has moved by this fraction of the session's lifetime. */
-const RENEWED_AFTER = 0.1
-const CLEARED_AT_ONCE = 256
+const RENEWAL_THRESHOLD = 0.1
+const CLEAR_CONCURRENCY = 256
 
 /**
  * Creates a store for express-session and @fastify/session. Every process sees a session as it was last saved.
@@ -37,33 +37,33 @@ export function sessionStore<Base extends object = object>(
   checkCluster('sessionStore', cluster, ['map', 'sync'])
   checkObject('the second argument', options, 'options, such as { Store: session.Store }')
   checkGivenKeys(options, OPTIONS, 'option of sessionStore')
-  const { Store = Bare } = options
+  const { Store = DefaultStoreBase } = options
   checkFunction('Store', Store, 'session.Store of express-session')
   // Catch the middleware being passed by mistake: it is also a function, and has the class as a property.
   if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
     refuse('Store is a function, but not a store class: write { Store: session.Store }')
   const sessions = new Sessions(cluster, options)
   const store: SessionStore = {
-    get: (id, done) => answer(sessions.get(id) as Promise<never>, done),
-    set: (id, session, done) => answer(sessions.set(id, session), done),
-    touch: (id, session, done) => answer(sessions.touch(id, session), done),
-    destroy: (id, done) => answer(sessions.destroy(id), done),
+    get: (id, done) => toCallback(sessions.get(id) as Promise<never>, done),
+    set: (id, session, done) => toCallback(sessions.set(id, session), done),
+    touch: (id, session, done) => toCallback(sessions.touch(id, session), done),
+    destroy: (id, done) => toCallback(sessions.destroy(id), done),
     all: (done) =>
-      answer(
+      toCallback(
         sessions.list((id, stored) => ({ ...sessionOf(stored), id }) as never),
         done,
       ),
     ids: (done) =>
-      answer(
+      toCallback(
         sessions.list((id) => id),
         done,
       ),
     length: (done) =>
-      answer(
+      toCallback(
         sessions.list(() => null).then(({ length }) => length),
         done,
       ),
-    clear: (done) => answer(sessions.clear(), done),
+    clear: (done) => toCallback(sessions.clear(), done),
   }
   return Object.assign(new (Store as new () => Base)(), store)
 }
@@ -72,7 +72,7 @@ export function sessionStore<Base extends object = object>(
  * Default base class. express-session calls `on` first, so this throws a helpful error instead of "on is not a
  * function".
  */
-class Bare {
+class DefaultStoreBase {
   on(): never {
     const text = 'express-session needs its own base class: write sessionStore(cluster, { Store: session.Store })'
     throw new RaftError('RAFT_INVALID_OPTION', text)
@@ -82,7 +82,7 @@ class Bare {
 class Sessions {
   readonly #map: ReplicatedMap<Stored>
   readonly #sync: () => Promise<void>
-  readonly #outage: CircuitBreaker
+  readonly #breaker: CircuitBreaker
   readonly #ttlMs: number
   readonly #maxSessions: number
 
@@ -91,15 +91,15 @@ class Sessions {
     checkCount('ttlMs', ttlMs, 1)
     checkCount('maxSessions', maxSessions, 1)
     this.#map = cluster.map<Stored>(map)
-    this.#outage = new CircuitBreaker(options, () => cluster.sync())
-    this.#sync = () => cluster.sync({ timeoutMs: this.#outage.waitMs })
+    this.#breaker = new CircuitBreaker(options, () => cluster.sync())
+    this.#sync = () => cluster.sync({ timeoutMs: this.#breaker.waitMs })
     this.#ttlMs = ttlMs
     this.#maxSessions = maxSessions
   }
 
   async get(id: string): Promise<object | null> {
     // Sync even if the session is present locally: the middleware would write a stale session back.
-    await this.#outage.attempt(this.#sync)
+    await this.#breaker.attempt(this.#sync)
     const stored = this.#map.get(id)
     return stored !== undefined && isCurrent(stored) ? sessionOf(stored) : null
   }
@@ -109,7 +109,7 @@ class Sessions {
     if (!isCurrent(next)) return this.destroy(id)
     // @fastify/session saves on every request. A session that looks unchanged locally may just have been changed by
     // another process.
-    if (this.#map.get(id)?.data === next.data) await this.#outage.attempt(this.#sync)
+    if (this.#map.get(id)?.data === next.data) await this.#breaker.attempt(this.#sync)
     const stored = this.#map.get(id)
     if (stored?.data === next.data && isRenewal(stored, next)) return this.#renew(id, stored, next)
     if (stored === undefined && this.#map.size >= this.#maxSessions) {
@@ -125,7 +125,7 @@ class Sessions {
     const next = this.#storedOf(session)
     // A slow request still carries the cookie it started with. Writing that could undo a later login or expire a
     // session that is in use.
-    if (next.data !== stored.data || isOvertaken(stored, next)) return
+    if (next.data !== stored.data || isStaleRenewal(stored, next)) return
     if (!isCurrent(next)) return this.destroy(id)
     if (isRenewal(stored, next)) return this.#renew(id, stored, next)
     await this.#write(id, next, this.#map.entryOf(id)?.version)
@@ -136,14 +136,14 @@ class Sessions {
   }
 
   async list<T>(pick: (id: string, stored: Stored) => T): Promise<T[]> {
-    await this.#outage.attempt(this.#sync)
+    await this.#breaker.attempt(this.#sync)
     return [...this.#map].flatMap(([id, stored]) => (isCurrent(stored) ? [pick(id, stored)] : []))
   }
 
   async clear(): Promise<void> {
     await this.#sync()
     const ids = [...this.#map].map(([id]) => id)
-    while (ids.length > 0) await Promise.all(ids.splice(-CLEARED_AT_ONCE).map((id) => this.#map.delete(id)))
+    while (ids.length > 0) await Promise.all(ids.splice(-CLEAR_CONCURRENCY).map((id) => this.#map.delete(id)))
   }
 
   /**
@@ -151,7 +151,7 @@ class Sessions {
    * request retries.
    */
   async #renew(id: string, stored: Stored, next: Stored): Promise<void> {
-    if (this.#outage.isOn || next.until - stored.until < (next.until - Date.now()) * RENEWED_AFTER) return
+    if (this.#breaker.isTripped || next.until - stored.until < (next.until - Date.now()) * RENEWAL_THRESHOLD) return
     // Write conditionally on the version, or an in-flight request could resurrect a session that was just logged out.
     await this.#write(id, next, this.#map.entryOf(id)?.version).catch(() => {})
   }
@@ -173,7 +173,7 @@ class Sessions {
  * Passes the result to the callback outside the promise chain, so that a throwing callback raises an uncaught
  * exception, as with other stores.
  */
-function answer<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
+function toCallback<T>(call: Promise<T>, done?: (error: Error | null, result?: T) => void): void {
   call.then(
     (result) => queueMicrotask(() => done?.(null, result)),
     // Strip the session id: frameworks log these errors, and anyone who reads an id can hijack the session.

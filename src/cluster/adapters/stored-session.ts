@@ -38,7 +38,7 @@ export function isRenewal(stored: Stored, next: Stored): boolean {
  * Returns whether `next` is a stale renewal: the same cookie and `maxAge`, but an earlier expiry because it was
  * computed earlier.
  */
-export function isOvertaken(stored: Stored, next: Stored): boolean {
+export function isStaleRenewal(stored: Stored, next: Stored): boolean {
   if (next.until >= stored.until || settingsOf(stored) !== settingsOf(next)) return false
   const maxAgeOf = ({ cookie }: Stored): number => (JSON.parse(cookie) as Times).originalMaxAge ?? Number.NaN
   return Math.abs(maxAgeOf(stored) - maxAgeOf(next)) <= MAX_AGE_DRIFT_MS

@@ -29,7 +29,7 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   #losses: Delivery<M>[] = []
   /** Resolvers of the pending `next` calls. */
   readonly #wakers: (() => void)[] = []
-  #isOver = false
+  #isEnded = false
   #failure: unknown
 
   constructor(channels: Pick<Channels, 'listen'>, name: string, signal: AbortSignal | undefined) {
@@ -44,7 +44,7 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   }
 
   async next(): Promise<IteratorResult<Delivery<M>, undefined>> {
-    while (!this.#isOver) {
+    while (!this.#isEnded) {
       const value = this.#losses.pop() ?? this.#read()
       if (value !== null) return { done: false, value }
       await new Promise<void>((resolve) => this.#wakers.push(resolve))
@@ -70,8 +70,8 @@ export class ChannelListener<M> implements AsyncIterableIterator<Delivery<M>, un
   }
 
   end(failure: unknown): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isEnded) return
+    this.#isEnded = true
     this.#failure = failure
     this.#unread = new Queue()
     this.#leave()

@@ -3,9 +3,9 @@
 import { isRaftError, RaftError } from '../../errors.js'
 
 /** Matches the mention of the session, which is internal to this layer and means nothing to the application. */
-const OF_SESSION = /propose of session '[^']*'/g
+const SESSION_PATTERN = /propose of session '[^']*'/g
 /** Matches the key in an error message. Greedy, because a key can contain any text. */
-const OF_KEY = / of '.*' failed: /s
+const KEY_PATTERN = / of '.*' failed: /s
 
 /**
  * Returns a copy of the error that names the call. Use it in an async function, after the `await` that failed: an error
@@ -15,7 +15,7 @@ const OF_KEY = / of '.*' failed: /s
 export function withCallContext(what: string, error: unknown): unknown {
   if (!isRaftError(error)) return error
   const { code, outcome, retryable, leader, cause, sequence } = error
-  const message = `${what} failed: ${error.message.replaceAll(OF_SESSION, 'the call')}`
+  const message = `${what} failed: ${error.message.replaceAll(SESSION_PATTERN, 'the call')}`
   return new RaftError(code, message, { outcome, retryable, leader, cause, sequence })
 }
 
@@ -25,5 +25,5 @@ export function withCallContext(what: string, error: unknown): unknown {
 export function withoutKey(error: unknown): unknown {
   if (!isRaftError(error)) return error
   const { code, message, outcome, retryable, leader, cause, sequence } = error
-  return new RaftError(code, message.replace(OF_KEY, ' failed: '), { outcome, retryable, leader, cause, sequence })
+  return new RaftError(code, message.replace(KEY_PATTERN, ' failed: '), { outcome, retryable, leader, cause, sequence })
 }

@@ -66,11 +66,11 @@ export class Engine {
   readonly rules: ClusterRules
   readonly aliveMs: number
   readonly #options: LivenessOptions
-  readonly #silence: FailureDetector
+  readonly #failureDetector: FailureDetector
   readonly #ticker: DueTicker
   readonly #tasks = new Set<Promise<void>>()
   #closed: Promise<void> | null = null
-  #lastWords: ShutdownReleases | null = null
+  #shutdownReleases: ShutdownReleases | null = null
 
   constructor({ rules = clusterRules, maxClockDriftRatio = DRIFT_RATIO, ...options }: EngineOptions) {
     const { node, clock, logger, state } = options
@@ -85,7 +85,7 @@ export class Engine {
       reportError(logger, { node: node.id }, 'The cluster layer failed to process an entry', error)
     this.liveness = new Liveness(this.#options)
     this.jumps = new TimeJumps({ ...options, onKnown: () => this.liveness.waiters.changed(this.jumps) })
-    this.#silence = new FailureDetector(this.#options)
+    this.#failureDetector = new FailureDetector(this.#options)
     this.#ticker = new DueTicker({
       ...{ node, clock },
       nextDue: () => state.nextDue(),
@@ -122,13 +122,13 @@ export class Engine {
    * @throws RaftError, the same as a session's `propose`
    */
   async proposeIn<Name extends PartName>(
-    life: Incarnation,
+    incarnation: Incarnation,
     part: Name,
     command: CommandOf<Name>,
     options: CallOptions = {},
   ): Promise<AnswerOf<Name> | null> {
-    const entry = this.#options.wrap([part, life, command] as never)
-    const entryFor = ({ process }: Registration): unknown => (process === life ? entry : null)
+    const entry = this.#options.wrap([part, incarnation, command] as never)
+    const entryFor = ({ process }: Registration): unknown => (process === incarnation ? entry : null)
     return (await this.#send(entryFor, 'repeatable', options)) as AnswerOf<Name> | null
   }
 
@@ -138,13 +138,13 @@ export class Engine {
    * @throws RaftError RAFT_TOO_LARGE
    */
   async proposeUntilApplied<Name extends PartName>(
-    life: Incarnation,
+    incarnation: Incarnation,
     part: Name,
     command: CommandOf<Name>,
   ): Promise<AnswerOf<Name> | null> {
     while (!this.liveness.isClosed) {
       try {
-        return await this.proposeIn(life, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
+        return await this.proposeIn(incarnation, part, command, { timeoutMs: Number.POSITIVE_INFINITY })
       } catch (error) {
         if (isRaftError(error, 'RAFT_TOO_LARGE')) throw error
         await this.liveness.waiters.pause(RETRY_MS)
@@ -157,14 +157,16 @@ export class Engine {
    * Releases something that only this process can release. Resolves once the command is applied, or after a few
    * seconds. Also works while the cluster is closing: see `ShutdownReleases`.
    */
-  async release<Name extends PartName>(life: Incarnation, part: Name, command: CommandOf<Name>): Promise<void> {
+  async release<Name extends PartName>(incarnation: Incarnation, part: Name, command: CommandOf<Name>): Promise<void> {
     if (!this.liveness.isClosed)
-      await this.liveness.waiters.settled(this.proposeUntilApplied(life, part, command), { timeoutMs: CALL_TIMEOUT_MS })
+      await this.liveness.waiters.settled(this.proposeUntilApplied(incarnation, part, command), {
+        timeoutMs: CALL_TIMEOUT_MS,
+      })
     // Abort listeners reach this point before `close` has returned, so yield to let it finish its setup.
-    else if (this.#lastWords === null) await Promise.resolve()
+    else if (this.#shutdownReleases === null) await Promise.resolve()
     // A job interrupted by the close is neither failed nor done: the `bye` command marks it as broken.
     const session = part === 'orders' ? null : this.liveness.session
-    await this.#lastWords?.say(session, this.#options.wrap([part, life, command] as never))
+    await this.#shutdownReleases?.submit(session, this.#options.wrap([part, incarnation, command] as never))
   }
 
   /**
@@ -224,11 +226,15 @@ export class Engine {
   /**
    * Aborts everything this process holds, gives the tasks a moment to finish, and releases everything in one log entry.
    * The node keeps running.
-   * @param whole - the overall shutdown, of which this is the first step
+   * @param fullShutdown - the overall shutdown, of which this is the first step
    */
-  close(whole?: Promise<void>): Promise<void> {
-    this.#closed ??= this.#close(whole !== undefined)
-    this.#lastWords ??= new ShutdownReleases(this.clock, whole ?? this.#closed, () => this.#tasks.size > 0)
+  close(fullShutdown?: Promise<void>): Promise<void> {
+    this.#closed ??= this.#close(fullShutdown !== undefined)
+    this.#shutdownReleases ??= new ShutdownReleases(
+      this.clock,
+      fullShutdown ?? this.#closed,
+      () => this.#tasks.size > 0,
+    )
     return this.#closed
   }
 
@@ -248,20 +254,20 @@ export class Engine {
   }
 
   /**
-   * @param handsVoteOver - whether a later step transfers this node's vote, which happens only if the `bye` command
+   * @param transfersVote - whether a later step transfers this node's vote, which happens only if the `bye` command
    * took effect
    */
-  async #close(handsVoteOver: boolean): Promise<void> {
+  async #close(transfersVote: boolean): Promise<void> {
     const { isClosed } = this.liveness
     this.liveness.end(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
-    this.#silence.stop()
+    this.#failureDetector.stop()
     this.#ticker.stop()
     // The node has already stopped or failed, so it can't reach any peer.
     if (isClosed) return
     const tasks = new Waiters(this.clock)
     void Promise.all(this.#tasks).then(() => tasks.end(new RaftError('RAFT_STOPPED', 'all tasks have ended')))
     const ended = tasks.pause(TASKS_MS)
-    await (handsVoteOver && this.#tasks.size > 0 ? this.liveness.linger(ended) : ended)
+    await (transfersVote && this.#tasks.size > 0 ? this.liveness.linger(ended) : ended)
     await this.liveness.leave(LEAVE_MS).catch((error: unknown) => {
       const { id } = this.node
       this.logger.warn(
@@ -276,26 +282,30 @@ export class Engine {
    * session or incarnation. `commandFor` builds the command for the current registration, or returns null to end the
    * call.
    */
-  async #send(commandFor: (link: Registration) => unknown, kind: CommandKind, call: CallOptions): Promise<unknown> {
+  async #send(
+    commandFor: (registration: Registration) => unknown,
+    kind: CommandKind,
+    call: CallOptions,
+  ): Promise<unknown> {
     const left = this.deadline(call)
     for (;;) {
-      const link = await this.liveness.registered(left())
-      const command = commandFor(link)
+      const registration = await this.liveness.registered(left())
+      const command = commandFor(registration)
       if (command === null) return null
       try {
-        const { result } = await link.session.propose(command, left())
+        const { result } = await registration.session.propose(command, left())
         // `ended`: the incarnation ended before the command was applied, so the command had no effect. Retry in the
         // next incarnation.
         if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
         // The node was stopped directly. End liveness, so that callers that retry forever stop too.
         if (isRaftError(error, 'RAFT_STOPPED')) this.liveness.end(error)
-        if (this.#isJustRaising(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
+        if (this.#isUpgradePending(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
           await this.liveness.waiters.pause(RETRY_MS, call.signal)
           continue
         }
         if (!isRaftError(error, 'RAFT_SESSION_EXPIRED')) throw error
-        this.liveness.expired(link)
+        this.liveness.expired(registration)
         if (error.outcome === 'unknown' && kind !== 'repeatable') throw error
       }
     }
@@ -305,7 +315,7 @@ export class Engine {
    * Returns whether the error is due to a pending version upgrade. In a new cluster that uses queues, commands for
    * application state are rejected until the version that supports both is active.
    */
-  #isJustRaising(error: unknown): boolean {
+  #isUpgradePending(error: unknown): boolean {
     return isRaftError(error, 'RAFT_VERSION') && error.retryable && this.state.versionInForce < this.state.wantedVersion
   }
 }

@@ -20,7 +20,7 @@ const LATE = 1 / 10
 
 export class FailureDetector {
   readonly #options: LivenessOptions
-  readonly #waits: Waiters
+  readonly #waiters: Waiters
   readonly #heardAt = new Map<Incarnation, number>()
   /** Stops the detector. Call it when the cluster closes. */
   readonly stop: () => void
@@ -28,7 +28,7 @@ export class FailureDetector {
   constructor(options: LivenessOptions) {
     const { node, clock, state } = options
     this.#options = options
-    this.#waits = new Waiters(clock)
+    this.#waiters = new Waiters(clock)
     state.events.on('heard', (process) => void this.#heardAt.set(process, clock.now()))
     state.events.on('ended', (process) => void this.#heardAt.delete(process))
     state.events.on('restored', () => this.#heardAt.clear())
@@ -48,21 +48,21 @@ export class FailureDetector {
         if (now >= graceUntil && rules.isSilent({ heardAt, now, aliveMs: record.aliveMs })) silent.push(record)
         else next = Math.min(next, Math.max(graceUntil, heardAt + record.aliveMs))
       }
-      await Promise.all(silent.map((record) => this.#end(record, leadership)))
+      await Promise.all(silent.map((record) => this.#declareDead(record, leadership)))
       const pauseMs = Math.max(aliveMs * SHORTEST_PAUSE, next - clock.now())
       const dueAt = clock.now() + pauseMs
-      await this.#waits.pause(pauseMs, leadership.signal)
+      await this.#waiters.pause(pauseMs, leadership.signal)
       const lateMs = clock.now() - dueAt
       if (lateMs <= aliveMs * LATE) continue
       since += lateMs
-      this.#excuse(lateMs)
+      this.#discountStall(lateMs)
     }
   }
 
   /** Credits every process with the time that this leader was stalled, since it couldn't receive heartbeats then. */
-  #excuse(deafMs: number): void {
+  #discountStall(stalledMs: number): void {
     const now = this.#options.clock.now()
-    for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + deafMs))
+    for (const [process, heardAt] of this.#heardAt) this.#heardAt.set(process, Math.min(now, heardAt + stalledMs))
   }
 
   /**
@@ -75,7 +75,7 @@ export class FailureDetector {
     return heardAt
   }
 
-  async #end({ id, process, beats, aliveMs }: ProcessRecord, { term, signal }: Leadership): Promise<void> {
+  async #declareDead({ id, process, beats, aliveMs }: ProcessRecord, { term, signal }: Leadership): Promise<void> {
     const { node, logger, wrap } = this.#options
     logger.warn(
       { node: node.id, process: id, aliveMs },

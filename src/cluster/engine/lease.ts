@@ -5,7 +5,7 @@ import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
 /** Number of expiry checks per lease period. A single timer would fire late after the machine has slept. */
-const LOOKS = 32
+const CHECKS_PER_LEASE = 32
 
 type Abort = (reason: RaftError) => void
 
@@ -47,12 +47,12 @@ export class Lease {
   /**
    * Creates the controller for a `Held`'s signal; abort it from the `hold` callback. Reading `aborted` or `reason`, or
    * calling `throwIfAborted`, first ends the lease if it has expired.
-   * @param look - an extra check run on each such read until the signal aborts, for holdings with their own deadline
+   * @param check - an extra check run on each such read until the signal aborts, for holdings with their own deadline
    */
-  controller(look?: () => void): AbortController {
-    return lookingController(() => {
-      this.#endIfOver()
-      look?.()
+  controller(check?: () => void): AbortController {
+    return checkingController(() => {
+      this.#endIfExpired()
+      check?.()
     })
   }
 
@@ -69,14 +69,14 @@ export class Lease {
   #watch(): void {
     if (this.#timer !== null || this.#held.size === 0) return
     const now = this.#clock.now()
-    this.#timer = this.#clock.schedule(Math.min(this.#until, now + this.#leaseMs / LOOKS), () => {
+    this.#timer = this.#clock.schedule(Math.min(this.#until, now + this.#leaseMs / CHECKS_PER_LEASE), () => {
       this.#timer = null
-      this.#endIfOver()
+      this.#endIfExpired()
       this.#watch()
     })
   }
 
-  #endIfOver(): void {
+  #endIfExpired(): void {
     if (this.#held.size === 0 || this.isValid) return
     const text = 'this process had no answer from the cluster for too long: what it held may be given to others'
     this.end(this.#ending ?? new RaftError('RAFT_TIMEOUT', text))
@@ -87,13 +87,13 @@ export class Lease {
  * Returns a controller whose signal runs a check before it is read. The signal is a native one with three extra own
  * properties, because `fetch` and other APIs reject imitations.
  */
-function lookingController(look: () => void): AbortController {
+function checkingController(check: () => void): AbortController {
   const controller = new AbortController()
   const { signal } = controller
   const inherited: object = Object.getPrototypeOf(signal)
   const read = (name: keyof AbortSignal): unknown => Reflect.get(inherited, name, signal)
   const ask = (name: keyof AbortSignal): unknown => {
-    if (read('aborted') === false) look()
+    if (read('aborted') === false) check()
     return read(name)
   }
   const throwIfAborted = (): void => {

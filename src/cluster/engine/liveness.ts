@@ -18,7 +18,7 @@ import { Waiters } from './waiters.js'
  * Number of checks per `aliveMs` for whether a heartbeat is due. A heartbeat is sent on every second check, or on every
  * check while none is acknowledged.
  */
-const LOOKS = 6
+const CHECKS_PER_ALIVE = 6
 /** A failed registration is retried after `aliveMs` divided by this number. */
 const RETRIES = 40
 
@@ -44,14 +44,14 @@ export class Liveness {
   readonly lease: Lease
   readonly waiters: Waiters
   readonly #options: LivenessOptions
-  readonly #over = new AbortController()
+  readonly #closeController = new AbortController()
   #session: Registration['session'] | null = null
   #process: Incarnation | null = null
   /** The current session and incarnation, while both are known to be valid. */
-  #link: Registration | null = null
-  #isLinking = false
+  #registration: Registration | null = null
+  #isRegistering = false
   /** Send time of the last acknowledged heartbeat. */
-  #saidAt = Number.NEGATIVE_INFINITY
+  #lastHeartbeatAt = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
 
   constructor(options: LivenessOptions) {
@@ -70,12 +70,12 @@ export class Liveness {
   }
 
   get isClosed(): boolean {
-    return this.#over.signal.aborted
+    return this.#closeController.signal.aborted
   }
 
   /** Aborts when the cluster closes. The reason is a RaftError; if the node failed, its cause is the node's error. */
   get closeSignal(): AbortSignal {
-    return this.#over.signal
+    return this.#closeController.signal
   }
 
   /** The session, for commands sent during shutdown, between `end` and the `bye` command. */
@@ -100,21 +100,21 @@ export class Liveness {
       const { explanation } = this.#options.node.status()
       return `the cluster to answer this process${explanation === null ? '' : `: ${explanation}`}`
     }
-    return this.waiters.until(() => this.#link ?? undefined, { what, timeoutMs, signal })
+    return this.waiters.until(() => this.#registration ?? undefined, { what, timeoutMs, signal })
   }
 
   /** Discards the registration's expired session and opens a new one. */
   expired({ session }: Registration): void {
     if (session !== this.#session) return
     this.#session = null
-    this.#link = null
+    this.#registration = null
     void this.#join()
   }
 
   /** Aborts everything this process holds, stops heartbeats and rejects all waiters. */
   end(reason: RaftError): void {
     if (this.isClosed) return
-    this.#over.abort(reason)
+    this.#closeController.abort(reason)
     this.lease.end(reason)
     this.#timer?.cancel()
     this.waiters.end(reason)
@@ -127,8 +127,8 @@ export class Liveness {
   async linger(wait: Promise<void>): Promise<void> {
     const { clock, aliveMs } = this.#options
     const beatLater = (): Timer =>
-      clock.schedule(clock.now() + aliveMs / LOOKS, () => {
-        if (this.#process !== null) void this.#beat(this.#process)
+      clock.schedule(clock.now() + aliveMs / CHECKS_PER_ALIVE, () => {
+        if (this.#process !== null) void this.#sendHeartbeat(this.#process)
         timer = beatLater()
       })
     let timer = beatLater()
@@ -146,7 +146,7 @@ export class Liveness {
   async leave(timeoutMs: number): Promise<void> {
     const [session, process] = [this.#session, this.#process]
     if (session === null) return
-    if (process === null) return this.#leaveUnanswered(session, timeoutMs)
+    if (process === null) return this.#leaveWhileRegistering(session, timeoutMs)
     const bye = session.propose(this.#options.wrap(['processes', { type: 'bye', process }]), { timeoutMs })
     await Promise.all([bye, session.close({ timeoutMs })])
   }
@@ -155,7 +155,7 @@ export class Liveness {
    * Leaves while the `hello` command may still be in flight. If it were applied, the cluster would consider this
    * process alive and might make it a voter. Closing the session first settles whether it was applied.
    */
-  async #leaveUnanswered(session: Registration['session'], timeoutMs: number): Promise<void> {
+  async #leaveWhileRegistering(session: Registration['session'], timeoutMs: number): Promise<void> {
     const { node, state, clock, wrap } = this.#options
     const until = clock.now() + timeoutMs
     await session.close({ timeoutMs })
@@ -165,41 +165,41 @@ export class Liveness {
   }
 
   async #join(): Promise<void> {
-    if (this.#isLinking) return
-    this.#isLinking = true
-    while (this.#link === null && !this.isClosed) {
+    if (this.#isRegistering) return
+    this.#isRegistering = true
+    while (this.#registration === null && !this.isClosed) {
       try {
         await this.#register()
       } catch (error) {
         await this.#onFailure(error)
       }
     }
-    this.#isLinking = false
+    this.#isRegistering = false
     this.waiters.changed()
   }
 
   async #register(): Promise<void> {
     const { node, state } = this.#options
-    const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#over.signal }
+    const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#closeController.signal }
     // This layer never asks again for the result of an abandoned call.
     this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
     const session = this.#session
-    this.#process ??= await this.#sayHello(session, call)
+    this.#process ??= await this.#sendHello(session, call)
     // The incarnation may have ended before the result of its `hello` arrived.
     if (state.processes.get(this.#process) === undefined) this.#process = null
-    else this.#link = { session, process: this.#process }
+    else this.#registration = { session, process: this.#process }
   }
 
-  async #sayHello(session: Registration['session'], call: CallOptions): Promise<Incarnation> {
+  async #sendHello(session: Registration['session'], call: CallOptions): Promise<Incarnation> {
     const { node, clock, state, aliveMs, wrap } = this.#options
     let after = state.processes.of(node.id)?.process ?? 0
     for (;;) {
-      const saidAt = clock.now()
+      const sendTime = clock.now()
       const { foundingId } = node.status()
       const hello = wrap(['processes', { type: 'hello', id: node.id, after, aliveMs, foundingId }])
       const answer = (await session.propose(hello, call)).result as ProcessAnswer
       if (answer.type === 'alive') {
-        this.#onAnswered(saidAt)
+        this.#onAcknowledged(sendTime)
         return answer.process
       }
       if (answer.type !== 'other') throw new RaftError('RAFT_OVERLOADED', 'the cluster has no room for another process')
@@ -220,10 +220,10 @@ export class Liveness {
   #scheduleHeartbeat(): void {
     const { clock, aliveMs } = this.#options
     if (this.isClosed) return
-    this.#timer = clock.schedule(clock.now() + aliveMs / LOOKS, () => {
+    this.#timer = clock.schedule(clock.now() + aliveMs / CHECKS_PER_ALIVE, () => {
       // Use 1.5 check intervals, because the last heartbeat was sent at a check or slightly after one.
-      const isDue = clock.now() - this.#saidAt > (1.5 * aliveMs) / LOOKS
-      if (isDue && this.#process !== null) void this.#beat(this.#process)
+      const isDue = clock.now() - this.#lastHeartbeatAt > (1.5 * aliveMs) / CHECKS_PER_ALIVE
+      if (isDue && this.#process !== null) void this.#sendHeartbeat(this.#process)
       this.#scheduleHeartbeat()
     })
   }
@@ -232,9 +232,9 @@ export class Liveness {
    * Sends a heartbeat. It bypasses the session, where it would queue behind other commands. A late or duplicate
    * heartbeat is harmless: it only shows that this process was alive.
    */
-  async #beat(process: Incarnation): Promise<void> {
+  async #sendHeartbeat(process: Incarnation): Promise<void> {
     const { node, clock, state, aliveMs, wrap } = this.#options
-    const saidAt = clock.now()
+    const sendTime = clock.now()
     const beat = {
       type: 'beat',
       process,
@@ -243,24 +243,24 @@ export class Liveness {
     try {
       const { result } = await node.propose(wrap(['processes', beat]), { timeoutMs: aliveMs })
       const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
-      if (isAlive && !this.isClosed) this.#onAnswered(saidAt)
+      if (isAlive && !this.isClosed) this.#onAcknowledged(sendTime)
     } catch (error) {
       // Ignore other errors: the next heartbeat may get through.
       if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
     }
   }
 
-  #onAnswered(saidAt: number): void {
+  #onAcknowledged(sendTime: number): void {
     const { clock, rules } = this.#options
-    this.#saidAt = Math.max(this.#saidAt, saidAt)
-    this.lease.extend(rules.leaseBegins({ sentAt: saidAt, answeredAt: clock.now() }))
+    this.#lastHeartbeatAt = Math.max(this.#lastHeartbeatAt, sendTime)
+    this.lease.extend(rules.leaseBegins({ sentAt: sendTime, answeredAt: clock.now() }))
     this.waiters.changed()
   }
 
   /** Registers a new incarnation after this process was declared dead or restarted. */
   #onEnded(): void {
     this.#process = null
-    this.#link = null
+    this.#registration = null
     if (this.isClosed) return
     const { logger, node, aliveMs } = this.#options
     logger.warn(

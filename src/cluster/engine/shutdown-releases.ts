@@ -9,20 +9,20 @@ import { Waiters } from './waiters.js'
  * Maximum number of individual releases during shutdown. The `bye` command frees everything but is queued behind them,
  * so further calls just wait for `bye`.
  */
-const MAX_WORDS = 1_024
+const MAX_RELEASES = 1_024
 /** Timeout for a release's result, and for the shutdown to finish. */
 const CALL = { timeoutMs: 5_000 }
 
 export class ShutdownReleases {
   /** Separate from the waiters of `Liveness`, which have already been ended. */
-  readonly #waits: Waiters
+  readonly #waiters: Waiters
   readonly #closed: Promise<unknown>
   readonly #hasTasks: () => boolean
   #count = 0
 
   /** @param closed - settles when shutdown is complete and the process may exit */
   constructor(clock: Clock, closed: Promise<unknown>, hasTasks: () => boolean) {
-    this.#waits = new Waiters(clock)
+    this.#waiters = new Waiters(clock)
     this.#closed = closed
     this.#hasTasks = hasTasks
   }
@@ -32,14 +32,14 @@ export class ShutdownReleases {
    * entry is applied, because the caller may be one of the tasks that shutdown is waiting for.
    * @param session - null to skip the proposal and rely on the `bye` command
    */
-  async say(session: Registration['session'] | null, entry: unknown): Promise<void> {
-    const isSaid = session === null || (await this.#propose(session, entry))
-    if (!(isSaid && this.#hasTasks())) await this.#waits.settled(this.#closed, CALL)
+  async submit(session: Registration['session'] | null, entry: unknown): Promise<void> {
+    const isReleased = session === null || (await this.#propose(session, entry))
+    if (!(isReleased && this.#hasTasks())) await this.#waiters.settled(this.#closed, CALL)
   }
 
   async #propose(session: Registration['session'], entry: unknown): Promise<boolean> {
     this.#count += 1
-    if (this.#count > MAX_WORDS) return false
+    if (this.#count > MAX_RELEASES) return false
     try {
       await session.propose(entry, CALL)
       return true

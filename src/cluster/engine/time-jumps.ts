@@ -23,7 +23,7 @@ interface Jump {
    * down, and only wall clocks know for how long.
    */
   readonly witnesses: ReadonlySet<Incarnation>
-  isLivedThrough: boolean
+  hasSurvivor: boolean
 }
 
 interface TimeJumpsOptions {
@@ -47,7 +47,7 @@ export class TimeJumps {
     events.on('gap', (timestamp) => this.#onGap(timestamp))
     events.on('heard', (process) => {
       this.#setClock()
-      for (const jump of this.#jumps) jump.isLivedThrough ||= jump.witnesses.has(process)
+      for (const jump of this.#jumps) jump.hasSurvivor ||= jump.witnesses.has(process)
       this.#review()
     })
     events.on('withdrawn', (key, token) => {
@@ -73,7 +73,7 @@ export class TimeJumps {
       return job !== undefined && job.token !== ownToken && job.until > this.#logTime
     })
     if (jumps.length === 0) return false
-    return jumps.some(({ isLivedThrough }) => isLivedThrough) || undefined
+    return jumps.some(({ hasSurvivor }) => hasSurvivor) || undefined
   }
 
   /** The current log time, estimated as if there were no jump. */
@@ -103,7 +103,7 @@ export class TimeJumps {
     }
     this.#aheadMs = timestamp - clock.now()
     const witnesses = new Set([...processes.all()].map(({ process }) => process))
-    this.#jumps = [...this.#jumps, { jobs, lastUntil, witnesses, isLivedThrough: false }].slice(-MAX_JUMPS)
+    this.#jumps = [...this.#jumps, { jobs, lastUntil, witnesses, hasSurvivor: false }].slice(-MAX_JUMPS)
   }
 
   #review(): void {
@@ -111,8 +111,8 @@ export class TimeJumps {
     const { state, onKnown } = this.#options
     const isAlive = (process: Incarnation): boolean => state.processes.get(process) !== undefined
     this.#jumps = this.#jumps.filter(
-      ({ lastUntil, isLivedThrough, witnesses }) =>
-        lastUntil > state.logTime && (isLivedThrough || [...witnesses].some(isAlive)),
+      ({ lastUntil, hasSurvivor, witnesses }) =>
+        lastUntil > state.logTime && (hasSurvivor || [...witnesses].some(isAlive)),
     )
     onKnown()
   }

@@ -7,9 +7,9 @@ import type { CommandOf } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 
 /** Initial interval between version checks, in ms. */
-const FIRST_LOOK_MS = 20
+const FIRST_POLL_MS = 20
 
-interface Need {
+interface VersionRequirement {
   readonly version: number
   /** The version 1 command that requests the version. */
   readonly wanted: CommandOf<'orders'>
@@ -19,12 +19,12 @@ interface Need {
 
 export class VersionGate {
   readonly #engine: Engine
-  readonly #need: Need
+  readonly #need: VersionRequirement
   /** The processes that have reported support for the version while it is not yet active. */
   readonly #upgraded = new Set<Incarnation>()
-  #isLooking = false
+  #isPolling = false
 
-  constructor(engine: Engine, need: Need) {
+  constructor(engine: Engine, need: VersionRequirement) {
     this.#engine = engine
     this.#need = need
     const { events } = engine.state
@@ -52,7 +52,7 @@ export class VersionGate {
       const text = `the first use of ${what} needs room for one job of once, and the cluster remembers too many: call again when one is over`
       throw new RaftError('RAFT_OVERLOADED', text)
     }
-    void this.#look()
+    void this.#poll()
     try {
       await liveness.waiters.until(() => this.isOpen || undefined, { ...left(), what, topic: this })
     } catch (error) {
@@ -64,11 +64,11 @@ export class VersionGate {
    * Proposes ticks with backoff, because the state only sees a new version when the next command is applied. In a new
    * cluster the version changes quickly; after that, heartbeats are frequent enough.
    */
-  async #look(): Promise<void> {
-    if (this.#isLooking) return
-    this.#isLooking = true
+  async #poll(): Promise<void> {
+    if (this.#isPolling) return
+    this.#isPolling = true
     const { liveness, aliveMs } = this.#engine
-    for (let pauseMs = FIRST_LOOK_MS; pauseMs < aliveMs / 3 && !this.isOpen && !liveness.isClosed; pauseMs *= 1.5) {
+    for (let pauseMs = FIRST_POLL_MS; pauseMs < aliveMs / 3 && !this.isOpen && !liveness.isClosed; pauseMs *= 1.5) {
       await this.#engine.tick().catch(() => {})
       await liveness.waiters.pause(pauseMs)
     }

@@ -39,11 +39,11 @@ export class Waiters {
    * Resolves with the first value that the check returns, immediately or after a change.
    * @throws RaftError RAFT_TIMEOUT, RAFT_ABORTED, RAFT_STOPPED
    */
-  async until<T>(look: Check<T>, options: WaitOptions): Promise<T> {
+  async until<T>(check: Check<T>, options: WaitOptions): Promise<T> {
     const { what, timeoutMs = Number.POSITIVE_INFINITY, signal, topic } = options
     if (signal?.aborted) throw abortedError(what, signal.reason)
     if (this.#end !== null) throw this.#end
-    const value = look()
+    const value = check()
     if (value !== undefined) return value
     if (!(timeoutMs > 0)) throw timeoutError(what)
     return new Promise<T>((resolve, reject) => {
@@ -60,7 +60,7 @@ export class Waiters {
       const waiter: Waiter = {
         ...{ topic, fail },
         look: () => {
-          const found = look()
+          const found = check()
           if (found === undefined) return
           settle()
           resolve(found)
@@ -120,13 +120,15 @@ export class Waiters {
 }
 
 function timeoutError(what: WaitOptions['what']): RaftError {
-  return new RaftError('RAFT_TIMEOUT', `the time was over while this call waited for ${say(what)}`)
+  return new RaftError('RAFT_TIMEOUT', `the time was over while this call waited for ${describeWait(what)}`)
 }
 
 function abortedError(what: WaitOptions['what'], reason: unknown): RaftError {
-  return new RaftError('RAFT_ABORTED', `the call was aborted while it waited for ${say(what)}`, { cause: reason })
+  return new RaftError('RAFT_ABORTED', `the call was aborted while it waited for ${describeWait(what)}`, {
+    cause: reason,
+  })
 }
 
-function say(what: WaitOptions['what']): string {
+function describeWait(what: WaitOptions['what']): string {
   return typeof what === 'string' ? what : what()
 }

@@ -20,7 +20,7 @@ const MAX_WARNED = 256
  * Worded as a possibility, because a deadlock can't be detected: the holder may start a call without awaiting it, and
  * that call simply gets the lock next.
  */
-const WAITS_FOR_ITSELF =
+const SELF_DEADLOCK_HINT =
   "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
 
 type Task<T> = (held: Held) => Promise<T> | T
@@ -48,7 +48,7 @@ export class ClusterLocks {
     if (this.#warned.has(name)) return
     this.#warned.set(name, true)
     const text = `A call has waited ${OWN_HOLDER_MS / 1_000} s for the lock '${name}', which this process has itself`
-    this.engine.logger.warn({ node: this.engine.node.id }, oneLine(`${text}. ${WAITS_FOR_ITSELF}`))
+    this.engine.logger.warn({ node: this.engine.node.id }, oneLine(`${text}. ${SELF_DEADLOCK_HINT}`))
   }
 }
 
@@ -116,11 +116,11 @@ class ClusterLock implements Lock {
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TIMEOUT') || offsetMs === null)
         throw withCallContext(`lock '${this.#name}': run`, error)
-      this.#checkAnswered(waitMs)
+      this.#checkReachable(waitMs)
     } finally {
       timer?.cancel()
     }
-    throw this.#busy(waitMs, clock.now() + (offsetMs ?? 0))
+    throw this.#busyError(waitMs, clock.now() + (offsetMs ?? 0))
   }
 
   #watchOwnHolder(): Timer | null {
@@ -137,7 +137,7 @@ class ClusterLock implements Lock {
    * have tried to long ago.
    * @throws RaftError RAFT_TIMEOUT
    */
-  #checkAnswered(waitMs: number): void {
+  #checkReachable(waitMs: number): void {
     const { node, liveness } = this.#engine
     const { quorumOk, explanation } = node.status()
     if (quorumOk && liveness.lease.isValid) return
@@ -145,14 +145,16 @@ class ClusterLock implements Lock {
     throw new RaftError('RAFT_TIMEOUT', explanation === null ? text : `${text}: ${explanation}`)
   }
 
-  #busy(waitMs: number, logTime: number): RaftError {
+  #busyError(waitMs: number, logTime: number): RaftError {
     const { holder } = this
     let text = `the lock '${this.#name}' ${waitMs > 0 ? `was not free within ${waitMs} ms` : 'is not free'}`
     if (holder !== null) {
       // A fencing token equals the log time at which it was issued, unless more than 1,000 are issued per second.
       const heldFor = `has had it for ${Math.max(0, Math.round((logTime - holder.token) / 100) / 10)} s`
       const isOwn = holder.id === this.#engine.node.id
-      text += isOwn ? `: this process, '${holder.id}', ${heldFor}. ${WAITS_FOR_ITSELF}` : `: '${holder.id}' ${heldFor}`
+      text += isOwn
+        ? `: this process, '${holder.id}', ${heldFor}. ${SELF_DEADLOCK_HINT}`
+        : `: '${holder.id}' ${heldFor}`
     }
     return new RaftError('RAFT_TIMEOUT', text, { subcode: 'RAFT_BUSY' })
   }

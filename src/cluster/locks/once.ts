@@ -60,9 +60,9 @@ export class OnceRunner {
   }
 
   runOf(key: string): JobRun | null {
-    const order = this.#engine.state.parts.orders.get(checkName('the key of the job', key))
-    if (order === undefined) return null
-    const { by, token, claimedAt, outcome } = order
+    const onceJob = this.#engine.state.parts.orders.get(checkName('the key of the job', key))
+    if (onceJob === undefined) return null
+    const { by, token, claimedAt, outcome } = onceJob
     return { id: by, token, takenAt: claimedAt, outcome }
   }
 
@@ -90,8 +90,8 @@ export class OnceRunner {
         }
         // Returns null if this process was declared dead before it could start; another process may have run the job.
         const begin = (): Claim | null | undefined => {
-          const order = this.#engine.state.parts.orders.get(key)
-          if (order?.process !== process || order.ticket !== ticket || order.outcome !== 'running') return null
+          const onceJob = this.#engine.state.parts.orders.get(key)
+          if (onceJob?.process !== process || onceJob.ticket !== ticket || onceJob.outcome !== 'running') return null
           return liveness.lease.isValid ? this.#begin({ key, process, ticket, token: answer.token, forMs }) : undefined
         }
         const claim = await liveness.waiters.until(begin, { ...left(), what: 'the cluster to answer this process' })
@@ -118,16 +118,16 @@ export class OnceRunner {
       until = Number.POSITIVE_INFINITY
       timer.cancel()
     }
-    const endIfOver = (): void => {
+    const abortIfExpired = (): void => {
       if (clock.now() < until) return
       stop()
       abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
       // Until this command is applied, no other process may run the job, regardless of log time.
       void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
     }
-    const abort = liveness.lease.controller(endIfOver)
+    const abort = liveness.lease.controller(abortIfExpired)
     const forget = liveness.lease.hold((reason) => abort.abort(reason))
-    const timer: Timer = clock.schedule(until, endIfOver)
+    const timer: Timer = clock.schedule(until, abortIfExpired)
     const end = (): void => {
       forget()
       stop()

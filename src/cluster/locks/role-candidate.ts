@@ -14,7 +14,7 @@ const LONGEST_PAUSE_MS = 60_000
 export class RoleCandidate implements Standing {
   readonly #engine: Engine
   readonly #tickets: Tickets
-  readonly #turns: RoleStagger
+  readonly #stagger: RoleStagger
   readonly #role: string
   readonly #task: (held: Held) => Promise<void> | void
   readonly #stopped = new AbortController()
@@ -27,10 +27,10 @@ export class RoleCandidate implements Standing {
   ) {
     this.#engine = engine
     this.#tickets = tickets
-    this.#turns = turns
+    this.#stagger = turns
     this.#role = role
     this.#task = task
-    this.#done = this.#stand()
+    this.#done = this.#campaign()
   }
 
   stop(): Promise<void> {
@@ -38,7 +38,7 @@ export class RoleCandidate implements Standing {
     return this.#done
   }
 
-  async #stand(): Promise<void> {
+  async #campaign(): Promise<void> {
     const { signal } = this.#stopped
     const { liveness, clock } = this.#engine
     let pauseMs = FIRST_PAUSE_MS
@@ -58,7 +58,7 @@ export class RoleCandidate implements Standing {
     const { signal } = this.#stopped
     const { node, logger } = this.#engine
     let held: Holding | null = null
-    const onAsked = await this.#turns.next(signal)
+    const onAsked = await this.#stagger.next(signal)
     try {
       const options = { waits: true, timeoutMs: Number.POSITIVE_INFINITY, signal, onAsked }
       held = await this.#tickets.take(this.#role, options)
@@ -67,8 +67,8 @@ export class RoleCandidate implements Standing {
       await aborted(held.signal)
       return false
     } catch (error) {
-      const isMeant = signal.aborted || held?.signal.aborted === true || isRaftError(error, 'RAFT_STOPPED')
-      if (!isMeant) {
+      const isExpected = signal.aborted || held?.signal.aborted === true || isRaftError(error, 'RAFT_STOPPED')
+      if (!isExpected) {
         const fields = { node: node.id, role: this.#role }
         reportError(
           logger,
@@ -77,7 +77,7 @@ export class RoleCandidate implements Standing {
           error,
         )
       }
-      return !isMeant
+      return !isExpected
     } finally {
       onAsked(false)
       await held?.release()

@@ -77,13 +77,13 @@ export class Tickets {
   /** Waits for the grant. Resolves with null if the incarnation has ended. */
   #granted(mine: Ticket, options: CallOptions): Promise<Holding | null> {
     const { liveness, state } = this.#engine
-    const look = (): Holding | null | undefined => {
+    const check = (): Holding | null | undefined => {
       const token = state.parts[this.#part].tokenOf(mine.process, mine.ticket)
       if (token === null) return null
       // Don't start without a valid lease, because the cluster may declare this process dead.
       return token > 0 && liveness.lease.isValid ? this.#hold(mine, token, options.signal) : undefined
     }
-    return liveness.waiters.until(look, { ...options, what: 'others to give it back', topic: mine.ticket })
+    return liveness.waiters.until(check, { ...options, what: 'others to give it back', topic: mine.ticket })
   }
 
   #hold(mine: Ticket, token: number, signal: AbortSignal | undefined): Holding {

@@ -4,21 +4,21 @@ import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js
 import { MAX_SPAN_MS } from '../state/command-schema.js'
 import { MAP_LIMITS } from '../state/maps/limits.js'
 import { bytesOfValue } from '../state/stored-value.js'
-import type { FullLimit, MapCommand } from '../state/maps/maps.js'
+import type { MapLimit, MapCommand } from '../state/maps/maps.js'
 import type { SetOptions } from '../types.js'
 
-type Place = Pick<MapCommand, 'map' | 'key'>
+type MapKey = Pick<MapCommand, 'map' | 'key'>
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
-export function setCommandOf(place: Place, given: unknown, options: SetOptions): MapCommand {
+export function setCommandOf(target: MapKey, given: unknown, options: SetOptions): MapCommand {
   checkSetOptions(options)
   const { ttlMs, whileAlive, ifVersion } = options
-  const value = bytesOfValue(place.map, given)
+  const value = bytesOfValue(target.map, given)
   checkValueBytes(value)
   return {
     type: 'set',
-    map: place.map,
-    key: place.key,
+    map: target.map,
+    key: target.key,
     value,
     ...(ttlMs !== undefined && { ttlMs: Math.ceil(ttlMs) }),
     ...(whileAlive && { whileAlive }),
@@ -27,11 +27,11 @@ export function setCommandOf(place: Place, given: unknown, options: SetOptions):
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
-export function deleteCommandOf(place: Place, options: { readonly ifVersion?: number | undefined }): MapCommand {
+export function deleteCommandOf(target: MapKey, options: { readonly ifVersion?: number | undefined }): MapCommand {
   checkGivenKeys(options, ['ifVersion'], 'option of delete')
   const { ifVersion } = options
   checkVersion('ifVersion', ifVersion)
-  return { type: 'delete', ...place, ...(ifVersion === undefined ? {} : { ifVersion }) }
+  return { type: 'delete', ...target, ...(ifVersion === undefined ? {} : { ifVersion }) }
 }
 
 function checkSetOptions(options: SetOptions): void {
@@ -65,9 +65,9 @@ export function checkValueBytes({ length }: Uint8Array): void {
  * Returns the error for an exceeded map limit. It isn't retryable, because the call can only succeed after something is
  * deleted.
  */
-export function fullError(limit: FullLimit): RaftError {
+export function fullError(limit: MapLimit): RaftError {
   const { maps, keys, bytes, keysOfProcess } = MAP_LIMITS
-  const texts: Readonly<Record<FullLimit, string>> = {
+  const texts: Readonly<Record<MapLimit, string>> = {
     maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
     keys: `all maps together hold ${keys} keys already: delete some, or give keys a ttlMs`,
     bytes: `all maps together hold ${bytes} bytes at most: delete keys, or store smaller values`,

@@ -33,7 +33,7 @@ export class ClusterMaps implements WatchContext {
       this.#wake(map, key, version)
     })
     events.on('restored', () => {
-      this.resets.forgetAll()
+      this.resets.evictAll()
       this.#wakeAll()
     })
     engine.liveness.closeSignal.addEventListener('abort', () => this.#wakeAll())

@@ -21,12 +21,12 @@ interface Held {
 }
 
 /** Maximum number of cached copies, across all maps and prefixes. */
-const MAX_HELD = 8
+const MAX_CACHED = 8
 
 export class MapResets {
   readonly #clock: Clock
   /** Cached copies, newest last. */
-  #held: readonly Held[] = []
+  #cached: readonly Held[] = []
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -34,27 +34,27 @@ export class MapResets {
 
   /** Returns the map's contents at the current version, or at an earlier one that the history still covers. */
   of(table: MapTable, prefix: string): Promise<MapContents> {
-    this.#forgetOld()
-    const held = this.#held.find((each) => each.table === table && each.prefix === prefix)
+    this.#evictStale()
+    const held = this.#cached.find((each) => each.table === table && each.prefix === prefix)
     if (held !== undefined) return held.everything
     const everything = this.#read(table, prefix)
-    this.#held = [...this.#held, { table, prefix, version: table.version, everything }].slice(-MAX_HELD)
+    this.#cached = [...this.#cached, { table, prefix, version: table.version, everything }].slice(-MAX_CACHED)
     return everything
   }
 
   /** Evicts outdated copies. Call it when a map has changed. */
   changed(): void {
-    if (this.#held.length > 0) this.#forgetOld()
+    if (this.#cached.length > 0) this.#evictStale()
   }
 
-  forgetAll(): void {
-    this.#held = []
+  evictAll(): void {
+    this.#cached = []
   }
 
   /** Evicts the copies that are older than their map's history, since no watcher can continue from them. */
-  #forgetOld(): void {
-    if (this.#held.every(isOfUse)) return
-    this.#held = this.#held.filter(isOfUse)
+  #evictStale(): void {
+    if (this.#cached.every(isUsable)) return
+    this.#cached = this.#cached.filter(isUsable)
   }
 
   async #read({ entries, version }: MapTable, prefix: string): Promise<MapContents> {
@@ -76,7 +76,7 @@ export class MapResets {
   }
 }
 
-function isOfUse({ table, version }: Held): boolean {
+function isUsable({ table, version }: Held): boolean {
   return version >= table.history.base
 }
 

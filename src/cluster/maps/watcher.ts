@@ -42,7 +42,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   #version: number
   /** Whether this node has caught up with the cluster at some point since the watch began. */
   #isCaughtUp = false
-  #isOver = false
+  #isEnded = false
   #wake: () => void = () => {}
   /** The most recent `next` call. Calls are serialized by chaining onto it. */
   #turn: Promise<unknown> = Promise.resolve()
@@ -66,7 +66,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   }
 
   async return(): Promise<IteratorResult<Change<V>, undefined>> {
-    this.#isOver = true
+    this.#isEnded = true
     this.#wake()
     return DONE
   }
@@ -80,7 +80,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
       } else {
         const change = this.#take()
         if (change !== null) return { done: false, value: change }
-        await this.#news()
+        await this.#nextChange()
       }
     }
     return DONE
@@ -92,12 +92,12 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
 
   /** @throws the error that made the node fail */
   #hasEnded(): boolean {
-    if (this.#isOver) return true
+    if (this.#isEnded) return true
     const { end } = this.#context
-    this.#isOver = end !== null || this.#signal?.aborted === true
+    this.#isEnded = end !== null || this.#signal?.aborted === true
     const failure = end?.failure ?? null
     if (failure !== null) throw failure
-    return this.#isOver
+    return this.#isEnded
   }
 
   /**
@@ -123,7 +123,7 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
       const change = table.history.after(this.#version)
       if (change === undefined) break
       this.#version += 1
-      if (change.key.startsWith(this.#prefix)) return told<V>(change, this.#version)
+      if (change.key.startsWith(this.#prefix)) return toChange<V>(change, this.#version)
     }
     return null
   }
@@ -151,11 +151,11 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
     }
   }
 
-  #news(): Promise<void> {
+  #nextChange(): Promise<void> {
     return new Promise((resolve) => {
       const signal = this.#signal
       const wake = (version: number | null): void => {
-        callOff()
+        unsubscribe()
         if (signal !== undefined) unwatchAbort(signal, end)
         // Skip the versions in between: they didn't wake this watcher, so they are outside its prefix and needn't be in
         // the history.
@@ -163,14 +163,14 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
         resolve()
       }
       const end = (): void => wake(null)
-      const callOff = this.#context.onNext(this.#name, { prefix: this.#prefix, wake })
+      const unsubscribe = this.#context.onNext(this.#name, { prefix: this.#prefix, wake })
       if (signal !== undefined) watchAbort(signal, end)
       this.#wake = end
     })
   }
 }
 
-function told<V>({ type, key, entry, previous }: MapChange, version: number): Change<V> {
+function toChange<V>({ type, key, entry, previous }: MapChange, version: number): Change<V> {
   return {
     type,
     key,

@@ -3,7 +3,7 @@
 // through the node's public API.
 import type { MemberSpec } from '../../core/types.js'
 import { isRaftError, textOf } from '../../errors.js'
-import { named } from './health.js'
+import { quoteIds } from './health.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
 
@@ -15,7 +15,7 @@ export class Autopilot {
   readonly #monitor: MemberMonitor
   readonly #signal: AbortSignal
   /** Time since which each voter with a higher leadership preference has been healthy. */
-  #fitSince = new Map<string, number>()
+  #healthySince = new Map<string, number>()
   /** Warnings already issued during this leadership, by topic. */
   readonly #warned = new Map<string, string>()
 
@@ -27,48 +27,48 @@ export class Autopilot {
 
   async run(): Promise<void> {
     while (!this.#signal.aborted) {
-      const look = this.#monitor.view()
-      this.#compareOptions(look.seen)
+      const membersView = this.#monitor.view()
+      this.#compareOptions(membersView.seen)
       try {
-        if (await this.#step(look)) continue
+        if (await this.#step(membersView)) continue
       } catch (error) {
-        const isCalledOff = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
-        if (!isBusy(error) && !isCalledOff) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
+        const isAborted = this.#signal.aborted || isRaftError(error, 'RAFT_ABORTED')
+        if (!isBusy(error) && !isAborted) this.#warn('step', `The members can't be changed yet: ${textOf(error)}`)
       }
       await this.#monitor.nextChange(this.#signal)
     }
   }
 
   /** Makes at most one change, and resolves with whether it did. */
-  async #step(look: MembersView): Promise<boolean> {
-    const { status, seen, wanted } = look
+  async #step(membersView: MembersView): Promise<boolean> {
+    const { status, seen, wanted } = membersView
     if (status.configuration.votersOutgoing.length > 0) return false
     const voters = this.#monitor.engine.rules.wantedVoters(seen, wanted)
-    const forgotten = forgottenAmong(seen)
-    const blocking = seen.find(({ blocksItsName }) => blocksItsName)
-    if (voters !== null) await this.#giveVotes(look, voters)
-    else if (blocking !== undefined) await this.#makeRoom(blocking)
-    else if (forgotten.length > 0) await this.#forget(look, forgotten)
-    else return this.#handOver(seen)
+    const forgotten = membersToRemove(seen)
+    const blocking = seen.find(({ blocksRejoin }) => blocksRejoin)
+    if (voters !== null) await this.#assignVotes(membersView, voters)
+    else if (blocking !== undefined) await this.#removeWipedMember(blocking)
+    else if (forgotten.length > 0) await this.#removeAbsent(membersView, forgotten)
+    else return this.#transferToPreferred(seen)
     return true
   }
 
-  async #giveVotes({ status, seen }: MembersView, voters: readonly string[]): Promise<void> {
+  async #assignVotes({ status, seen }: MembersView, voters: readonly string[]): Promise<void> {
     const { node, logger } = this.#monitor.engine
-    const come = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
-    const go = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
+    const promoted = seen.filter(({ id, votes }) => !votes && voters.includes(id)).map(({ id }) => id)
+    const demoted = seen.filter(({ id, votes }) => votes && !voters.includes(id)).map(({ id }) => id)
     const members = status.configuration.members.map(({ id, address }): MemberSpec => {
       return { id, address, suffrage: voters.includes(id) ? 'voter' : 'learner' }
     })
     const change = new AbortController()
-    void this.#callOffIfMissing(come, change)
+    void this.#abortIfUnresponsive(promoted, change)
     try {
       await node.changeMembership(members, { signal: change.signal })
     } finally {
       change.abort()
     }
     logger.info(
-      { node: node.id, voters: voters.join(), gained: come.join(), lost: go.join() },
+      { node: node.id, voters: voters.join(), gained: promoted.join(), lost: demoted.join() },
       'Other processes vote now',
     )
   }
@@ -78,7 +78,7 @@ export class Autopilot {
    * time whether it is a voter and then exits, so it must not be promoted after that. For a crashed spare, the node
    * would wait ten election timeouts and make no other change meanwhile.
    */
-  async #callOffIfMissing(spares: readonly string[], change: AbortController): Promise<void> {
+  async #abortIfUnresponsive(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
       this.#monitor.view().seen.every(({ id, isResponsive }) => isResponsive || !spares.includes(id))
     const signal = AbortSignal.any([this.#signal, change.signal])
@@ -90,14 +90,14 @@ export class Autopilot {
    * Removes a member that lost its disk, and with it the record of its votes. Its process then asks to join as a new
    * member.
    */
-  async #makeRoom({ id, tags }: MemberHealth): Promise<void> {
+  async #removeWipedMember({ id, tags }: MemberHealth): Promise<void> {
     const { node, logger } = this.#monitor.engine
     await node.removeMember(id, { signal: this.#signal })
     const text = 'A process came back without its disk: it is added as a new one, and gets its data from the others'
     logger[tags?.votes === 'diskless' ? 'info' : 'warn']({ node: node.id, member: id }, text)
   }
 
-  async #forget({ status }: MembersView, ids: readonly string[]): Promise<void> {
+  async #removeAbsent({ status }: MembersView, ids: readonly string[]): Promise<void> {
     const { node, logger } = this.#monitor.engine
     const others = status.configuration.members.filter(({ id }) => !ids.includes(id))
     const members = others.map(({ id, address, suffrage }) => ({ id, address, suffrage }))
@@ -112,20 +112,20 @@ export class Autopilot {
    * Transfers leadership to a preferred voter. Elections ignore preferences, so a preference can never block an
    * election.
    */
-  async #handOver(seen: readonly MemberHealth[]): Promise<boolean> {
+  async #transferToPreferred(seen: readonly MemberHealth[]): Promise<boolean> {
     const { tags, engine } = this.#monitor
     const { node, clock, aliveMs } = engine
     const rankOf = (leads: 'rather' | 'seldom' | undefined): number => (leads === undefined ? 0 : RANKS[leads])
     const better = seen.filter(
       (one) => one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leads) > rankOf(tags.leads),
     )
-    this.#fitSince = new Map(better.map(({ id }) => [id, this.#fitSince.get(id) ?? clock.now()]))
+    this.#healthySince = new Map(better.map(({ id }) => [id, this.#healthySince.get(id) ?? clock.now()]))
     const [best] = better
-      .filter(({ id }) => clock.now() - (this.#fitSince.get(id) ?? Number.NaN) >= aliveMs)
+      .filter(({ id }) => clock.now() - (this.#healthySince.get(id) ?? Number.NaN) >= aliveMs)
       .toSorted((one, other) => rankOf(other.tags?.leads) - rankOf(one.tags?.leads))
     if (best === undefined) return false
     // If the transfer fails, the target must stay healthy for another `aliveMs` before the next attempt.
-    this.#fitSince.delete(best.id)
+    this.#healthySince.delete(best.id)
     await node.transferLeadership(best.id, { signal: this.#signal })
     return true
   }
@@ -136,7 +136,7 @@ export class Autopilot {
       ({ isResponsive, tags }) => isResponsive && tags?.voters !== undefined && tags.voters !== voters,
     )
     if (others.length === 0) return
-    const text = `The option voters is ${voters ?? 'not set'} here, and another in ${named(others.map(({ id }) => id))}`
+    const text = `The option voters is ${voters ?? 'not set'} here, and another in ${quoteIds(others.map(({ id }) => id))}`
     this.#warn('voters', `${text}: the value on the leader counts, so use the same one everywhere`)
   }
 
@@ -148,7 +148,7 @@ export class Autopilot {
 }
 
 /** Returns the offline members to remove. Only members with tags qualify, because they rejoin automatically. */
-function forgottenAmong(seen: readonly MemberHealth[]): readonly string[] {
+function membersToRemove(seen: readonly MemberHealth[]): readonly string[] {
   const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
   const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)
   const kept = mayReturn.toSorted((one, other) => other.addedAt - one.addedAt).slice(0, MAX_AWAY)

@@ -24,28 +24,32 @@ export function healthOf({ status, seen, outgoing }: MembersView, isInside: bool
   )
   const answer = `${voters.filter(({ isResponsive }) => isResponsive).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
   const more = ['none may fail', 'one more may fail'][bears] ?? `${bears} more may fail`
-  return { ...counts, bears, text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${named(missing)}`}` }
+  return {
+    ...counts,
+    bears,
+    text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${quoteIds(missing)}`}`,
+  }
 }
 
 /**
  * Returns the warning to log if closing this voter loses the quorum while other processes keep running; otherwise null.
  */
-export function lastWordOf(id: string, seen: readonly MemberHealth[]): string | null {
+export function quorumLossWarning(id: string, seen: readonly MemberHealth[]): string | null {
   const voters = seen.filter(({ votes }) => votes)
-  const goesOn = (one: MemberHealth): boolean => one.isResponsive && one.id !== id
-  const isLast = voters.some((voter) => voter.id === id) && failureTolerance(voters, goesOn) === -1
-  if (!isLast || !seen.some(goesOn)) return null
-  const left = voters.filter(goesOn).length
+  const keepsRunning = (one: MemberHealth): boolean => one.isResponsive && one.id !== id
+  const isLast = voters.some((voter) => voter.id === id) && failureTolerance(voters, keepsRunning) === -1
+  if (!isLast || !seen.some(keepsRunning)) return null
+  const left = voters.filter(keepsRunning).length
   const down = voters.filter((voter) => !voter.isResponsive && voter.id !== id).map((voter) => voter.id)
   const text = `After this ${left} of ${countOf(voters.length)} ${left === 1 ? 'is' : 'are'} left, and nothing can be written`
   if (down.length === 0) return `${text} until '${id}' is back. If it won't be, close it with { leave: true }`
-  return `${text}: ${named(down)} ${down.length === 1 ? 'is' : 'are'} down. Start ${named([...down, id], ' or ')} again`
+  return `${text}: ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down. Start ${quoteIds([...down, id], ' or ')} again`
 }
 
 function countOf(voters: number): string {
   return voters === 1 ? '1 voter' : `${voters} voters`
 }
 
-export function named(ids: readonly string[], between = ', '): string {
+export function quoteIds(ids: readonly string[], between = ', '): string {
   return ids.map((id) => `'${id}'`).join(between)
 }

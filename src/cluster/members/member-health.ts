@@ -27,7 +27,7 @@ export interface MemberHealth {
   /** Whether the member has no live process, and so holds nothing, and its node is unreachable. */
   readonly isAway: boolean
   /** Whether a process with this id is running without its disk. It can't join until this member is removed. */
-  readonly blocksItsName: boolean
+  readonly blocksRejoin: boolean
 }
 
 /** Silence thresholds, as multiples of `aliveMs`: 30 seconds and 10 minutes by default. */
@@ -40,7 +40,7 @@ const RECENT = 0.75
 /** A member counts as keeping up if it has lagged the commit index for less than this fraction of `aliveMs`. */
 const BEHIND = 0.1
 
-interface Sight {
+interface HealthContext {
   readonly status: RaftStatus
   readonly presence: Presence
   readonly aliveMs: number
@@ -48,22 +48,22 @@ interface Sight {
   readonly ledMs: number
 }
 
-export function seenBy(members: readonly Member[], sight: Sight): readonly MemberHealth[] {
-  const peers = new Map(sight.status.peers.map((peer) => [peer.id, peer]))
-  const all = members.map((member) => see(member, peers.get(member.id), sight))
+export function assessMembers(members: readonly Member[], context: HealthContext): readonly MemberHealth[] {
+  const peers = new Map(context.status.peers.map((peer) => [peer.id, peer]))
+  const all = members.map((member) => assessMember(member, peers.get(member.id), context))
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
   // A closed voter counts as replaced by a deployment if all remaining voters were added after it. The next deployment
   // may begin at any moment.
   const isReplaced = ({ id, votes, addedAt }: MemberHealth): boolean =>
-    votes && sight.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
+    votes && context.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
   return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
 }
 
-function see(member: Member, peer: PeerStatus | undefined, sight: Sight): MemberHealth {
-  const { status, presence, aliveMs } = sight
+function assessMember(member: Member, peer: PeerStatus | undefined, context: HealthContext): MemberHealth {
+  const { status, presence, aliveMs } = context
   const { id, addedAt = 0 } = member
   const isKnownToRun = id === status.id || (id === status.leader?.id && status.quorumOk)
-  const silentMs = isKnownToRun ? 0 : silenceOf(id, peer, sight)
+  const silentMs = isKnownToRun ? 0 : silenceOf(id, peer, context)
   const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
   const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
   // While the member itself is reachable, a second process with the same id has no effect on it.
@@ -76,11 +76,11 @@ function see(member: Member, peer: PeerStatus | undefined, sight: Sight): Member
     // A process that closed cleanly and stays offline was removed on purpose. A silent one may just be partitioned.
     isLongGone: silentMs >= (hasClosed ? GONE : LONG_GONE) * aliveMs,
     isAway: !isAlive && !isHeard,
-    blocksItsName: hasLostDisk && silentMs >= aliveMs,
+    blocksRejoin: hasLostDisk && silentMs >= aliveMs,
   }
 }
 
-function silenceOf(id: string, peer: PeerStatus | undefined, { presence, aliveMs, ledMs }: Sight): number {
+function silenceOf(id: string, peer: PeerStatus | undefined, { presence, aliveMs, ledMs }: HealthContext): number {
   if (peer === undefined) return presence.silentMs(id)
   if (peer.lastContactMs !== null) return peer.lastContactMs
   // No heartbeat could be committed while there was no leader, so a new leader first gives every member time to

@@ -4,7 +4,7 @@ import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { Health } from '../types.js'
 import { Autopilot } from './autopilot.js'
-import { healthOf, named } from './health.js'
+import { healthOf, quoteIds } from './health.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
@@ -13,13 +13,13 @@ import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 /** Create this before the node starts, so that it sees every entry. */
 export class Members {
   readonly #monitor: MemberMonitor
-  readonly #place: SelfRegistration
+  readonly #registration: SelfRegistration
   #hasBeenSafe = false
 
-  /** @param founders - the number of initial members in the `members` option */
-  constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, founders = 0) {
-    this.#monitor = new MemberMonitor(engine, tags, founders)
-    this.#place = new SelfRegistration(this.#monitor)
+  /** @param initialMemberCount - the number of initial members in the `members` option */
+  constructor(engine: Engine, tags: MemberTags = { votes: 'may' }, initialMemberCount = 0) {
+    this.#monitor = new MemberMonitor(engine, tags, initialMemberCount)
+    this.#registration = new SelfRegistration(this.#monitor)
   }
 
   /**
@@ -28,15 +28,15 @@ export class Members {
    */
   begin(): void {
     this.#monitor.engine.node.onLeadership(({ signal }) => new Autopilot(this.#monitor, signal).run())
-    void this.#place.keep()
+    void this.#registration.keep()
   }
 
   health(): Health {
     const { tags, engine, presence } = this.#monitor
-    const look = this.#monitor.view()
-    const { status, wanted } = look
+    const membersView = this.#monitor.view()
+    const { status, wanted } = membersView
     const isInside = presence.isAlive(status.id)
-    const health = healthOf(look, isInside)
+    const health = healthOf(membersView, isInside)
     // Readiness latches once reached. If it dropped with each failure, one dead process would take all the others out
     // of service.
     const isSafe = health.bears > 0 || health.voters < 3 || tags.votes !== 'may'
@@ -57,8 +57,8 @@ export class Members {
     const why =
       voters.length === 0
         ? 'it is the last voter'
-        : `the others would have no majority while ${named(down)} ${down.length === 1 ? 'is' : 'are'} down`
-    const start = down.length === 0 ? 'another process with a directory' : named(down, ' or ')
+        : `the others would have no majority while ${quoteIds(down)} ${down.length === 1 ? 'is' : 'are'} down`
+    const start = down.length === 0 ? 'another process with a directory' : quoteIds(down, ' or ')
     const text = `'${status.id}' can't leave: ${why}. Start ${start} first, or close without leave`
     throw new RaftError('RAFT_INVALID_CONFIGURATION', text)
   }
@@ -69,6 +69,6 @@ export class Members {
    * @throws RaftError if this process was supposed to leave and is still a member
    */
   close(leaves: boolean): Promise<void> {
-    return leaves ? this.#place.leave() : this.#place.sayGoodbye()
+    return leaves ? this.#registration.leave() : this.#registration.closeGracefully()
   }
 }

@@ -7,12 +7,12 @@ import type { Engine } from '../engine/engine.js'
 import { Waiters } from '../engine/waiters.js'
 import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
 import { Presence } from './presence.js'
-import { type MemberHealth, seenBy, votersIn } from './member-health.js'
+import { type MemberHealth, assessMembers, votersIn } from './member-health.js'
 
 /** Five, because with three voters a cluster scaled to five would tolerate one failure instead of two. */
 const DEFAULT_VOTERS = 5
 /** Number of polls per `aliveMs`. Polling is needed because the view also changes as time passes. */
-const LOOKS = 10
+const POLLS_PER_ALIVE = 10
 
 export interface MembersView {
   readonly status: RaftStatus
@@ -28,19 +28,19 @@ export class MemberMonitor {
   /** This process's member tags. */
   readonly tags: MemberTags
   readonly presence: Presence
-  readonly #founders: number
-  readonly #waits: Waiters
+  readonly #initialMemberCount: number
+  readonly #waiters: Waiters
   #changes = 0
   #leadsSince = 0
   #committed: Configuration | null = null
 
-  /** @param founders - the number of initial members in the `members` option */
-  constructor(engine: Engine, tags: MemberTags, founders: number) {
+  /** @param initialMemberCount - the number of initial members in the `members` option */
+  constructor(engine: Engine, tags: MemberTags, initialMemberCount: number) {
     const { node, state, clock } = engine
     this.engine = engine
     this.tags = tags
-    this.#founders = founders
-    this.#waits = new Waiters(clock)
+    this.#initialMemberCount = initialMemberCount
+    this.#waiters = new Waiters(clock)
     this.presence = new Presence(state, clock, () => this.#onChange())
     node.on('configuration', (configuration) => {
       this.#committed = configuration
@@ -60,12 +60,17 @@ export class MemberMonitor {
     const { node, clock, aliveMs } = this.engine
     const status = node.status()
     const ledMs = node.isLeader ? clock.now() - this.#leadsSince : 0
-    const sight = { status: by === 'log' ? { ...status, peers: [] } : status, presence: this.presence, aliveMs, ledMs }
+    const context = {
+      status: by === 'log' ? { ...status, peers: [] } : status,
+      presence: this.presence,
+      aliveMs,
+      ledMs,
+    }
     const { members, votersOutgoing } = status.configuration
-    const [seen, outgoing] = [seenBy(members, sight), seenBy(votersOutgoing, sight)]
+    const [seen, outgoing] = [assessMembers(members, context), assessMembers(votersOutgoing, context)]
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
     // Without an explicit `voters` option, the default never demotes an existing voter.
-    const usual = Math.max(DEFAULT_VOTERS, this.#founders, seen.filter(({ votes }) => votes).length)
+    const usual = Math.max(DEFAULT_VOTERS, this.#initialMemberCount, seen.filter(({ votes }) => votes).length)
     return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
   }
 
@@ -73,7 +78,7 @@ export class MemberMonitor {
    * Returns whether a change of voters is in progress. Until its last entry is committed, other members may lack that
    * entry and need a quorum of the old voters to elect a leader.
    */
-  areVotesMoving({ configuration }: RaftStatus): boolean {
+  isVoterChangePending({ configuration }: RaftStatus): boolean {
     const committed = this.#committed ?? configuration
     const isJoint = [configuration, committed].some(({ votersOutgoing }) => votersOutgoing.length > 0)
     return isJoint || votersIn(configuration).join() !== votersIn(committed).join()
@@ -85,13 +90,13 @@ export class MemberMonitor {
    */
   async nextChange(signal: AbortSignal): Promise<void> {
     const before = this.#changes
-    const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / LOOKS, signal }
-    await this.#waits.until(() => this.#changes !== before || undefined, wait).catch(() => {})
+    const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / POLLS_PER_ALIVE, signal }
+    await this.#waiters.until(() => this.#changes !== before || undefined, wait).catch(() => {})
   }
 
   #onChange(): void {
     this.#changes += 1
-    this.#waits.changed()
+    this.#waiters.changed()
   }
 }
 

@@ -2,7 +2,7 @@
 // hands over its vote before it exits.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { CallOptions } from '../../node/options/call-options.js'
-import { lastWordOf } from './health.js'
+import { quorumLossWarning } from './health.js'
 import { hasTags, tagsOf, withTags } from '../../node/rules/member-tags.js'
 import { isBusy, type MembersView, type MemberMonitor } from './monitor.js'
 import type { MemberHealth } from './member-health.js'
@@ -11,11 +11,11 @@ import type { MemberHealth } from './member-health.js'
  * How long a closing process waits for another to take over its vote, in ms. Kept short, because a machine shutdown
  * can't be delayed.
  */
-const GOODBYE_MS = 2_000
+const VOTE_TRANSFER_MS = 2_000
 /** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
 const LEAVE_MS = 5_000
 /** How long the other voters have to prove that they are running, as a fraction of `aliveMs`. */
-const COUNT = 0.05
+const VOTER_PROBE_RATIO = 0.05
 
 export class SelfRegistration {
   readonly #monitor: MemberMonitor
@@ -50,18 +50,18 @@ export class SelfRegistration {
   }
 
   /** Hands over this process's vote. Call it after the `bye` command was sent. Never rejects. */
-  async sayGoodbye(): Promise<void> {
+  async closeGracefully(): Promise<void> {
     const { tags, engine, presence } = this.#monitor
     const { node, logger } = engine
     // The `bye` command didn't get through, so further commands won't either.
     if (!presence.hasClosed(node.id)) return
-    await this.#within(GOODBYE_MS, async (signal) => {
+    await this.#within(VOTE_TRANSFER_MS, async (signal) => {
       if (tags.votes === 'diskless') await this.#remove(signal)
-      else await this.#passVoteOn(signal)
-      if (this.#wasSpare) await this.#giveSecondVoteBack(signal)
+      else await this.#awaitVoteTransfer(signal)
+      if (this.#wasSpare) await this.#demoteIfSecondVoter(signal)
     }).catch((error: unknown) => logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without a goodbye'))
-    const lastWord = lastWordOf(node.id, await this.#countVoters())
-    if (lastWord !== null) logger.warn({ node: node.id }, lastWord)
+    const warning = quorumLossWarning(node.id, await this.#countVoters())
+    if (warning !== null) logger.warn({ node: node.id }, warning)
   }
 
   /**
@@ -70,7 +70,7 @@ export class SelfRegistration {
    * @throws RaftError if this process is still a member
    */
   async leave(): Promise<void> {
-    await this.#within(GOODBYE_MS, (signal) => this.#passVoteOn(signal)).catch(() => {})
+    await this.#within(VOTE_TRANSFER_MS, (signal) => this.#awaitVoteTransfer(signal)).catch(() => {})
     await this.#within(LEAVE_MS, (signal) => this.#remove(signal)).catch((error: unknown) => {
       const { id } = this.#monitor.engine.node
       const why = isRaftError(error, 'RAFT_ABORTED') ? `the others did not answer within ${LEAVE_MS} ms` : textOf(error)
@@ -88,34 +88,35 @@ export class SelfRegistration {
     this.#wasRemoved = own === undefined && (this.#wasRemoved || liveness.lease.isValid)
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
-    const mayBeForgotten = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
-    if (mayBeForgotten && !this.#wasRemoved) node.rejoin()
+    const mayBeRemoved = own === undefined || clock.now() - this.#lastHeardLeaderAt >= aliveMs / 10
+    if (mayBeRemoved && !this.#wasRemoved) node.rejoin()
     if (own === undefined || !status.ready) return
     if (!hasTags(own, tags)) await node.updateMember(node.id, { metadata: withTags(tags, own.metadata) }, call)
     else if (own.suffrage === 'voter' && tags.votes !== 'may') await node.demote(node.id, call)
-    else if (own.suffrage === 'learner' && tags.votes === 'may' && !isCaredFor(status)) {
+    else if (own.suffrage === 'learner' && tags.votes === 'may' && !leaderHasAutopilot(status)) {
       // A leader on an older release promotes a process only if the process asks.
       if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
     }
   }
 
   /** Waits while this process is a voter and the leader has a better set of voters to switch to. */
-  async #passVoteOn(signal: AbortSignal): Promise<void> {
+  async #awaitVoteTransfer(signal: AbortSignal): Promise<void> {
     const { engine, tags, presence } = this.#monitor
     const { rules } = engine
     const { status: first } = this.#monitor.view()
     // During an election no heartbeat reaches the log, so a healthy spare would wrongly appear silent.
-    const fit = new Set(this.#monitor.view('log').seen.flatMap(({ id, isHealthy }) => (isHealthy ? id : [])))
-    const hopeful = (one: MemberHealth): MemberHealth =>
-      fit.has(one.id) && presence.isAlive(one.id) ? { ...one, isResponsive: true, isHealthy: true } : one
-    if (tags.votes !== 'may' || (first.leader !== null && !isCaredFor(first))) return
+    const healthyIds = new Set(this.#monitor.view('log').seen.flatMap(({ id, isHealthy }) => (isHealthy ? id : [])))
+    const assumeHealthy = (one: MemberHealth): MemberHealth =>
+      healthyIds.has(one.id) && presence.isAlive(one.id) ? { ...one, isResponsive: true, isHealthy: true } : one
+    if (tags.votes !== 'may' || (first.leader !== null && !leaderHasAutopilot(first))) return
     // The leader may have promoted this spare just before it learned of the close. That change precedes this tick in
     // the log.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#monitor.view('log')
-      const isChanging = this.#monitor.areVotesMoving(status)
-      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(hopeful), wanted) === null)) return
+      const isChanging = this.#monitor.isVoterChangePending(status)
+      if (!isChanging && (status.suffrage !== 'voter' || rules.wantedVoters(seen.map(assumeHealthy), wanted) === null))
+        return
       await this.#monitor.nextChange(signal)
     }
   }
@@ -124,7 +125,7 @@ export class SelfRegistration {
    * Demotes this process if it is one of two voters. A sole voter may have promoted it just before learning of the
    * close, and couldn't commit anything without it.
    */
-  async #giveSecondVoteBack(signal: AbortSignal): Promise<void> {
+  async #demoteIfSecondVoter(signal: AbortSignal): Promise<void> {
     const { node } = this.#monitor.engine
     const isOneOfTwo = (): boolean => {
       const voters = this.#monitor.view().seen.filter(({ votes }) => votes)
@@ -152,7 +153,7 @@ export class SelfRegistration {
     const others = voters.filter(({ id, isResponsive }) => isResponsive && id !== node.id)
     const majority = Math.floor(voters.length / 2) + 1
     if (others.length < majority) return seen
-    const counting = node.replicas(status.lastApplied, majority + 1, { timeoutMs: aliveMs * COUNT })
+    const counting = node.replicas(status.lastApplied, majority + 1, { timeoutMs: aliveMs * VOTER_PROBE_RATIO })
     const count = await counting.catch(() => majority + 1)
     if (count !== majority) return seen
     const byAge = others.toSorted((one, other) => presence.silentMs(one.id) - presence.silentMs(other.id))
@@ -189,6 +190,6 @@ export class SelfRegistration {
 }
 
 /** Whether the leader runs a release that manages the votes. */
-function isCaredFor({ leader }: MembersView['status']): boolean {
+function leaderHasAutopilot({ leader }: MembersView['status']): boolean {
   return tagsOf(leader) !== null
 }

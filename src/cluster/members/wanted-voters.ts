@@ -4,15 +4,15 @@
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 import type { MemberHealth } from './member-health.js'
 
-type Some = readonly MemberHealth[]
+type MemberList = readonly MemberHealth[]
 
 /** Maximum number of spares considered. More would add work without producing a better set. */
-const MOST_SPARES = 9
+const MAX_SPARES = 9
 /**
  * The cluster never shrinks below this many voters automatically: the last voter's machine might not return, and the
  * two intact replicas would then be useless.
  */
-const FEWEST_VOTERS = 3
+const MIN_VOTERS = 3
 
 /**
  * Returns the ids of the members that should vote, or null if nothing should change.
@@ -36,7 +36,7 @@ export function wantedVoters(seen: readonly MemberHealth[], wanted: number): rea
 function exchangesOf(
   voters: readonly MemberHealth[],
   spares: readonly MemberHealth[],
-): readonly (readonly [out: Some, into: Some])[] {
+): readonly (readonly [out: MemberList, into: MemberList])[] {
   const gone = voters.filter((voter) => !stays(voter)).slice(0, spares.length)
   const additions = upToTwoOf(spares)
   const small = upToTwoOf(voters).flatMap((out) => additions.map((into) => [out, into] as const))
@@ -54,7 +54,7 @@ function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
   const youngestFirst = spares.toSorted((one, other) => other.addedAt - one.addedAt)
   const placeInZone = (spare: MemberHealth): number =>
     youngestFirst.filter((each) => zoneOf(each) === zoneOf(spare)).indexOf(spare)
-  return youngestFirst.toSorted((one, other) => placeInZone(one) - placeInZone(other)).slice(0, MOST_SPARES)
+  return youngestFirst.toSorted((one, other) => placeInZone(one) - placeInZone(other)).slice(0, MAX_SPARES)
 }
 
 /**
@@ -63,13 +63,16 @@ function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
  */
 function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[] {
   const staying = set.filter(stays)
-  const inOneZone = Math.max(0, ...staying.map((one) => staying.filter((other) => isNear(one, other)).length))
+  const inOneZone = Math.max(
+    0,
+    ...staying.map((one) => staying.filter((other) => sharesFailureDomain(one, other)).length),
+  )
   const hasZones = staying.some((voter) => zoneOf(voter) !== undefined)
   return [
-    Math.min(failureTolerance(set, stays), mostLosses(wanted)),
+    Math.min(failureTolerance(set, stays), maxFailures(wanted)),
     // Acknowledged writes should be on at least two disks.
     Math.min(staying.length, wanted, 2),
-    Number(set.length < FEWEST_VOTERS || set.length % 2 === 1),
+    Number(set.length < MIN_VOTERS || set.length % 2 === 1),
     -Math.max(0, set.length - wanted),
     staying.length - set.length,
     Number(hasZones && staying.length - inOneZone > set.length / 2),
@@ -86,22 +89,23 @@ interface Exchange {
 
 function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
   // Also check against the members that respond right now, because the change might remove the healthy ones.
-  const bearsNow = (some: readonly MemberHealth[]): number => failureTolerance(some, ({ isResponsive }) => isResponsive)
-  if (bearsNow(set) < Math.max(0, Math.min(bearsNow(voters), mostLosses(wanted)))) return false
+  const toleranceNow = (some: readonly MemberHealth[]): number =>
+    failureTolerance(some, ({ isResponsive }) => isResponsive)
+  if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false
   const lost = voters.length - set.length
   if (lost <= 0) return lost === 0 || set.length <= wanted
   // Voters may be removed without replacement only if they exceed the target, or if removing them improves fault
   // tolerance.
   if (set.length >= wanted) return true
-  const bearsMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
-  return bearsMore && set.length >= FEWEST_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost
+  const toleratesMore = failureTolerance(set, stays) > failureTolerance(voters, stays)
+  return toleratesMore && set.length >= MIN_VOTERS && out.filter(({ isLongGone }) => isLongGone).length >= lost
 }
 
 function stays({ isGone, tags }: MemberHealth): boolean {
   return !isGone && (tags === null || tags.votes === 'may')
 }
 
-function mostLosses(voters: number): number {
+function maxFailures(voters: number): number {
   return Math.floor((voters - 1) / 2)
 }
 
@@ -110,7 +114,7 @@ function zoneOf({ tags }: MemberHealth): string | undefined {
 }
 
 /** Returns whether two members share a failure domain. A process without a zone is its own failure domain. */
-function isNear(one: MemberHealth, other: MemberHealth): boolean {
+function sharesFailureDomain(one: MemberHealth, other: MemberHealth): boolean {
   return one === other || (zoneOf(one) !== undefined && zoneOf(one) === zoneOf(other))
 }
 

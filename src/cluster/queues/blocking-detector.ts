@@ -8,7 +8,7 @@ import type { RunJob } from './types.js'
 
 /** As fractions of `aliveMs`: the threshold for a warning, and the check interval while a job runs. */
 const TOO_LONG = 1 / 4
-const LOOK = 1 / 16
+const CHECK_INTERVAL = 1 / 16
 const NAMED_JOBS = 3
 
 type JobName = Pick<Job, 'queue' | 'id'>
@@ -17,7 +17,7 @@ export class BlockingDetector {
   readonly #engine: Engine
   readonly #throttle: LogThrottle
   readonly #running = new Set<JobName>()
-  #lookedAt = 0
+  #checkedAt = 0
   #timer: Timer | null = null
 
   constructor(engine: Engine) {
@@ -33,35 +33,35 @@ export class BlockingDetector {
   around(queue: string, work: RunJob<unknown, unknown>): RunJob<unknown, unknown> {
     return async (job) => {
       const name = { queue, id: job.id }
-      this.#look(this.#running)
+      this.#check(this.#running)
       this.#running.add(name)
-      this.#lookLater()
+      this.#scheduleCheck()
       try {
         const running = work(job)
-        this.#look([name])
+        this.#check([name])
         return await running
       } finally {
         this.#running.delete(name)
-        this.#look([name])
+        this.#check([name])
       }
     }
   }
 
-  #lookLater(): void {
+  #scheduleCheck(): void {
     const { clock, aliveMs, liveness } = this.#engine
     if (this.#timer !== null || this.#running.size === 0 || liveness.isClosed) return
-    this.#timer = clock.schedule(clock.now() + aliveMs * LOOK, () => {
+    this.#timer = clock.schedule(clock.now() + aliveMs * CHECK_INTERVAL, () => {
       this.#timer = null
-      this.#look(this.#running)
-      this.#lookLater()
+      this.#check(this.#running)
+      this.#scheduleCheck()
     })
   }
 
-  #look(suspects: Iterable<JobName>): void {
+  #check(suspects: Iterable<JobName>): void {
     const { clock, aliveMs, logger, node, liveness } = this.#engine
     const now = clock.now()
-    const blockedMs = Math.round(now - this.#lookedAt)
-    this.#lookedAt = now
+    const blockedMs = Math.round(now - this.#checkedAt)
+    this.#checkedAt = now
     // After a close the timer no longer runs, so a long gap doesn't indicate blocking.
     if (blockedMs < aliveMs * TOO_LONG || liveness.isClosed) return
     const all = [...suspects]

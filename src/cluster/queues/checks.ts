@@ -14,14 +14,14 @@ import {
 } from '../../option-checks.js'
 import { checkName } from '../engine/check-name.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
-import type { AddCommand, FullQueues, JobTemplate } from '../state/queues/commands.js'
+import type { AddCommand, QueueLimit, JobTemplate } from '../state/queues/commands.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'
 
 const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
 const ADD_OPTIONS = ['id', 'inMs', ...JOB_OPTIONS]
 /** Maps option names from other queue libraries to their equivalents here. */
-const INSTEAD: ReadonlyMap<string, string> = new Map([
+const OPTION_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
   ['delay', 'inMs'],
   ['jobId', 'id'],
   ['backoff', 'retryMs'],
@@ -122,9 +122,9 @@ export function checkResultOptions(options: CallOptions): void {
  * Returns the error for an exceeded queue limit. It isn't retryable, because the call can only succeed after jobs
  * finish or something is removed.
  */
-export function fullError(limit: FullQueues): RaftError {
+export function fullError(limit: QueueLimit): RaftError {
   const { queues, schedules, openJobs, openBytes } = QUEUE_LIMITS
-  const texts: Readonly<Record<FullQueues, string>> = {
+  const texts: Readonly<Record<QueueLimit, string>> = {
     queues: `there are ${queues} queues already: use one queue, and a group for each customer`,
     schedules: `there are ${schedules} schedules already: unschedule some`,
     openJobs: `${openJobs} jobs wait or run in all queues together: add it later, or start more workers`,
@@ -135,8 +135,8 @@ export function fullError(limit: FullQueues): RaftError {
 
 function checkOptions(options: object, known: readonly string[], call: string): void {
   checkObject(`the options of ${call}`, options, `an object with ${known.join(', ')}`)
-  const foreign = Object.keys(options).find((key) => INSTEAD.has(key))
-  if (foreign !== undefined) refuse(`unknown option of ${call} '${foreign}': use ${INSTEAD.get(foreign)}`)
+  const foreign = Object.keys(options).find((key) => OPTION_EQUIVALENTS.has(key))
+  if (foreign !== undefined) refuse(`unknown option of ${call} '${foreign}': use ${OPTION_EQUIVALENTS.get(foreign)}`)
   checkGivenKeys(options, known, `option of ${call}`)
 }
 

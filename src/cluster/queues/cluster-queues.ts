@@ -13,7 +13,7 @@ import { Threads } from './threads.js'
 import type { AddedJob, QueueSummary, RunJob, Working, WorkOptions } from './types.js'
 import { QueueWorker } from './worker.js'
 
-const AT_ONCE = 10
+const DEFAULT_CONCURRENCY = 10
 /** Default of `closeMs`. Docker kills a process ten seconds after sending SIGTERM. */
 const CLOSE_MS = 5_000
 
@@ -32,11 +32,11 @@ export class ClusterQueues {
     this.rules = new ScheduleRules(this.link)
     this.#blocks = new BlockingDetector(engine)
     const { events } = engine.state
-    events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.given(job, job.run))
-    events.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && sayPutAside(engine, job))
+    events.on('job', (job) => job.run && this.#workers.get(job.run.worker)?.onAssigned(job, job.run))
+    events.on('job', (job) => job.state === 'failed' && job.stalls >= QUEUE_LIMITS.stalls && logStalledJob(engine, job))
     events.on('cancelled', ({ run }) => run && this.#workers.get(run.worker)?.cancelled(run))
     events.on('restored', () => {
-      for (const worker of this.#workers.values()) worker.lookAgain()
+      for (const worker of this.#workers.values()) worker.resync()
     })
     // Clean up if the node fails, because the application may never call `close`.
     engine.liveness.closeSignal.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
@@ -69,9 +69,9 @@ export class ClusterQueues {
     const { engine } = this.link
     const threads = isUrl(run) ? new Threads(run, engine.clock) : null
     const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
-    const { atOnce = threads === null ? AT_ONCE : Math.max(1, availableParallelism() - 1) } = options
+    const { atOnce = threads === null ? DEFAULT_CONCURRENCY : Math.max(1, availableParallelism() - 1) } = options
     // A worker created after the close never starts, like a role requested after the close.
-    if (this.#isClosing || engine.liveness.isClosed) return workingOf(() => Promise.resolve())
+    if (this.#isClosing || engine.liveness.isClosed) return workerHandleOf(() => Promise.resolve())
     this.#lastWorker += 1
     const number = this.#lastWorker
     const worker = new QueueWorker(this.link, {
@@ -82,7 +82,7 @@ export class ClusterQueues {
       onGone: () => void (engine.liveness.isClosed || this.#workers.delete(number)),
     })
     this.#workers.set(number, worker)
-    return workingOf(() => worker.stop())
+    return workerHandleOf(() => worker.stop())
   }
 
   /**
@@ -103,11 +103,11 @@ export class ClusterQueues {
 }
 
 /** Logs a job that failed after too many stalls. The leader does this, because the job's own process no longer can. */
-function sayPutAside({ node, logger }: Engine, { queue, id, error }: Job): void {
+function logStalledJob({ node, logger }: Engine, { queue, id, error }: Job): void {
   if (node.isLeader) logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
 }
 
-function workingOf(stop: () => Promise<void>): Working {
+function workerHandleOf(stop: () => Promise<void>): Working {
   return { stop, [Symbol.asyncDispose]: stop }
 }
 

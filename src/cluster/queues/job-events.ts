@@ -37,8 +37,8 @@ export class JobEvents {
 
   constructor(engine: Engine) {
     this.#engine = engine
-    engine.state.events.on('job', (job) => this.#heard(job, false))
-    engine.state.events.on('cancelled', (job) => this.#heard(job, true))
+    engine.state.events.on('job', (job) => this.#onJobChanged(job, false))
+    engine.state.events.on('cancelled', (job) => this.#onJobChanged(job, true))
   }
 
   infoOf(job: Job, isCancelled: boolean = job.run?.recall === 'cancelled'): Info {
@@ -64,9 +64,9 @@ export class JobEvents {
     const own: { end: Job | null | undefined } = { end: undefined }
     const all = this.#awaited.get(name.number) ?? new Set()
     this.#awaited.set(name.number, all.add(own))
-    const look = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
+    const check = (): Job | null | undefined => (own.end === undefined ? this.#endOf(name) : own.end)
     const job = await this.#engine.liveness.waiters
-      .until(look, { ...options, what: () => `${what}${this.#holdUpOf(name)}`, topic: all })
+      .until(check, { ...options, what: () => `${what}${this.#describeWait(name)}`, topic: all })
       .finally(() => {
         all.delete(own)
         if (all.size === 0) this.#awaited.delete(name.number)
@@ -125,7 +125,7 @@ export class JobEvents {
     if (reason?.cause !== undefined) throw reason
   }
 
-  #holdUpOf({ queue, id }: JobName): string {
+  #describeWait({ queue, id }: JobName): string {
     const table = this.#engine.state.parts.queues.table(queue)
     const state = table?.jobs.get(id)?.state
     if (table === undefined || state !== 'waiting') return `, which is ${state ?? 'gone'}`
@@ -143,7 +143,7 @@ export class JobEvents {
     return job.state === 'done' || job.state === 'failed' ? job : undefined
   }
 
-  #heard(job: Job, isCancelled: boolean): void {
+  #onJobChanged(job: Job, isCancelled: boolean): void {
     const awaiting = this.#awaited.size > 0 ? this.#awaited.get(job.number) : undefined
     if (awaiting !== undefined && (isCancelled || job.state === 'done' || job.state === 'failed')) {
       for (const each of awaiting) each.end = isCancelled ? null : job

@@ -16,7 +16,7 @@ import type { RunJob, RunningJob } from './types.js'
  * How long a job function may ignore its aborted signal before it is abandoned and its thread, if any, is terminated,
  * in ms.
  */
-export const IGNORED_MS = 5_000
+export const ABORT_GRACE_MS = 5_000
 /** Minimum interval between two progress entries, ms. */
 const PROGRESS_MS = 200
 
@@ -66,7 +66,7 @@ export class JobRun {
     this.#aborted = { reason, end }
     this.#controller?.abort(reason)
     this.#timer?.cancel()
-    this.#timer = liveness.isClosed ? null : clock.schedule(clock.now() + IGNORED_MS, () => this.#settle?.(end))
+    this.#timer = liveness.isClosed ? null : clock.schedule(clock.now() + ABORT_GRACE_MS, () => this.#settle?.(end))
   }
 
   /** Abandons the run after the cluster has closed, so that it doesn't keep the program alive. */
@@ -77,7 +77,7 @@ export class JobRun {
   async #call(work: RunJob<unknown, unknown>): Promise<RunEnd> {
     let result: unknown
     try {
-      result = await work(this.#given())
+      result = await work(this.#runningJob())
     } catch (error) {
       return this.#aborted?.end ?? failureOf(error)
     }
@@ -90,7 +90,7 @@ export class JobRun {
     }
   }
 
-  #given(): RunningJob<unknown> {
+  #runningJob(): RunningJob<unknown> {
     const { id, data, failures } = this.job
     const signal = (): AbortSignal => this.#signal()
     return {
@@ -122,15 +122,15 @@ export class JobRun {
   #progress(progress: Uint8Array): void {
     if (this.#settle === null || this.#aborted !== null) return
     this.#nextProgress = progress
-    if (this.#progressTimer === null) this.#tellProgress()
+    if (this.#progressTimer === null) this.#sendProgress()
   }
 
-  #tellProgress(): void {
+  #sendProgress(): void {
     const { clock } = this.#engine
     const progress = this.#nextProgress
     this.#nextProgress = null
     this.#progressTimer =
-      progress === null ? null : clock.schedule(clock.now() + PROGRESS_MS, () => this.#tellProgress())
+      progress === null ? null : clock.schedule(clock.now() + PROGRESS_MS, () => this.#sendProgress())
     if (progress === null) return
     const { queue, id } = this.job
     const { process, token } = this.#run

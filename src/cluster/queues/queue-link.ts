@@ -2,7 +2,7 @@
 // registrations in each new incarnation of the process.
 import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
-import { type AnswerOf, type CommandOf, QUEUES_WANTED } from '../state/cluster-state.js'
+import { type AnswerOf, type CommandOf, QUEUES_VERSION_REQUEST } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 import { QUEUES_VERSION } from '../state/queues/limits.js'
 import { VersionGate } from '../engine/version-gate.js'
@@ -17,7 +17,7 @@ export class QueueLink {
 
   constructor(engine: Engine) {
     this.engine = engine
-    this.#gate = new VersionGate(engine, { version: QUEUES_VERSION, wanted: QUEUES_WANTED, what: 'queues' })
+    this.#gate = new VersionGate(engine, { version: QUEUES_VERSION, wanted: QUEUES_VERSION_REQUEST, what: 'queues' })
   }
 
   /**
@@ -34,9 +34,9 @@ export class QueueLink {
    * Calls `begin` once per incarnation of this process, and retries if it rejects, until the signal aborts or the
    * cluster closes.
    */
-  async inEachLife(begin: (life: Incarnation) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
+  async inEachIncarnation(begin: (incarnation: Incarnation) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
     const { liveness, state, logger, node } = this.engine
-    let isSaid = false
+    let hasWarned = false
     while (!liveness.isClosed && signal?.aborted !== true) {
       try {
         await this.#gate.opened(this.engine.deadline({ signal }))
@@ -45,9 +45,9 @@ export class QueueLink {
         const isOver = (): true | undefined => state.processes.get(process) === undefined || undefined
         await liveness.waiters.until(isOver, { what: 'the end of this life', signal })
       } catch (error) {
-        if (isRaftError(error, 'RAFT_VERSION') && !isSaid) {
+        if (isRaftError(error, 'RAFT_VERSION') && !hasWarned) {
           logger.warn({ node: node.id, reason: error.message }, 'A worker waits until queues can be used')
-          isSaid = true
+          hasWarned = true
         }
         await liveness.waiters.pause(RETRY_MS, signal)
       }

@@ -76,7 +76,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const next = (after: Date) => rule.next(after)
     // Call the rule once now, so that an invalid rule throws here instead of being logged later.
     dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
-    await this.#queues.rules.give({ queue: this.name, name }, next, declare)
+    await this.#queues.rules.register({ queue: this.name, name }, next, declare)
   }
 
   async unschedule(name: string): Promise<boolean> {

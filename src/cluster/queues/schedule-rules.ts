@@ -8,7 +8,7 @@ import type { Schedule } from '../state/queues/queue-table.js'
 import type { QueueLink } from './queue-link.js'
 
 /** Delay before a rule that threw is called again, in ms. */
-const AGAIN_MS = 60_000
+const RULE_RETRY_MS = 60_000
 
 type Next = (after: Date) => Date | null
 type ScheduleName = Pick<Schedule, 'queue' | 'name'>
@@ -19,7 +19,7 @@ interface Rule extends ScheduleName {
    * Whether the declaration has been applied. Until then, a removal of a schedule with this name refers to an earlier
    * declaration.
    */
-  isHeard: boolean
+  isDeclared: boolean
 }
 
 /**
@@ -45,38 +45,42 @@ export class ScheduleRules {
     this.#link = link
     const { events } = link.engine.state
     // Defer, so that the application's rule doesn't run inside `apply`.
-    events.on('undated', (schedule) => queueMicrotask(() => void this.#answer(schedule)))
+    events.on('undated', (schedule) => queueMicrotask(() => void this.#supplyDate(schedule)))
     events.on('unruled', (schedule) => {
-      if (this.#rules.get(keyOf(schedule))?.isHeard) this.#rules.delete(keyOf(schedule))
+      if (this.#rules.get(keyOf(schedule))?.isDeclared) this.#rules.delete(keyOf(schedule))
     })
     events.on('restored', () => {
-      for (const rule of this.#rules.values()) void this.#answer(rule)
+      for (const rule of this.#rules.values()) void this.#supplyDate(rule)
     })
   }
 
   /** Registers the rule, then declares the schedule. The cluster may ask for a date before `declare` resolves. */
-  async give(name: ScheduleName, next: Next, declare: () => Promise<unknown>): Promise<void> {
-    const rule: Rule = { ...name, next, isHeard: false }
+  async register(name: ScheduleName, next: Next, declare: () => Promise<unknown>): Promise<void> {
+    const rule: Rule = { ...name, next, isDeclared: false }
     this.#rules.set(keyOf(name), rule)
     this.#begin()
     await declare()
-    rule.isHeard = true
+    rule.isDeclared = true
   }
 
   #begin(): void {
     if (this.#hasBegun) return
     this.#hasBegun = true
-    void this.#link.inEachLife((life) => {
+    void this.#link.inEachIncarnation((incarnation) => {
       const all = [...this.#rules.values()]
       return Promise.all(
         all.map((rule) =>
-          this.#link.engine.proposeUntilApplied(life, 'queues', { type: 'knows', queue: rule.queue, name: rule.name }),
+          this.#link.engine.proposeUntilApplied(incarnation, 'queues', {
+            type: 'knows',
+            queue: rule.queue,
+            name: rule.name,
+          }),
         ),
       )
     })
   }
 
-  async #answer({ queue, name }: ScheduleName): Promise<void> {
+  async #supplyDate({ queue, name }: ScheduleName): Promise<void> {
     const { state, node, liveness, logger } = this.#link.engine
     const next = this.#rules.get(keyOf({ queue, name }))?.next
     const schedule = state.parts.queues.table(queue)?.schedules.get(name)
@@ -105,8 +109,8 @@ export class ScheduleRules {
         'The rule of a schedule gave no date: it is asked again in a minute',
         error,
       )
-      await liveness.waiters.pause(AGAIN_MS)
-      void this.#answer({ queue, name })
+      await liveness.waiters.pause(RULE_RETRY_MS)
+      void this.#supplyDate({ queue, name })
     }
   }
 }

@@ -7,7 +7,7 @@ import { Worker } from 'node:worker_threads'
 import type { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 import { refuse } from '../../option-checks.js'
-import { IGNORED_MS } from './job-run.js'
+import { ABORT_GRACE_MS } from './job-run.js'
 import { type FromThread, THREAD_PROGRAM, type ThreadData, type ToThread } from './thread-program.js'
 import type { RunningJob } from './types.js'
 
@@ -58,7 +58,7 @@ export class Threads {
     const thread: Thread = new Thread(this.#url, () => this.#all.delete(thread))
     this.#all.add(thread)
     try {
-      await thread.answer()
+      await thread.nextReply()
     } catch (error) {
       thread.end(error)
       throw error
@@ -78,13 +78,13 @@ class Thread {
     const workerData: ThreadData = { url, aborted: this.#aborted }
     this.#onEnd = onEnd
     this.#worker = new Worker(THREAD_PROGRAM, { eval: true, workerData })
-    this.#worker.on('message', (told: FromThread) => this.#heard(told))
+    this.#worker.on('message', (threadMessage: FromThread) => this.#onMessage(threadMessage))
     this.#worker.on('error', (error) => this.end(error))
     this.#worker.on('exit', (code) => this.end(new Error(`its thread ended with exit code ${code}`)))
   }
 
   /** Waits for the thread's next message about its startup or its job. */
-  answer(): Promise<unknown> {
+  nextReply(): Promise<unknown> {
     return new Promise((resolve, reject) => (this.#waiting = { resolve, reject }))
   }
 
@@ -95,14 +95,14 @@ class Thread {
       const { code, message } = signal.reason as RaftError
       Atomics.store(this.#aborted, 0, 1)
       this.#send({ type: 'abort', token, code, message })
-      timer = clock.schedule(clock.now() + IGNORED_MS, () => this.end(signal.reason))
+      timer = clock.schedule(clock.now() + ABORT_GRACE_MS, () => this.end(signal.reason))
     }
     Atomics.store(this.#aborted, 0, 0)
     this.#job = job
     signal.addEventListener('abort', onAbort)
     this.#send({ type: 'run', id, data, attempt, token })
     try {
-      return await this.answer()
+      return await this.nextReply()
     } finally {
       this.#job = null
       timer?.cancel()
@@ -117,17 +117,17 @@ class Thread {
     void this.#worker.terminate()
   }
 
-  #send(told: ToThread): void {
-    this.#worker.postMessage(told)
+  #send(threadMessage: ToThread): void {
+    this.#worker.postMessage(threadMessage)
   }
 
-  #heard(told: FromThread): void {
-    if (told?.type === 'ready') this.#waiting?.resolve(undefined)
-    else if (told?.type === 'done') this.#waiting?.resolve(told.result)
-    else if (told?.type === 'failed') this.#waiting?.reject(Object.assign(new Error(), told.error))
-    else if (told?.type === 'progress' && told.token === this.#job?.token) {
+  #onMessage(threadMessage: FromThread): void {
+    if (threadMessage?.type === 'ready') this.#waiting?.resolve(undefined)
+    else if (threadMessage?.type === 'done') this.#waiting?.resolve(threadMessage.result)
+    else if (threadMessage?.type === 'failed') this.#waiting?.reject(Object.assign(new Error(), threadMessage.error))
+    else if (threadMessage?.type === 'progress' && threadMessage.token === this.#job?.token) {
       try {
-        this.#job.progress(told.value)
+        this.#job.progress(threadMessage.value)
       } catch (error) {
         // On the main thread, this error would have been thrown inside the job.
         this.end(error)

@@ -5,7 +5,7 @@ import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
-import type { QueueAnswer, RoomCommand, RunEnd } from '../state/queues/commands.js'
+import type { QueueAnswer, CapacityCommand, RunEnd } from '../state/queues/commands.js'
 import type { Job, Run } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import { failureOf } from './job-error.js'
@@ -18,10 +18,10 @@ import type { RunJob } from './types.js'
  * How long closing waits for the outcomes of finished jobs to be applied, in ms. A job whose outcome isn't applied runs
  * again.
  */
-const TELL_MS = 1_000
+const REPORT_TIMEOUT_MS = 1_000
 
 export interface WorkerPlan {
-  readonly room: RoomCommand
+  readonly room: CapacityCommand
   readonly work: RunJob<unknown, unknown>
   /** The thread pool in which `work` runs the jobs, or null for the main thread. */
   readonly threads: Threads | null
@@ -41,8 +41,8 @@ export class QueueWorker {
    */
   readonly #runs = new Map<number, JobRun | null>()
   #busy = 0
-  #life: Incarnation | null = null
-  #told: Promise<unknown> = Promise.resolve()
+  #incarnation: Incarnation | null = null
+  #lastOffer: Promise<unknown> = Promise.resolve()
   #stopped: Promise<void> | null = null
 
   constructor(link: QueueLink, plan: WorkerPlan) {
@@ -56,8 +56,8 @@ export class QueueWorker {
    * Handles a job that the state has assigned to a worker with this number. Ignores it if that worker is in another
    * process.
    */
-  given(job: Job, run: Run): void {
-    if (run.process !== this.#life) return
+  onAssigned(job: Job, run: Run): void {
+    if (run.process !== this.#incarnation) return
     if (!this.#runs.has(run.token)) void this.#take(job, run)
     else if (run.recall !== null) this.cancelled(run)
   }
@@ -67,10 +67,10 @@ export class QueueWorker {
   }
 
   /** Rereads this worker's jobs after a snapshot restore, which may have skipped assignments or cancellations. */
-  lookAgain(): void {
-    if (this.#life === null) return
-    for (const job of this.#engine.state.parts.queues.jobsOf(this.#life)) {
-      if (job.run?.worker === this.#plan.room.worker) this.given(job, job.run)
+  resync(): void {
+    if (this.#incarnation === null) return
+    for (const job of this.#engine.state.parts.queues.jobsOf(this.#incarnation)) {
+      if (job.run?.worker === this.#plan.room.worker) this.onAssigned(job, job.run)
     }
   }
 
@@ -91,7 +91,7 @@ export class QueueWorker {
   async drain(): Promise<void> {
     void this.stop()
     await this.#until(() => this.#busy === 0, this.#plan.closeMs)
-    await this.#until(() => this.#runs.size === this.#busy, TELL_MS)
+    await this.#until(() => this.#runs.size === this.#busy, REPORT_TIMEOUT_MS)
   }
 
   /** Abandons the remaining runs and terminates the threads, after the cluster has closed. */
@@ -111,20 +111,22 @@ export class QueueWorker {
       if (!signal.aborted && !this.#engine.liveness.isClosed) reportError(logger, fields, text, error)
       return this.stop()
     }
-    await link.inEachLife((life) => this.#offer(life), signal)
+    await link.inEachIncarnation((incarnation) => this.#offer(incarnation), signal)
   }
 
-  async #offer(life: Incarnation): Promise<void> {
+  async #offer(incarnation: Incarnation): Promise<void> {
     const { state, liveness: own } = this.#engine
     const { signal } = this.#stopping
     const { room } = this.#plan
     const isWorthAsking = (): true | undefined =>
-      state.processes.get(life) === undefined || state.parts.queues.hasRoomFor(life, room.queue) || undefined
+      state.processes.get(incarnation) === undefined ||
+      state.parts.queues.hasCapacityFor(incarnation, room.queue) ||
+      undefined
     for (let isFirst = true; !signal.aborted; isFirst = false) {
-      this.#life = life
-      const answer = await this.#tellRoom(life, room.room)
+      this.#incarnation = incarnation
+      const answer = await this.#sendCapacity(incarnation, room.room)
       if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
-      if (isFirst) this.#sayShort(answer)
+      if (isFirst) this.#warnOfReducedCapacity(answer)
       // The condition is rechecked on each heartbeat.
       await own.waiters.until(isWorthAsking, { what: 'room', signal })
     }
@@ -134,13 +136,15 @@ export class QueueWorker {
    * Sends a `room` (capacity) command. These are serialized: a retried offer must not overtake the stop, or jobs would
    * be assigned to a stopped worker.
    */
-  #tellRoom(life: Incarnation, room: number): Promise<QueueAnswer | null> {
-    const told = this.#told.then(() => this.#engine.proposeUntilApplied(life, 'queues', { ...this.#plan.room, room }))
-    this.#told = told.catch(() => {})
-    return told
+  #sendCapacity(incarnation: Incarnation, room: number): Promise<QueueAnswer | null> {
+    const sent = this.#lastOffer.then(() =>
+      this.#engine.proposeUntilApplied(incarnation, 'queues', { ...this.#plan.room, room }),
+    )
+    this.#lastOffer = sent.catch(() => {})
+    return sent
   }
 
-  #sayShort(answer: QueueAnswer): void {
+  #warnOfReducedCapacity(answer: QueueAnswer): void {
     const { queues, jobsOfProcess } = QUEUE_LIMITS
     const fields = { node: this.#engine.node.id, queue: this.#plan.room.queue }
     const text =
@@ -153,8 +157,8 @@ export class QueueWorker {
   async #stop(): Promise<void> {
     this.#stopping.abort()
     const { threads, onGone } = this.#plan
-    const told = this.#life === null ? null : this.#tellRoom(this.#life, 0)
-    const gone = Promise.resolve(told)
+    const sent = this.#incarnation === null ? null : this.#sendCapacity(this.#incarnation, 0)
+    const gone = Promise.resolve(sent)
       .then(() => this.#until(() => this.#runs.size === 0))
       .finally(onGone)
     await this.#until(() => this.#busy === 0)
@@ -164,9 +168,9 @@ export class QueueWorker {
   }
 
   /** Waits for the condition or the timeout. Also resolves when the cluster closes. */
-  async #until(isSo: () => boolean, timeoutMs?: number): Promise<void> {
+  async #until(condition: () => boolean, timeoutMs?: number): Promise<void> {
     const options = { what: 'jobs', topic: this, timeoutMs }
-    await this.#engine.liveness.waiters.until(() => isSo() || undefined, options).catch(() => {})
+    await this.#engine.liveness.waiters.until(() => condition() || undefined, options).catch(() => {})
   }
 
   async #take(job: Job, run: Run): Promise<void> {
@@ -179,7 +183,7 @@ export class QueueWorker {
     this.#runs.set(run.token, null)
     this.#busy -= 1
     if (this.#stopped !== null) waiters.changed(this)
-    if (end.how === 'failed') this.#sayFailed(job, end)
+    if (end.how === 'failed') this.#logFailure(job, end)
     await this.#finish(job, run, end)
     this.#runs.delete(run.token)
     if (this.#stopped !== null) waiters.changed(this)
@@ -191,7 +195,7 @@ export class QueueWorker {
       const now = state.parts.queues.table(job.queue)?.jobs.get(job.id)?.run
       return now?.token === run.token && now.recall === null && !this.#stopping.signal.aborted && !liveness.isClosed
     }
-    if (run.isPending && isWanted()) await this.#sayBegun(job, run)
+    if (run.isPending && isWanted()) await this.#confirmStart(job, run)
     // Don't start without a valid lease, because the cluster may declare this process dead.
     while (isWanted() && !liveness.lease.isValid) {
       const options = { what: 'an answer', signal: this.#stopping.signal }
@@ -203,15 +207,15 @@ export class QueueWorker {
     return this.#engine.track(jobRun.perform(this.#plan.work))
   }
 
-  async #sayBegun({ queue, id }: Job, { process, token }: Run): Promise<void> {
-    const told = this.#engine.proposeUntilApplied(process, 'queues', {
+  async #confirmStart({ queue, id }: Job, { process, token }: Run): Promise<void> {
+    const sent = this.#engine.proposeUntilApplied(process, 'queues', {
       type: 'progress',
       queue,
       id,
       token,
       progress: new Uint8Array(0),
     })
-    await this.#engine.liveness.waiters.settled(told, { signal: this.#stopping.signal })
+    await this.#engine.liveness.waiters.settled(sent, { signal: this.#stopping.signal })
   }
 
   async #finish({ queue, id }: Job, { process, token }: Run, end: RunEnd): Promise<void> {
@@ -233,7 +237,7 @@ export class QueueWorker {
     }
   }
 
-  #sayFailed({ queue, id, failures, attempts }: Job, { error, stack, isFinal }: RunEnd & { how: 'failed' }): void {
+  #logFailure({ queue, id, failures, attempts }: Job, { error, stack, isFinal }: RunEnd & { how: 'failed' }): void {
     const isLast = isFinal === true || failures + 1 >= attempts
     const text = isLast ? 'A job has failed' : 'A job threw an error, and will be tried again'
     const fields = { node: this.#engine.node.id, queue, job: id, attempt: failures + 1, reason: error }

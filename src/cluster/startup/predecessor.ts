@@ -19,7 +19,7 @@ const RETRY_MS = 100
  */
 const openFolders = processWide('open-folders', () => new Map<string, () => boolean>())
 
-const COPIES =
+const MULTIPLE_INSTANCES_HINT =
   'If that is another copy of this program, as with pm2 -i, give each copy an id of its own and list all of them in members: ' +
   "id: 'app-' + process.env.NODE_APP_INSTANCE, members: { 'app-0': '127.0.0.1:7100', 'app-1': '127.0.0.1:7101', 'app-2': '127.0.0.1:7102' }. " +
   'They may share the directory. Without members each would be a cluster of its own, and run every job'
@@ -56,7 +56,7 @@ export class Predecessor {
    * Adds the same retries to the log store's `open`, because a node can be started only once. A store that wasn't
    * created from `directory` is left unchanged.
    */
-  outlastAt(logStore: LogStore): void {
+  retryOpenOf(logStore: LogStore): void {
     if (this.#disk === null) return
     const open = logStore.open.bind(logStore)
     logStore.open = () => this.retryWhileBusy(open)
@@ -66,7 +66,7 @@ export class Predecessor {
    * Marks the folder as open in this process, once the node has started. After `over` aborts or the node stops, a new
    * start waits for the folder instead of failing.
    */
-  succeed(node: AnyRaftNode, over: AbortSignal): void {
+  markFolderOpen(node: AnyRaftNode, over: AbortSignal): void {
     const folder = this.#disk?.folder
     if (folder === undefined || over.aborted) return
     // Evaluated on demand: `waitFor` would make the node compute its status on every turn.
@@ -79,7 +79,7 @@ export class Predecessor {
     const { id, aliveMs } = this.#options
     const [owner, folder] = [ownerIn(error), this.#disk?.folder]
     if (owner === undefined && !(isRaftError(error) && hasCode(error.cause, 'EADDRINUSE'))) throw error
-    if (folder !== undefined && openFolders.get(folder)?.() === true) throw openAlready(folder)
+    if (folder !== undefined && openFolders.get(folder)?.() === true) throw alreadyOpenError(folder)
     const taken =
       owner === undefined ? 'The port of this process is taken' : `The directory '${folder}' is in use by ${owner}`
     const seconds = `${aliveMs / 1_000} s`
@@ -97,12 +97,12 @@ export class Predecessor {
     if (owner === undefined) throw error
     throw new RaftError(
       'RAFT_LOCKED',
-      `${taken}, which has the id '${id}' too, and has not ended. ${COPIES}. Otherwise stop that process.`,
+      `${taken}, which has the id '${id}' too, and has not ended. ${MULTIPLE_INSTANCES_HINT}. Otherwise stop that process.`,
     )
   }
 }
 
-function openAlready(folder: string): RaftError {
+function alreadyOpenError(folder: string): RaftError {
   const text = `This process has a cluster open in '${folder}' already: openCluster was called twice, as by a hot reload`
   const advice = 'Keep the first one with `await (globalThis.cluster ??= openCluster(options))`, or close it first'
   return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`)

@@ -13,7 +13,7 @@ import { type Folders, systemFolders } from './folders.js'
 const MARK = '.damaged-'
 
 /** The node options that determine how the node joins or bootstraps its cluster. */
-type Place = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
+type MembershipOptions = Partial<RaftNodeOptions> & { readonly [HEALING]?: Healing }
 
 /** The data folder of one process, and its quarantined predecessor, if any. */
 export class Quarantine {
@@ -30,7 +30,7 @@ export class Quarantine {
 
   /** @param folder - an absolute path, which need not exist. @throws RaftError RAFT_STORAGE */
   static async of(folder: string, folders: Folders = systemFolders): Promise<Quarantine> {
-    return new Quarantine(folder, await asideOf(folder, folders), folders)
+    return new Quarantine(folder, await findQuarantined(folder, folders), folders)
   }
 
   /**
@@ -39,26 +39,29 @@ export class Quarantine {
    * @throws RaftError RAFT_STORAGE
    */
   async hasChanged(): Promise<boolean> {
-    return (await asideOf(this.folder, this.#folders)) !== this.#aside
+    return (await findQuarantined(this.folder, this.#folders)) !== this.#aside
   }
 
   /** Returns the node options, without the bootstrap list if a folder is quarantined. The list's addresses are kept. */
-  placeFor(place: Place): Place {
-    const healing = { ...place, [HEALING]: { checksLog: place.join !== undefined, hasLostData: this.#aside !== null } }
+  adjustMembership(membership: MembershipOptions): MembershipOptions {
+    const healing = {
+      ...membership,
+      [HEALING]: { checksLog: membership.join !== undefined, hasLostData: this.#aside !== null },
+    }
     const { bootstrap, ...rest } = healing
     if (this.#aside === null || bootstrap === undefined) return healing
     const listed = Object.fromEntries(bootstrap.map(({ id, address }) => [id, address]))
-    return { ...rest, addresses: { ...listed, ...place.addresses } }
+    return { ...rest, addresses: { ...listed, ...membership.addresses } }
   }
 
   /**
    * Logs what a process that starts empty is waiting for. Call it after the node has started.
    * @throws RaftError RAFT_CORRUPTION, after stopping the node, if there is no peer to join
    */
-  async afterStart(node: AnyRaftNode, place: Place, logger: Logger): Promise<void> {
+  async afterStart(node: AnyRaftNode, membership: MembershipOptions, logger: Logger): Promise<void> {
     if (this.#aside === null || node.status().configuration.members.length > 0) return
     const [folder, aside] = [`'${this.folder}'`, `'${this.#aside}'`]
-    if (place.join === undefined) {
+    if (membership.join === undefined) {
       await node.stop()
       const text = `${aside} was set aside as damaged, and this process knows no other that has its data`
       const advice = 'Give it join, or restore a backup. To begin an empty cluster, move that folder elsewhere'
@@ -77,8 +80,8 @@ export class Quarantine {
    * @throws `damage` if there is no peer to join, RAFT_CORRUPTION if a folder is already quarantined or this one can't
    * be renamed, RAFT_LOCKED if another process now holds the folder, RAFT_STORAGE
    */
-  async setAside(damage: RaftError, place: Place): Promise<string> {
-    if (place.join === undefined) throw damage
+  async setAside(damage: RaftError, membership: MembershipOptions): Promise<string> {
+    if (membership.join === undefined) throw damage
     try {
       // The failed start released the folder's lock, and another process may have acquired it since.
       return await this.#folders.holding(this.folder, () => this.#rename(damage))
@@ -88,8 +91,8 @@ export class Quarantine {
   }
 
   async #rename(damage: RaftError): Promise<string> {
-    const earlier = await asideOf(this.folder, this.#folders)
-    if (earlier !== null) throw damagedAgain(damage, { folder: this.folder, aside: earlier })
+    const earlier = await findQuarantined(this.folder, this.#folders)
+    if (earlier !== null) throw damagedAgainError(damage, { folder: this.folder, aside: earlier })
     const aside = `${this.folder}${MARK}1`
     try {
       await this.#folders.rename(this.folder, aside)
@@ -119,14 +122,14 @@ export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'rest
  * Returns the error for a process whose `states` already hold a snapshot from the damaged folder. The peers' log can't
  * be applied on top of that.
  */
-export function startAgain(damage: RaftError, aside: string): RaftError {
+export function restartRequiredError(damage: RaftError, aside: string): RaftError {
   const text = `The damaged folder was set aside as '${aside}', but the states of this process hold its snapshot already`
   return new RaftError('RAFT_CORRUPTION', `${text}. Start the process again: it then gets its data from the others.`, {
     cause: damage,
   })
 }
 
-async function asideOf(folder: string, folders: Folders): Promise<string | null> {
+async function findQuarantined(folder: string, folders: Folders): Promise<string | null> {
   const parent = dirname(folder)
   try {
     const name = (await folders.namesIn(parent)).find((each) => each.startsWith(basename(folder) + MARK))
@@ -140,7 +143,7 @@ async function asideOf(folder: string, folders: Folders): Promise<string | null>
  * Returns the error for a second corruption. Only one folder is quarantined at a time, so that a machine with a bad
  * disk or bad memory neither fills its disk nor loops forever.
  */
-function damagedAgain(
+function damagedAgainError(
   damage: RaftError,
   { folder, aside }: { readonly folder: string; readonly aside: string },
 ): RaftError {

@@ -13,8 +13,8 @@ export async function replay(node: AnyRaftNode): Promise<void> {
   const { commitIndex, lastApplied } = node.status()
   if (lastApplied >= commitIndex) return
   // A node failure must make `openCluster` reject, so listen for it here.
-  const hear = (): void => undefined
-  node.on('fatal', hear)
+  const ignoreFatal = (): void => undefined
+  node.on('fatal', ignoreFatal)
   try {
     await node.waitFor((status) => status.lastApplied >= commitIndex)
   } catch (error) {
@@ -22,6 +22,6 @@ export async function replay(node: AnyRaftNode): Promise<void> {
     await node.stop()
     throw error.cause ?? error
   } finally {
-    node.off('fatal', hear)
+    node.off('fatal', ignoreFatal)
   }
 }

@@ -14,10 +14,10 @@ import { memoryStorage } from '../../index.js'
 import { walStorage } from '../../stores/wal/index.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import type { ClusterOptions } from '../options.js'
-import { triedOut } from './local-trial.js'
+import { withTrialSettings } from './local-trial.js'
 
 /** How the process becomes a member. */
-type Entrance =
+type JoinMode =
   /** Bootstraps the cluster together with the other initial members. */
   | { readonly members: Readonly<Record<string, string>> }
   /** Joins through an existing member. */
@@ -27,7 +27,7 @@ type Entrance =
 
 export interface ResolvedClusterOptions {
   readonly id: string
-  readonly entrance: Entrance
+  readonly entrance: JoinMode
   readonly tags: MemberTags
   /** Number of initial members in `members`. */
   readonly founders: number
@@ -63,15 +63,15 @@ const OWN: ReadonlyMap<string, string> = new Map([
 const DEFAULT_ALIVE_MS = 10_000
 /** Lower limit of `aliveMs`. Shorter gaps between heartbeats are normal during an election. */
 const MIN_ALIVE_MS = 1_000
-const ALONE = 'a'
+const SINGLE_NODE_ID = 'a'
 const LOOPBACK_ANY_PORT = '127.0.0.1:0'
 const ID = /^[A-Za-z0-9._-]{1,64}$/
-const MOST_VOTERS = 9
+const MAX_VOTERS = 9
 /**
  * Maximum length of the state names in a process's member tags. Member metadata is limited to 1,024 characters in
  * total.
  */
-const MAX_STATES_MARK = 100
+const MAX_STATES_TAG_LENGTH = 100
 
 /** Option key for a class that replaces `TcpTransport`. Not part of the public API. */
 export const TCP_CLASS: unique symbol = Symbol('TcpTransport')
@@ -86,11 +86,11 @@ export async function resolveClusterOptions(
 ): Promise<ResolvedClusterOptions> {
   checkObject('openCluster', given, 'an object such as { id, members, directory, secret }')
   checkKeys(given, KEYS, 'option of openCluster')
-  const options = triedOut(given)
+  const options = withTrialSettings(given)
   const { aliveMs = DEFAULT_ALIVE_MS, signals = false, states = {}, node = {} } = options
   const members = membersIn(options)
   const id = idOf(options, members)
-  const entrance = entranceOf(id, members, options.join)
+  const entrance = joinModeOf(id, members, options.join)
   if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
     refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since nobody is heard while a new leader is elected`)
   }
@@ -105,7 +105,7 @@ export async function resolveClusterOptions(
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
   const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
-  const tags = marksIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
+  const tags = tagsIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
@@ -166,7 +166,7 @@ function idOf(options: ClusterOptions, members: Readonly<Record<string, string>>
   const ids = Object.keys(members ?? {})
   const [only] = ids
   if (join === undefined) {
-    if (only === undefined) return ALONE
+    if (only === undefined) return SINGLE_NODE_ID
     if (ids.length === 1) return only
   }
   const host = hostname()
@@ -187,11 +187,11 @@ function isNameOf(host: string, id: string): boolean {
   return host.startsWith(id) && !/^[A-Za-z0-9]/.test(host.slice(id.length))
 }
 
-function entranceOf(
+function joinModeOf(
   id: string,
   members: Readonly<Record<string, string>> | null,
   join: ClusterOptions['join'],
-): Entrance {
+): JoinMode {
   if (members !== null && Object.hasOwn(members, id)) return { members }
   if (join !== undefined) return { join }
   if (members === null) return 'alone'
@@ -205,12 +205,12 @@ function hasNoStore({ directory, storage }: ClusterOptions): boolean {
   return directory === undefined && storage === undefined
 }
 
-function marksIn(
+function tagsIn(
   options: ClusterOptions,
   { isDiskless, isFounder }: { readonly isDiskless: boolean; readonly isFounder: boolean },
 ): MemberTags {
   const { voters, votes = !isDiskless, zone, leads } = options
-  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MOST_VOTERS && voters % 2 === 1)) {
+  if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS && voters % 2 === 1)) {
     refuse(
       `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number tolerates no more failures than the odd one below it`,
     )
@@ -229,7 +229,7 @@ function marksIn(
     Object.keys(options.states ?? {})
       .toSorted()
       .join(', ')
-      .slice(0, MAX_STATES_MARK) || undefined
+      .slice(0, MAX_STATES_TAG_LENGTH) || undefined
   return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters, states }
 }
 
@@ -249,13 +249,13 @@ function folderOf(directory: string, id: string): string {
   return resolvePath(directory, `node-${id}`)
 }
 
-interface Place {
+interface TransportContext {
   readonly id: string
   readonly members: Readonly<Record<string, string>> | null
   readonly onWarning: (warning: string) => void
 }
 
-async function transportOf(options: ClusterOptions, { id, members, onWarning }: Place): Promise<Transport> {
+async function transportOf(options: ClusterOptions, { id, members, onWarning }: TransportContext): Promise<Transport> {
   const { transport, tls, secret, insecure } = options
   if (transport !== undefined) {
     const extra = (['listen', 'tls', 'secret', 'insecure'] as const).find((key) => options[key] !== undefined)
@@ -270,7 +270,7 @@ async function transportOf(options: ClusterOptions, { id, members, onWarning }: 
   return new Tcp({ listen, tls, secret, insecure, onWarning })
 }
 
-async function freePortFor(options: ClusterOptions, onWarning: Place['onWarning']): Promise<string> {
+async function freePortFor(options: ClusterOptions, onWarning: TransportContext['onWarning']): Promise<string> {
   const { join, tls, secret, insecure } = options
   // An unprotected port is never exposed to other machines.
   if (join === undefined || (tls === undefined && secret === undefined && insecure !== true)) return LOOPBACK_ANY_PORT

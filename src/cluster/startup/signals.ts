@@ -11,7 +11,7 @@ const SIGNALS = ['SIGTERM', 'SIGINT'] as const
  * A second signal within this time counts as a duplicate of the first, in ms. Ctrl+C reaches a process from the
  * terminal, and again from npm, which forwards it.
  */
-const ECHO_MS = 500
+const DUPLICATE_SIGNAL_MS = 500
 
 interface Closable {
   /** The application's shutdown work, which runs while the cluster is still usable. */
@@ -27,7 +27,7 @@ let signalledAt: number | null = null
 /**
  * Registers a cluster to be closed on a signal. Returns a function to call once the cluster has closed, for any reason.
  */
-export function closeAtSignals(cluster: Closable): () => void {
+export function closeOnSignals(cluster: Closable): () => void {
   // One copy of the library handles signals for all copies; otherwise the first to finish would exit the process.
   return processWide('close-at-signals', () => listenFor)(cluster)
 }
@@ -44,8 +44,8 @@ function listenFor(cluster: Closable): () => void {
 function onSignal(signal: NodeJS.Signals): void {
   if (signalledAt === null) {
     signalledAt = performance.now()
-    void closeAll().finally(() => endBy(signal))
-  } else if (performance.now() - signalledAt >= ECHO_MS) endBy(signal)
+    void closeAll().finally(() => exitWithSignal(signal))
+  } else if (performance.now() - signalledAt >= DUPLICATE_SIGNAL_MS) exitWithSignal(signal)
 }
 
 async function closeAll(): Promise<void> {
@@ -53,7 +53,7 @@ async function closeAll(): Promise<void> {
   // Closing rejects pending calls. A program that doesn't catch those rejections would crash before its peers were
   // notified.
   process.on('uncaughtException', (error: unknown) => {
-    if (first !== undefined && !isOfClosing(error)) reportError(first.logger, {}, 'Uncaught while closing', error)
+    if (first !== undefined && !isCausedByClose(error)) reportError(first.logger, {}, 'Uncaught while closing', error)
   })
   // Run all shutdown functions before closing any cluster, because a request may use several clusters.
   await Promise.all([...open].map(finish))
@@ -78,12 +78,12 @@ async function close(cluster: Closable): Promise<void> {
  * Returns whether the close caused this error. An API that was given a task's signal throws its own error, with the
  * abort reason as the cause.
  */
-function isOfClosing(error: unknown): boolean {
+function isCausedByClose(error: unknown): boolean {
   const cause = (error as { readonly cause?: unknown } | null | undefined)?.cause
   return isRaftError(error, 'RAFT_STOPPED') || isRaftError(cause, 'RAFT_STOPPED')
 }
 
-function endBy(signal: NodeJS.Signals): void {
+function exitWithSignal(signal: NodeJS.Signals): void {
   stopListening()
   if (process.listenerCount(signal) === 0) process.kill(process.pid, signal)
   // Re-raising the signal doesn't terminate a process that has other listeners, or PID 1 in a container.

@@ -5,7 +5,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import type { AnyRaftNode } from '../../node/raft-node.js'
 
 /** After this long without a response from the cluster, the reason is logged, and again whenever it changes, in ms. */
-const PATIENCE_MS = 5_000
+const REPORT_INTERVAL_MS = 5_000
 
 export class StartupLogger {
   readonly #logger: Logger
@@ -32,28 +32,28 @@ export class StartupLogger {
    */
   follow(node: AnyRaftNode, clock: Clock, over: AbortSignal): void {
     this.#clock = clock
-    let said: string | null = null
+    let lastLogged: string | null = null
     let wasReady = false
-    const look = (): void => {
+    const poll = (): void => {
       const { role, ready, explanation } = node.status()
       if (role === 'stopped' || role === 'failed') return
       // A moment without a leader isn't worth reporting.
-      if (!ready && !wasReady && explanation !== said) {
+      if (!ready && !wasReady && explanation !== lastLogged) {
         const last = this.#lastWarning
         // Include the warning's age, because a transport doesn't report when a problem is resolved.
-        const met =
+        const lastWarningText =
           last === null ? '' : ` Last warning, ${Math.round((clock.now() - last.at) / 1_000)} s ago: ${last.text}`
-        this.#logger.warn({ node: node.id }, `The cluster does not answer yet: ${explanation}${met}`)
-        said = explanation
+        this.#logger.warn({ node: node.id }, `The cluster does not answer yet: ${explanation}${lastWarningText}`)
+        lastLogged = explanation
       }
       if (ready) {
-        said = null
+        lastLogged = null
         this.#lastWarning = null
       }
       wasReady = ready
-      timer = clock.schedule(clock.now() + PATIENCE_MS, look)
+      timer = clock.schedule(clock.now() + REPORT_INTERVAL_MS, poll)
     }
-    let timer = clock.schedule(clock.now() + PATIENCE_MS, look)
+    let timer = clock.schedule(clock.now() + REPORT_INTERVAL_MS, poll)
     if (over.aborted) timer.cancel()
     else over.addEventListener('abort', () => timer.cancel())
   }

@@ -36,15 +36,15 @@ interface Parts {
  * Creates the parts. Their order determines the snapshot layout and the order of expiry within an entry, so add new
  * parts at the end.
  */
-function makeParts(tell: StateEmitter['tell']): Parts {
-  const [maps, queues] = [new Maps(tell), new Queues(tell)]
+function makeParts(queueEvent: StateEmitter['queueEvent']): Parts {
+  const [maps, queues] = [new Maps(queueEvent), new Queues(queueEvent)]
   return {
-    locks: new Locks(tell, 'first'),
-    roles: new Locks(tell, 'fewest'),
+    locks: new Locks(queueEvent, 'first'),
+    roles: new Locks(queueEvent, 'fewest'),
     maps,
-    orders: new OnceJobs(tell),
+    orders: new OnceJobs(queueEvent),
     queues,
-    bullmq: new BullQueues(tell),
+    bullmq: new BullQueues(queueEvent),
     writes: new Writes(maps, queues),
     rates: new Rates(),
   }
@@ -78,11 +78,17 @@ const GAP_MS = 1_000
  * The version 1 command with which a process requests queues: a `once` claim that never expires, under a key that no
  * caller can use.
  */
-export const QUEUES_WANTED: CommandOf<'orders'> = { type: 'claim', key: '', ticket: 0, by: '', forMs: MAX_SPAN_MS }
-/** The command that requests version 3, like `QUEUES_WANTED`. Its key is longer than any caller's can be. */
-export const THIRD_WANTED: CommandOf<'orders'> = { ...QUEUES_WANTED, key: 'version 3'.padEnd(1_025) }
+export const QUEUES_VERSION_REQUEST: CommandOf<'orders'> = {
+  type: 'claim',
+  key: '',
+  ticket: 0,
+  by: '',
+  forMs: MAX_SPAN_MS,
+}
+/** The command that requests version 3, like `QUEUES_VERSION_REQUEST`. Its key is longer than any caller's can be. */
+export const THIRD_VERSION_REQUEST: CommandOf<'orders'> = { ...QUEUES_VERSION_REQUEST, key: 'version 3'.padEnd(1_025) }
 
-interface Whole {
+interface StateRoot {
   readonly processes: Processes
   readonly parts: Parts
   /** The values of `parts`, as a list. */
@@ -94,7 +100,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   readonly version: number = THIRD_VERSION
   /** Local notifications of state changes; not replicated. */
   readonly events: StateEmitter = new StateEmitter()
-  #whole: Whole = this.#make()
+  #root: StateRoot = this.#make()
   #logTime = 0
   #versionInForce = 1
 
@@ -109,8 +115,8 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
    */
   get wantedVersion(): number {
     const { orders } = this.parts
-    if (orders.get(THIRD_WANTED.key) !== undefined) return THIRD_VERSION
-    return Math.max(this.#versionInForce, orders.get(QUEUES_WANTED.key) === undefined ? 1 : QUEUES_VERSION)
+    if (orders.get(THIRD_VERSION_REQUEST.key) !== undefined) return THIRD_VERSION
+    return Math.max(this.#versionInForce, orders.get(QUEUES_VERSION_REQUEST.key) === undefined ? 1 : QUEUES_VERSION)
   }
 
   /** The active state version, as of the last entry. */
@@ -119,20 +125,20 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   get processes(): Processes {
-    return this.#whole.processes
+    return this.#root.processes
   }
 
   get parts(): Parts {
-    return this.#whole.parts
+    return this.#root.parts
   }
 
   readonly apply = (command: ClusterCommand, entry: ApplyContext): ClusterAnswer => {
     const context = this.#contextOf(entry)
     if (entry.timestamp - this.#logTime > GAP_MS) this.events.emit('gap', entry.timestamp)
     this.#logTime = entry.timestamp
-    if ((entry.version ?? 1) > this.#versionInForce) this.events.tell('raised')
+    if ((entry.version ?? 1) > this.#versionInForce) this.events.queueEvent('raised')
     this.#versionInForce = entry.version ?? 1
-    for (const part of this.#whole.all) part.takeDue(context)
+    for (const part of this.#root.all) part.takeDue(context)
     const answer = this.#answer(command, context)
     this.events.flush()
     return answer
@@ -150,44 +156,44 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   /** Returns the earliest log time at which something expires, or null if nothing does. */
   nextDue(): number | null {
     let first = Number.POSITIVE_INFINITY
-    for (const part of this.#whole.all) first = Math.min(first, part.nextDue() ?? first)
+    for (const part of this.#root.all) first = Math.min(first, part.nextDue() ?? first)
     return first === Number.POSITIVE_INFINITY ? null : first
   }
 
   digest(): string {
-    const { processes, lastToken } = this.#whole
-    return [lastToken, processes.digest, ...this.#whole.all.flatMap((part) => part.digest || [])].join(' ')
+    const { processes, lastToken } = this.#root
+    return [lastToken, processes.digest, ...this.#root.all.flatMap((part) => part.digest || [])].join(' ')
   }
 
   snapshot(): AsyncIterable<Uint8Array> {
-    const { processes, parts, lastToken } = this.#whole
+    const { processes, parts, lastToken } = this.#root
     const used = Object.entries(parts).filter(([, part]) => part.digest !== '')
     const sections = used.map(([name, part]) => [name, part.save()] as const)
     return encodeRecords(recordsOf([['processes', processes.save()], ...sections], lastToken))
   }
 
   async restore(chunks: AsyncIterable<Uint8Array>, meta?: SnapshotMeta): Promise<void> {
-    const whole = this.#make()
+    const root = this.#make()
     let part: Pick<StatePart<never, unknown>, 'load'> | null = null
-    let isWhole = false
+    let isComplete = false
     for await (const record of decodeRecords(chunks)) {
       if (typeof record === 'number') {
-        whole.lastToken = record
-        isWhole = true
-      } else if (typeof record === 'string') part = partOf(whole, record)
+        root.lastToken = record
+        isComplete = true
+      } else if (typeof record === 'string') part = partOf(root, record)
       else part?.load(record as object)
     }
-    if (!isWhole) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state has no end')
-    this.#whole = whole
+    if (!isComplete) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state has no end')
+    this.#root = root
     this.#logTime = meta?.lastIncludedTimestamp ?? 0
     this.#versionInForce = meta?.configuration.stateVersion ?? 1
     this.events.emit('restored')
   }
 
-  #make(): Whole {
-    const { tell } = this.events
-    const parts = makeParts(tell)
-    return { processes: new Processes(tell), parts, all: Object.values(parts), lastToken: 0 }
+  #make(): StateRoot {
+    const { queueEvent } = this.events
+    const parts = makeParts(queueEvent)
+    return { processes: new Processes(queueEvent), parts, all: Object.values(parts), lastToken: 0 }
   }
 
   #answer(command: ClusterCommand, context: PartContext): ClusterAnswer {
@@ -196,7 +202,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       if (this.processes.isOfNewCluster(command[1])) this.parts.maps.onClusterRecreated(context)
       const isClosed = command[1].type === 'bye'
       return this.processes.apply(command[1], (process) => {
-        for (const part of this.#whole.all) part.processEnded(process, context, isClosed)
+        for (const part of this.#root.all) part.processEnded(process, context, isClosed)
       })
     }
     const [name, process, asked] = command
@@ -205,11 +211,11 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
   }
 
   #contextOf({ index, term, timestamp, version }: ApplyContext): PartContext {
-    const whole = this.#whole
+    const root = this.#root
     const nextToken = (): number => {
       // Basing tokens on log time keeps them increasing across a restored backup or a re-created cluster.
-      whole.lastToken = Math.max(whole.lastToken + 1, Math.floor(timestamp))
-      return whole.lastToken
+      root.lastToken = Math.max(root.lastToken + 1, Math.floor(timestamp))
+      return root.lastToken
     }
     return { index, term, timestamp, version, nextToken }
   }
@@ -227,7 +233,7 @@ function* recordsOf(sections: readonly (readonly [string, Iterable<object>])[], 
   yield lastToken
 }
 
-function partOf({ processes, parts }: Whole, name: string): Pick<StatePart<never, unknown>, 'load'> {
+function partOf({ processes, parts }: StateRoot, name: string): Pick<StatePart<never, unknown>, 'load'> {
   if (name === 'processes') return processes
   if (Object.hasOwn(parts, name)) return parts[name as PartName]
   const text = `the snapshot holds '${name}' of the cluster state, which this version of helios-raft does not know`

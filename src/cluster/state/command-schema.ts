@@ -12,7 +12,7 @@ const text: Test = (value) => typeof value === 'string'
 const flag: Test = (value) => typeof value === 'boolean'
 const count: Test = (value) => Number.isSafeInteger(value) && (value as number) >= 0
 const ms: Test = (value) => typeof value === 'number' && value > 0 && Number.isFinite(value)
-const perhaps =
+const optional =
   (test: Test): Test =>
   (value) =>
     value === undefined || test(value)
@@ -23,7 +23,7 @@ const listOf =
   (part: string, types: readonly string[]): Test =>
   (value) =>
     Array.isArray(value) &&
-    value.every((each) => hasForm(part, each) && types.includes((each as { type: string }).type))
+    value.every((each) => matchesSchema(part, each) && types.includes((each as { type: string }).type))
 
 /** Three thousand years. */
 export const MAX_SPAN_MS = 1e14
@@ -31,17 +31,17 @@ export const MAX_SPAN_MS = 1e14
 export const THIRD_VERSION = 3
 
 const TICKETS = { ask: { lock: text, ticket: count, waits: flag }, leave: { ticket: count } }
-const IN_MAP = { map: text, key: text, ifVersion: perhaps(count) }
+const IN_MAP = { map: text, key: text, ifVersion: optional(count) }
 const OF_JOB = { queue: text, id: text }
 const OF_SCHEDULE = { queue: text, name: text }
 const TEMPLATE = {
-  ...{ queue: text, data: isBytes, attempts: perhaps(count), retryMs: perhaps(span), timeoutMs: perhaps(span) },
-  ...{ priority: perhaps(Number.isSafeInteger), group: perhaps(text) },
+  ...{ queue: text, data: isBytes, attempts: optional(count), retryMs: optional(span), timeoutMs: optional(span) },
+  ...{ priority: optional(Number.isSafeInteger), group: optional(text) },
 }
 const OF_RATE = { name: text, key: (key: unknown) => typeof key === 'string' && key.length <= RATE_LIMITS.keyLength }
 const RUN_ENDS: readonly unknown[] = ['done', 'failed', 'returned', 'stalled']
 
-type Form = Readonly<Record<string, Test>>
+type Schema = Readonly<Record<string, Test>>
 
 const oneOf =
   (...values: readonly unknown[]): Test =>
@@ -52,7 +52,7 @@ const all =
   (value) =>
     Array.isArray(value) && value.length <= most && Array.from(value).every(test)
 const record =
-  (form: Form): Test =>
+  (form: Schema): Test =>
   (value) =>
     typeof value === 'object' &&
     value !== null &&
@@ -60,38 +60,38 @@ const record =
 const short: Test = (value) => text(value) && (value as string).length <= BULL_LIMITS.nameLength
 const pairs = all((pair) => all(text)(pair) && (pair as readonly unknown[]).length === 2)
 
-const BULL_TEMPLATE = { opts: text, priority: perhaps(Number.isSafeInteger), isLifo: perhaps(flag) }
+const BULL_TEMPLATE = { opts: text, priority: optional(Number.isSafeInteger), isLifo: optional(flag) }
 const BULL_JOB = {
-  ...{ ...BULL_TEMPLATE, queue: short, id: perhaps(short), name: text, data: text },
-  ...{ timestamp: span, delay: perhaps(span), hasChildren: perhaps(flag) },
-  parent: perhaps(record({ queue: short, id: text, onFailure: oneOf(...ON_FAILURE) })),
-  deduplication: perhaps(
+  ...{ ...BULL_TEMPLATE, queue: short, id: optional(short), name: text, data: text },
+  ...{ timestamp: span, delay: optional(span), hasChildren: optional(flag) },
+  parent: optional(record({ queue: short, id: text, onFailure: oneOf(...ON_FAILURE) })),
+  deduplication: optional(
     record({ id: short, ttlMs: span, extends: flag, replaces: flag, reschedules: flag, keepsLast: flag }),
   ),
 }
 const BULL_RUN = {
-  ...{ id: text, run: perhaps(count), next: perhaps(count), rests: perhaps(flag) },
-  ...{ failedReason: perhaps(text), stacktrace: perhaps(text) },
+  ...{ id: text, run: optional(count), next: optional(count), rests: optional(flag) },
+  ...{ failedReason: optional(text), stacktrace: optional(text) },
 }
 const REVIVED = oneOf('completed', 'failed', 'delayed')
-const BULL_FORMS: Readonly<Record<string, Form>> = {
+const BULL_SCHEMAS: Readonly<Record<string, Schema>> = {
   add: { jobs: all(record(BULL_JOB)) },
   open: { client: count, name: short, workerName: short, maxStalls: count, max: count, durationMs: span },
-  take: { client: count, room: perhaps(count) },
+  take: { client: count, room: optional(count) },
   rest: { client: count, runs: all(count), closes: flag },
   finish: {
-    ...{ ...BULL_RUN, stage: oneOf('completed', 'failed'), value: text, attempts: count, points: perhaps(count) },
-    ...{ keepCount: perhaps(count), keepMs: perhaps(span), keepLimit: perhaps(count) },
+    ...{ ...BULL_RUN, stage: oneOf('completed', 'failed'), value: text, attempts: count, points: optional(count) },
+    ...{ keepCount: optional(count), keepMs: optional(span), keepLimit: optional(count) },
   },
   delay: { ...BULL_RUN, delay: span, isAttempt: flag },
   retry: { ...BULL_RUN, isLifo: flag },
   return: BULL_RUN,
-  await: { ...BULL_RUN, child: perhaps(text) },
+  await: { ...BULL_RUN, child: optional(text) },
   unlock: { id: text, run: count },
   recover: { maxStalls: count },
   data: { id: text, value: text },
   progress: { id: text, value: text },
-  log: { id: text, row: perhaps(text), keep: count },
+  log: { id: text, row: optional(text), keep: count },
   postpone: { id: text, delay: span },
   prioritize: { id: text, priority: Number.isSafeInteger, isLifo: flag },
   revive: { id: text, stage: REVIVED, resetsMade: flag, resetsStarted: flag },
@@ -101,7 +101,7 @@ const BULL_FORMS: Readonly<Record<string, Form>> = {
   detach: { id: text },
   drop: { ids: all(text, BULL_LIMITS.atOnce), places: all(Number.isSafeInteger) },
   obliterate: { isForced: flag },
-  free: { key: text, id: perhaps(text) },
+  free: { key: text, id: optional(text) },
   schedule: {
     ...{ ...BULL_TEMPLATE, id: short, name: text, data: text, shown: text },
     ...{ everyMs: span, dueAt: span, offsetMs: span, startAt: span },
@@ -116,7 +116,7 @@ const BULL_FORMS: Readonly<Record<string, Form>> = {
 }
 
 /** Validators for the fields that each command reads, by part and command type. */
-const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
+const SCHEMAS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<string, Test>>>>>> = {
   processes: {
     hello: { id: text, after: count, aliveMs: ms, foundingId: text },
     beat: { process: count },
@@ -126,7 +126,7 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
   locks: TICKETS,
   roles: TICKETS,
   maps: {
-    set: { ...IN_MAP, value: isBytes, ttlMs: perhaps(count), whileAlive: perhaps(flag), keepsEnd: perhaps(flag) },
+    set: { ...IN_MAP, value: isBytes, ttlMs: optional(count), whileAlive: optional(flag), keepsEnd: optional(flag) },
     delete: IN_MAP,
   },
   orders: {
@@ -135,23 +135,23 @@ const FORMS: Readonly<Record<string, Readonly<Record<string, Readonly<Record<str
     withdraw: { key: text, ticket: count },
   },
   queues: {
-    add: { ...TEMPLATE, id: perhaps(text), inMs: perhaps(span) },
-    room: { queue: text, worker: count, room: count, atOnceInAll: perhaps(count), atOncePerGroup: perhaps(count) },
+    add: { ...TEMPLATE, id: optional(text), inMs: optional(span) },
+    room: { queue: text, worker: count, room: count, atOnceInAll: optional(count), atOncePerGroup: optional(count) },
     finish: {
       ...{ ...OF_JOB, token: count, how: (how) => RUN_ENDS.includes(how) },
-      ...{ result: perhaps(isBytes), error: perhaps(text), stack: perhaps(text) },
+      ...{ result: optional(isBytes), error: optional(text), stack: optional(text) },
     },
     progress: { ...OF_JOB, token: count, progress: isBytes },
     cancel: OF_JOB,
     retry: OF_JOB,
     pause: { queue: text, isPaused: flag },
-    schedule: { ...TEMPLATE, name: text, everyMs: perhaps(span) },
+    schedule: { ...TEMPLATE, name: text, everyMs: optional(span) },
     unschedule: OF_SCHEDULE,
     knows: OF_SCHEDULE,
-    date: { ...OF_SCHEDULE, question: count, dueAt: perhaps(span) },
+    date: { ...OF_SCHEDULE, question: count, dueAt: optional(span) },
   },
   bullmq: Object.fromEntries(
-    Object.entries(BULL_FORMS).map(([type, form]) => [type, { ...form, queue: short, now: span }]),
+    Object.entries(BULL_SCHEMAS).map(([type, form]) => [type, { ...form, queue: short, now: span }]),
   ),
   writes: { write: { changes: listOf('maps', ['set', 'delete']), jobs: listOf('queues', ['add']) } },
   rates: {
@@ -169,13 +169,13 @@ export function isCommand(command: unknown, version: number): boolean {
   if (version < QUEUES_VERSION && (part === 'queues' || part === 'writes')) return false
   if (version < THIRD_VERSION && (part === 'rates' || part === 'bullmq')) return false
   const isOfProcesses = part === 'processes'
-  return (isOfProcesses || count(process)) && hasForm(String(part), isOfProcesses ? process : asked)
+  return (isOfProcesses || count(process)) && matchesSchema(String(part), isOfProcesses ? process : asked)
 }
 
-function hasForm(part: string, asked: unknown): boolean {
-  if (typeof asked !== 'object' || asked === null || !Object.hasOwn(FORMS, part)) return false
+function matchesSchema(part: string, asked: unknown): boolean {
+  if (typeof asked !== 'object' || asked === null || !Object.hasOwn(SCHEMAS, part)) return false
   const fields = asked as Readonly<Record<string, unknown>>
-  const types = FORMS[part] ?? {}
+  const types = SCHEMAS[part] ?? {}
   const form = Object.hasOwn(types, String(fields['type'])) ? types[String(fields['type'])] : undefined
   return form !== undefined && Object.keys(form).every((name) => form[name]?.(fields[name]))
 }

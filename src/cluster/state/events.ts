@@ -39,18 +39,18 @@ export interface StateEvents {
   restored: () => void
 }
 
-type Told = {
+type QueuedEvent = {
   readonly [Name in keyof StateEvents]: readonly [Name, ...Parameters<StateEvents[Name]>]
 }[keyof StateEvents]
 
 export class StateEmitter extends GuardedEmitter<StateEvents> {
-  #waiting: Told[] = []
+  #waiting: QueuedEvent[] = []
   /** Receives the errors thrown by listeners. */
   report: (error: unknown) => void = () => {}
 
   /** Queues an event from a part. It is emitted once the entry is fully applied. */
-  readonly tell = (...told: Told): void => {
-    this.#waiting.push(told)
+  readonly queueEvent = (...event: QueuedEvent): void => {
+    this.#waiting.push(event)
   }
 
   flush(): void {

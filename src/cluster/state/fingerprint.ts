@@ -9,11 +9,11 @@ export class Fingerprint {
   }
 
   add(...fields: readonly (string | number)[]): void {
-    this.#sum = (this.#sum + markOf(fields)) >>> 0
+    this.#sum = (this.#sum + hashOf(fields)) >>> 0
   }
 
   remove(...fields: readonly (string | number)[]): void {
-    this.#sum = (this.#sum - markOf(fields)) >>> 0
+    this.#sum = (this.#sum - hashOf(fields)) >>> 0
   }
 }
 
@@ -24,29 +24,29 @@ const LOW_HALF = 1e8
  * Hashes the fields' text, separated by zeros, with 32-bit FNV-1a. A final mixing step makes the sums of similar
  * records differ.
  */
-function markOf(fields: readonly (string | number)[]): number {
-  let mark = 0x811c9dc5 | 0
+function hashOf(fields: readonly (string | number)[]): number {
+  let hash = 0x811c9dc5 | 0
   for (let at = 0; at < fields.length; at++) {
-    if (at > 0) mark = Math.imul(mark, PRIME)
+    if (at > 0) hash = Math.imul(hash, PRIME)
     const field = fields[at] as string | number
-    mark = typeof field === 'string' ? withText(mark, field) : withNumber(mark, field)
+    hash = typeof field === 'string' ? withText(hash, field) : withNumber(hash, field)
   }
-  mark = Math.imul(mark ^ (mark >>> 15), 0x85ebca6b)
-  return (mark ^ (mark >>> 13)) >>> 0
+  hash = Math.imul(hash ^ (hash >>> 15), 0x85ebca6b)
+  return (hash ^ (hash >>> 13)) >>> 0
 }
 
 function withText(before: number, text: string): number {
-  let mark = before
-  for (let at = 0; at < text.length; at++) mark = Math.imul(mark ^ text.charCodeAt(at), PRIME)
-  return mark
+  let hash = before
+  for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), PRIME)
+  return hash
 }
 
 /**
  * Hashes a number as its decimal text. V8 stringifies small integers much faster, so a large one is converted in two
  * halves.
  */
-function withNumber(mark: number, number: number): number {
-  if (number < LOW_HALF || !Number.isSafeInteger(number)) return withText(mark, `${number}`)
+function withNumber(hash: number, number: number): number {
+  if (number < LOW_HALF || !Number.isSafeInteger(number)) return withText(hash, `${number}`)
   const high = Math.floor(number / LOW_HALF)
-  return withText(withText(mark, `${high | 0}`), `${(number - high * LOW_HALF) | 0}`.padStart(8, '0'))
+  return withText(withText(hash, `${high | 0}`), `${(number - high * LOW_HALF) | 0}`.padStart(8, '0'))
 }

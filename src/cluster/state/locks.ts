@@ -45,7 +45,7 @@ interface LockState {
 export type NextHolder = 'first' | 'fewest'
 
 export class Locks implements StatePart<LockCommand, LockAnswer> {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #next: NextHolder
   readonly #locks = new Map<string, LockState>()
   readonly #tickets = new Map<Incarnation, Map<number, Ticket>>()
@@ -53,8 +53,8 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
   readonly #fingerprint = new Fingerprint()
   #count = 0
 
-  constructor(tell: StateEmitter['tell'], next: NextHolder) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent'], next: NextHolder) {
+    this.#queueEvent = queueEvent
     this.#next = next
   }
 
@@ -149,7 +149,7 @@ export class Locks implements StatePart<LockCommand, LockAnswer> {
     this.#fingerprint.remove(lock, process, ticket, 0)
     this.#fingerprint.add(lock, process, ticket, holder.token)
     this.#countHeld(process, 1)
-    this.#tell('granted', process, ticket)
+    this.#queueEvent('granted', process, ticket)
   }
 
   #nextOf(waiting: ReadonlySet<Ticket>): Ticket | undefined {

@@ -24,7 +24,7 @@ export type OnceAnswer =
   | { readonly type: 'taken' | 'full' | 'noted' }
 
 /** `broken`: the process ended while running the job, or after claiming it but before starting it. */
-type OrderOutcome = 'running' | 'done' | 'failed' | 'broken'
+type OnceOutcome = 'running' | 'done' | 'failed' | 'broken'
 
 export interface OnceJob {
   readonly key: string
@@ -35,51 +35,51 @@ export interface OnceJob {
   /** Start and end of the claim, in log time. */
   readonly claimedAt: number
   readonly until: number
-  readonly outcome: OrderOutcome
+  readonly outcome: OnceOutcome
 }
 
-const MAX_ORDERS = 100_000
+const MAX_ONCE_JOBS = 100_000
 /** Number of jobs checked for expiry on each claim, and when the table is full. Expired jobs are evicted. */
 const SWEPT = 2
 const SWEPT_WHEN_FULL = 64
 
 export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   /** Jobs by key, with the most recently swept last. */
-  readonly #orders = new Map<string, OnceJob>()
+  readonly #jobs = new Map<string, OnceJob>()
   /** Keys of the running jobs, by process. */
   readonly #running = new Map<Incarnation, Set<string>>()
   readonly #fingerprint = new Fingerprint()
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
   }
 
   /** May return an expired job. */
   get(key: string): OnceJob | undefined {
-    return this.#orders.get(key)
+    return this.#jobs.get(key)
   }
 
   get digest(): string {
-    return `${this.#orders.size}/${this.#fingerprint.text}`
+    return `${this.#jobs.size}/${this.#fingerprint.text}`
   }
 
   apply(command: OnceCommand, process: Incarnation, context: PartContext): OnceAnswer {
     if (command.type === 'claim') return this.#claim(command, process, context)
-    const order = this.#orders.get(command.key)
+    const job = this.#jobs.get(command.key)
     // After `until`, another process may have claimed the key.
-    if (order?.process !== process || order.ticket !== command.ticket) return { type: 'noted' }
+    if (job?.process !== process || job.ticket !== command.ticket) return { type: 'noted' }
     if (command.type === 'withdraw') {
-      this.#delete(order)
-      this.#tell('withdrawn', order.key, order.token)
-    } else this.#put({ ...order, outcome: command.isDone ? 'done' : 'failed' })
+      this.#delete(job)
+      this.#queueEvent('withdrawn', job.key, job.token)
+    } else this.#put({ ...job, outcome: command.isDone ? 'done' : 'failed' })
     return { type: 'noted' }
   }
 
   processEnded(process: Incarnation): void {
     for (const key of [...(this.#running.get(process) ?? [])]) {
-      const order = this.#orders.get(key)
-      if (order !== undefined) this.#put({ ...order, outcome: 'broken' })
+      const job = this.#jobs.get(key)
+      if (job !== undefined) this.#put({ ...job, outcome: 'broken' })
     }
   }
 
@@ -90,7 +90,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   takeDue(): void {}
 
   save(): readonly OnceJob[] {
-    return [...this.#orders.values()]
+    return [...this.#jobs.values()]
   }
 
   load(record: object): void {
@@ -104,7 +104,7 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   ): OnceAnswer {
     const { timestamp } = context
     this.#sweep(SWEPT, timestamp)
-    const before = this.#orders.get(key)
+    const before = this.#jobs.get(key)
     // A retry of a claim whose result was lost.
     if (before?.process === process && before.ticket === ticket) return { type: 'claimed', token: before.token }
     // A running job never expires, because log time may have jumped. Only its process, or the end of that process, can
@@ -112,8 +112,8 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
     const isTaken = before?.outcome === 'running' || (before !== undefined && timestamp < before.until)
     if (isTaken) return { type: 'taken' }
     if (before !== undefined) this.#delete(before)
-    if (this.#orders.size >= MAX_ORDERS) this.#sweep(SWEPT_WHEN_FULL, timestamp)
-    if (this.#orders.size >= MAX_ORDERS) return { type: 'full' }
+    if (this.#jobs.size >= MAX_ONCE_JOBS) this.#sweep(SWEPT_WHEN_FULL, timestamp)
+    if (this.#jobs.size >= MAX_ONCE_JOBS) return { type: 'full' }
     const times = { claimedAt: timestamp, until: timestamp + forMs }
     const token = context.nextToken()
     this.#put({ key, process, ticket, by, token, ...times, outcome: 'running' })
@@ -121,32 +121,32 @@ export class OnceJobs implements StatePart<OnceCommand, OnceAnswer> {
   }
 
   #sweep(count: number, timestamp: number): void {
-    for (let left = Math.min(count, this.#orders.size); left > 0; left--) {
-      const [first] = this.#orders.values()
+    for (let left = Math.min(count, this.#jobs.size); left > 0; left--) {
+      const [first] = this.#jobs.values()
       if (first === undefined) return
-      this.#orders.delete(first.key)
-      this.#orders.set(first.key, first)
+      this.#jobs.delete(first.key)
+      this.#jobs.set(first.key, first)
       if (first.until <= timestamp && first.outcome !== 'running') this.#delete(first)
     }
   }
 
-  #put(order: OnceJob): void {
-    const before = this.#orders.get(order.key)
+  #put(job: OnceJob): void {
+    const before = this.#jobs.get(job.key)
     if (before !== undefined) this.#mark('remove', before)
-    this.#mark('add', order)
-    this.#orders.set(order.key, order)
-    if (order.outcome !== 'running') this.#stopped(order)
+    this.#mark('add', job)
+    this.#jobs.set(job.key, job)
+    if (job.outcome !== 'running') this.#stopped(job)
     else {
-      const running = this.#running.get(order.process)
-      if (running === undefined) this.#running.set(order.process, new Set([order.key]))
-      else running.add(order.key)
+      const running = this.#running.get(job.process)
+      if (running === undefined) this.#running.set(job.process, new Set([job.key]))
+      else running.add(job.key)
     }
   }
 
-  #delete(order: OnceJob): void {
-    this.#mark('remove', order)
-    this.#orders.delete(order.key)
-    this.#stopped(order)
+  #delete(job: OnceJob): void {
+    this.#mark('remove', job)
+    this.#jobs.delete(job.key)
+    this.#stopped(job)
   }
 
   #stopped({ process, key }: OnceJob): void {

@@ -47,15 +47,15 @@ export interface ProcessRecord {
 const MAX_PROCESSES = 4_096
 
 export class Processes {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #byKey = new Map<Incarnation, ProcessRecord>()
   readonly #byId = new Map<string, ProcessRecord>()
   readonly #fingerprint = new Fingerprint()
   #lastKey: Incarnation = 0
   #foundingId = ''
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
   }
 
   get(process: Incarnation): ProcessRecord | undefined {
@@ -87,13 +87,13 @@ export class Processes {
     if (held === undefined) return { type: 'ended' }
     if (command.type === 'beat') {
       this.#put({ ...held, beats: held.beats + 1 })
-      this.#tell('heard', held.process)
-      if (command.knows !== undefined) this.#tell('knows', held.process, command.knows)
+      this.#queueEvent('heard', held.process)
+      if (command.knows !== undefined) this.#queueEvent('knows', held.process, command.knows)
       return { type: 'alive', process: held.process }
     }
     if (command.type === 'silent' && command.beats !== held.beats) return { type: 'alive', process: held.process }
     this.#end(held, end)
-    if (command.type === 'bye') this.#tell('closed', held.id)
+    if (command.type === 'bye') this.#queueEvent('closed', held.id)
     return { type: 'ended' }
   }
 
@@ -122,7 +122,7 @@ export class Processes {
     if (this.#byKey.size >= MAX_PROCESSES) return { type: 'full' }
     this.#lastKey += 1
     this.#put({ id, process: this.#lastKey, aliveMs, beats: 0 })
-    this.#tell('heard', this.#lastKey)
+    this.#queueEvent('heard', this.#lastKey)
     return { type: 'alive', process: this.#lastKey }
   }
 
@@ -138,7 +138,7 @@ export class Processes {
     this.#fingerprint.remove(process, beats)
     this.#byKey.delete(process)
     this.#byId.delete(id)
-    this.#tell('ended', process)
+    this.#queueEvent('ended', process)
     end(process)
   }
 }

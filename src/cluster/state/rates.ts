@@ -121,7 +121,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
     }
     if (before !== undefined) this.#remove(before)
     if (!this.#limiters.has(name) && this.#limiters.size >= RATE_LIMITS.names) return { type: 'full' }
-    const crowded = this.#size >= RATE_LIMITS.counters ? { crowded: this.#makeRoom() } : {}
+    const crowded = this.#size >= RATE_LIMITS.counters ? { crowded: this.#evictOne() } : {}
     this.#add({ name, key, window: index, endsAt: timestamp + windowMs, drawn: want })
     return { type: 'drawn', window: index, first: 1, leftMs: windowMs, ...crowded }
   }
@@ -130,7 +130,7 @@ export class Rates implements StatePart<RateCommand, RateAnswer> {
    * Evicts a counter from the limiter that has the most, so that a flood of keys on one limiter doesn't disable the
    * others. Returns that limiter's name.
    */
-  #makeRoom(): string {
+  #evictOne(): string {
     let [largest, most] = ['', 0]
     // Break ties by name, because insertion order may differ on a node that restored a snapshot.
     for (const [name, { byKey }] of this.#limiters) {

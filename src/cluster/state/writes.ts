@@ -1,8 +1,8 @@
 // Applies map changes and new jobs atomically, in one log entry. This part has no state of its own. The maps and the
 // queues both check their conditions and limits before anything is applied.
-import type { FullLimit, MapCommand, Maps } from './maps/maps.js'
+import type { MapLimit, MapCommand, Maps } from './maps/maps.js'
 import type { PartContext, Incarnation, StatePart } from './part.js'
-import type { AddCommand, Added, FullQueues } from './queues/commands.js'
+import type { AddCommand, Added, QueueLimit } from './queues/commands.js'
 import type { Queues } from './queues/queues.js'
 
 export interface WriteCommand {
@@ -20,8 +20,8 @@ export type WriteAnswer =
   | { readonly type: 'written'; readonly jobs: readonly (readonly [number: number, isNew: boolean])[] }
   /** A key's version doesn't match. */
   | { readonly type: 'other' }
-  | { readonly type: 'mapsFull'; readonly limit: FullLimit }
-  | { readonly type: 'queuesFull'; readonly limit: FullQueues }
+  | { readonly type: 'mapsFull'; readonly limit: MapLimit }
+  | { readonly type: 'queuesFull'; readonly limit: QueueLimit }
 
 export class Writes implements StatePart<WriteCommand, WriteAnswer> {
   readonly digest: string = ''

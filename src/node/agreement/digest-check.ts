@@ -10,7 +10,7 @@ import { divergedError } from '../rules/failures.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** Interval between two comparisons, in election timeouts. */
-const PAUSE_TIMEOUTS = 20
+const INTERVAL_TIMEOUTS = 20
 /** Maximum length of a valid digest, in characters. */
 const MAX_DIGEST_LENGTH = 256
 
@@ -58,7 +58,7 @@ export class DigestCheck {
   compareIfDue(): void {
     const { state, settings } = this.#runtime
     if (state.now < this.#nextAt || this.#digest === undefined || this.#isClosed) return
-    this.#nextAt = state.now + PAUSE_TIMEOUTS * settings.electionTimeoutMs
+    this.#nextAt = state.now + INTERVAL_TIMEOUTS * settings.electionTimeoutMs
     if (state.role !== 'leader') {
       this.#comparison = null
       this.#agreedIndex = 0
@@ -66,14 +66,14 @@ export class DigestCheck {
       this.divergence = null
       return
     }
-    if (this.#comparison?.term === state.currentTerm) this.#judge(this.#comparison)
+    if (this.#comparison?.term === state.currentTerm) this.#evaluate(this.#comparison)
     void this.#compare()
   }
 
   /** Handles digest requests and responses. Returns false for any other message. */
   intercepts(from: NodeId, message: Message): boolean {
-    if (message.type === 'digestRequest') void this.#answer(from, message.term, message.index, message.outvotedAt)
-    else if (message.type === 'digestResponse') this.#hear(from, message)
+    if (message.type === 'digestRequest') void this.#respond(from, message.term, message.index, message.outvotedAt)
+    else if (message.type === 'digestResponse') this.#onResponse(from, message)
     else return false
     return true
   }
@@ -106,7 +106,7 @@ export class DigestCheck {
     return verdict.groups.slice(1).some((group) => group.includes(member)) ? verdict.index : 0
   }
 
-  async #answer(leader: NodeId, term: Term, index: LogIndex, outvotedAt: LogIndex): Promise<void> {
+  async #respond(leader: NodeId, term: Term, index: LogIndex, outvotedAt: LogIndex): Promise<void> {
     if (term < this.#runtime.state.currentTerm) return
     this.#onVerdict(outvotedAt === this.#answeredIndex ? outvotedAt : 0)
     const digest = await this.#digestAt(index)
@@ -116,7 +116,7 @@ export class DigestCheck {
     }
   }
 
-  #hear(from: NodeId, { term, index, digest }: { term: Term; index: LogIndex; digest: string }): void {
+  #onResponse(from: NodeId, { term, index, digest }: { term: Term; index: LogIndex; digest: string }): void {
     const comparison = this.#comparison
     if (comparison?.term === term && comparison.index === index) comparison.digests.set(from, digest)
   }
@@ -136,7 +136,7 @@ export class DigestCheck {
     }
   }
 
-  #judge({ index, digests }: Comparison): void {
+  #evaluate({ index, digests }: Comparison): void {
     const found = divergenceOf(digests, { index, agreedIndex: this.#agreedIndex })
     const before = this.divergence
     this.#verdict = found

@@ -84,7 +84,7 @@ export class Membership {
     const members = change.members.map(({ id }) => id).join(',')
     const span = spans?.begin('raft.membership', { 'raft.change': change.type, 'raft.members': members }) ?? null
     const call = new ChangeCall(this.#calls, options, { change, onProgress, force, madeAt, release }, span)
-    this.#ask(call)
+    this.#submit(call)
     return call.promise
   }
 
@@ -105,13 +105,13 @@ export class Membership {
     if (outcome.type === 'done') {
       this.#warnIfNoneRemoved(call.parts, outcome)
       call.resolve(structuredClone(outcome.configuration))
-    } else if (outcome.type === 'retry') this.#askLater(call)
+    } else if (outcome.type === 'retry') this.#retryLater(call)
     else if (outcome.type === 'refused') call.reject(refusalOf(outcome.reason, outcome.problem))
-    else if (outcome.reason === 'steppedDown') this.#askLater(call)
-    else call.reject(this.#endOf(outcome.reason, outcome.member))
+    else if (outcome.reason === 'steppedDown') this.#retryLater(call)
+    else call.reject(this.#endError(outcome.reason, outcome.member))
   }
 
-  #ask(call: ChangeCall): void {
+  #submit(call: ChangeCall): void {
     call.id = this.nextNumber()
     this.#open.set(call.id, call)
     const { change, force } = call.parts
@@ -130,7 +130,7 @@ export class Membership {
       const refusal = this.#refusalOf(id)
       if (storeId === undefined || refusal === null || refusal.storeId === storeId) continue
       // The real member is responding, so the refused node is a different one configured with the same id.
-      if (this.#isHeard(id)) continue
+      if (this.#isResponsive(id)) continue
       throw new RaftError(
         'RAFT_IDENTITY',
         `'${id}' is already a member with store '${storeId}', and now comes with store '${refusal.storeId}': ` +
@@ -151,7 +151,7 @@ export class Membership {
     if (type !== 'add' || options.transport.addressProblem === undefined) return
     for (const { id, address } of members) {
       if (findMember(configuration, id) !== null) continue
-      const owner = configuration?.members.find((member) => member.address === address && this.#isHeard(member.id))
+      const owner = configuration?.members.find((member) => member.address === address && this.#isResponsive(member.id))
       if (owner === undefined) continue
       throw new RaftError(
         'RAFT_INVALID_CONFIGURATION',
@@ -162,7 +162,7 @@ export class Membership {
   }
 
   /** Whether the member is known to be alive. Only the leader is in contact with every member. */
-  #isHeard(id: NodeId): boolean {
+  #isResponsive(id: NodeId): boolean {
     const { options, state, settings } = this.#runtime
     if (id === options.id) return true
     if (state.role !== 'leader') return id === state.leaderId
@@ -175,13 +175,13 @@ export class Membership {
   }
 
   /** Retries after a short delay, because there is no leader or the leader is about to change. */
-  #askLater(call: ChangeCall): void {
+  #retryLater(call: ChangeCall): void {
     const { clock, settings } = this.#runtime
     this.#waiting += 1
     call.retry = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       call.retry = undefined
       this.#waiting -= 1
-      this.#ask(call)
+      this.#submit(call)
     })
   }
 
@@ -215,7 +215,7 @@ export class Membership {
     }
   }
 
-  #unheard(member: NodeId): RaftError {
+  #unreachableError(member: NodeId): RaftError {
     const refusal = this.#refusalOf(member)
     const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs} ms: it stays a learner`
     if (refusal === null) {
@@ -230,11 +230,11 @@ export class Membership {
     })
   }
 
-  #endOf(reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
+  #endError(reason: Exclude<ChangeEndReason, 'steppedDown'>, member: NodeId): RaftError {
     const { electionTimeoutMs } = this.#runtime.settings
     switch (reason) {
       case 'unreachable':
-        return this.#unheard(member)
+        return this.#unreachableError(member)
       case 'tooSlow':
         return new RaftError(
           'RAFT_TIMEOUT',

@@ -28,7 +28,7 @@ export class OwnAddress {
   readonly #calls: PendingCalls
   #configuration: Configuration | null = null
   /** This node's entry in the configuration, if its address is outdated; otherwise null. */
-  #wrong: Member | null = null
+  #outdatedMember: Member | null = null
   #request: AbortController | null = null
   #nextAtMs = Number.NEGATIVE_INFINITY
   #pauseMs = FIRST_PAUSE_MS
@@ -40,7 +40,7 @@ export class OwnAddress {
   }
 
   /** Requests an address update if one is needed. Called at the end of each turn. */
-  askIfMoved(): void {
+  updateIfMoved(): void {
     const { state, options } = this.#runtime
     const { id, ownAddress, transport, clock } = options
     // With other transports, leaders can't verify addresses.
@@ -49,23 +49,24 @@ export class OwnAddress {
     if (configuration !== this.#configuration) {
       const member = findMember(configuration, id)
       this.#configuration = configuration
-      this.#wrong = member !== null && isBetter(ownAddress, member.address) ? member : null
+      this.#outdatedMember = member !== null && shouldReplaceAddress(ownAddress, member.address) ? member : null
     }
-    if (this.#wrong === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null) return
+    if (this.#outdatedMember === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null)
+      return
     // The request must not delay any client of this node.
     if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew)
-      void this.#ask(this.#wrong, ownAddress)
+      void this.#requestUpdate(this.#outdatedMember, ownAddress)
   }
 
   /**
    * Cancels the address update in progress. Called when the node stops, or when a client requests a membership change,
    * since only one can be in progress.
    */
-  giveWay(): void {
+  cancelUpdate(): void {
     this.#request?.abort()
   }
 
-  async #ask({ id, suffrage, address: old }: Member, address: string): Promise<void> {
+  async #requestUpdate({ id, suffrage, address: old }: Member, address: string): Promise<void> {
     const { options } = this.#runtime
     const request = new AbortController()
     this.#request = request
@@ -99,11 +100,11 @@ export class OwnAddress {
 }
 
 /**
- * Whether this node's configured address (`told`) should replace the one in the cluster configuration (`known`). A host
+ * Whether this node's configured address (`configured`) should replace the one in the cluster configuration (`known`). A host
  * name outlives the machine it currently points to, so an IP address never replaces it, even while it can't be
  * resolved.
  */
-function isBetter(told: string, known: string): boolean {
-  if (told === known) return false
-  return LOCAL.test(known) || (!LOCAL.test(told) && (LITERAL.test(known) || !LITERAL.test(told)))
+function shouldReplaceAddress(configured: string, known: string): boolean {
+  if (configured === known) return false
+  return LOCAL.test(known) || (!LOCAL.test(configured) && (LITERAL.test(known) || !LITERAL.test(configured)))
 }

@@ -176,7 +176,7 @@ export function endText(text: string, reason: EndReason, cause: unknown): string
 export class PendingCalls {
   readonly #clock: Clock
   readonly #rules: NodeRules
-  readonly #inner: ReentrantCalls | null
+  readonly #reentrant: ReentrantCalls | null
   readonly #explain: () => string | null
   readonly #isLeaderSilent: () => boolean
   /**
@@ -187,7 +187,7 @@ export class PendingCalls {
   #latest = new Bucket(Number.NaN)
   #armedFor = Number.POSITIVE_INFINITY
   #timer: Timer | undefined
-  #isOver = false
+  #isClosed = false
   /** Set while a stopping node drains its pending calls. */
   #onRemoved: (() => void) | null = null
 
@@ -204,7 +204,7 @@ export class PendingCalls {
   ) {
     this.#clock = clock
     this.#rules = rules
-    this.#inner = inner
+    this.#reentrant = inner
     this.#explain = explain
     this.#isLeaderSilent = isLeaderSilent
   }
@@ -218,13 +218,13 @@ export class PendingCalls {
   }
 
   /** Whether the node has stopped and ended all calls. */
-  get isOver(): boolean {
-    return this.#isOver
+  get isClosed(): boolean {
+    return this.#isClosed
   }
 
   /** Whether new calls are rejected because the node is stopping or has stopped. */
   get refusesNew(): boolean {
-    return this.#isOver || this.#onRemoved !== null
+    return this.#isClosed || this.#onRemoved !== null
   }
 
   /** Starts draining for shutdown. From now on, `onRemoved` is called for each awaited call that settles. */
@@ -258,7 +258,7 @@ export class PendingCalls {
     const endsAt = Math.ceil((this.#clock.now() + timeoutMs) / RESOLUTION_MS) * RESOLUTION_MS
     const bucket = endsAt === this.#latest.endsAt ? this.#latest : this.#bucketOf(endsAt)
     bucket.add(call)
-    this.#inner?.note(call)
+    this.#reentrant?.record(call)
     if (endsAt < this.#armedFor) this.#arm(endsAt)
     return bucket
   }
@@ -271,7 +271,7 @@ export class PendingCalls {
 
   /** Ends all calls when the node stops or fails. */
   endAll(cause: unknown): void {
-    this.#isOver = true
+    this.#isClosed = true
     this.#onRemoved = null
     this.#timer?.cancel()
     this.#timer = undefined
@@ -311,7 +311,7 @@ export class PendingCalls {
       else if (!bucket.isEmpty) next = Math.min(next, bucket.endsAt)
     }
     if (this.#rules.ends('timeout')) {
-      for (const call of due) call.end(this.#inner?.has(call) === true ? 'innerCall' : 'timeout', undefined)
+      for (const call of due) call.end(this.#reentrant?.has(call) === true ? 'innerCall' : 'timeout', undefined)
     }
     if (next < this.#armedFor) this.#arm(next)
   }

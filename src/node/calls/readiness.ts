@@ -39,13 +39,13 @@ export class Readiness {
   }
 
   get isReady(): boolean {
-    return this.#proven !== null && this.#isOf(this.#proven)
+    return this.#proven !== null && this.#isCurrent(this.#proven)
   }
 
   /** Starts a new probe if the leader or term has changed. */
   probeLeader(): void {
     // This runs on every turn, so it must be cheap when nothing has changed.
-    if (this.#isOf(this.#probed)) return
+    if (this.#isCurrent(this.#probed)) return
     const leadership = this.#leadership()
     this.#probe?.reject(undefined)
     this.#probe = undefined
@@ -65,11 +65,11 @@ export class Readiness {
   /** Returns the current leader and term; null if there is no leader or this node isn't a member. */
   #leadership(): Leadership | null {
     const { leaderId, currentTerm: term } = this.#runtime.state
-    return leaderId === null || !this.#isServed() ? null : { term, leaderId }
+    return leaderId === null || !this.#isActiveMember() ? null : { term, leaderId }
   }
 
   /** Whether this node is a member of a cluster that has finished bootstrapping. */
-  #isServed(): boolean {
+  #isActiveMember(): boolean {
     const { configuration } = this.#runtime
     if (configuration !== this.#configuration) {
       this.#configuration = configuration
@@ -79,9 +79,9 @@ export class Readiness {
   }
 
   /** Whether `known` is the current leadership. */
-  #isOf(known: Leadership | null): boolean {
+  #isCurrent(known: Leadership | null): boolean {
     const { leaderId, currentTerm } = this.#runtime.state
-    if (leaderId === null || !this.#isServed()) return known === null
+    if (leaderId === null || !this.#isActiveMember()) return known === null
     return known !== null && known.term === currentTerm && known.leaderId === leaderId
   }
 }

@@ -26,7 +26,7 @@ export class Reads implements ReadOwner {
   readonly calls: PendingCalls
   readonly #runtime: CallsRuntime
   /** Reads that need a read index. */
-  #asking: ReadCall[] = []
+  #needingIndex: ReadCall[] = []
   /** Reads whose read index request is in flight, by attempt id. */
   readonly #attempts = new Map<number, Attempt>()
   #lastId = 0
@@ -58,7 +58,7 @@ export class Reads implements ReadOwner {
     const call = new ReadCall(this, options, query)
     this.#pendingCount += 1
     if (options.consistency === 'local') this.#await(call, this.#localIndex(call))
-    else this.#ask(call)
+    else this.#requestIndex(call)
     return call
   }
 
@@ -69,8 +69,8 @@ export class Reads implements ReadOwner {
   next(): readonly { readonly id: number; readonly byLease: boolean }[] {
     const { state } = this.#runtime
     if (state.leaderId === null) return []
-    const calls = this.#asking.filter((call) => !call.isSettled)
-    this.#asking = []
+    const calls = this.#needingIndex.filter((call) => !call.isSettled)
+    this.#needingIndex = []
     return [false, true].flatMap((byLease) => {
       const alike = calls.filter((call) => call.takesLease === byLease)
       if (alike.length === 0) return []
@@ -92,7 +92,7 @@ export class Reads implements ReadOwner {
       }
       return
     }
-    for (const call of attempt.calls) if (!call.isSettled) this.#asking.push(call)
+    for (const call of attempt.calls) if (!call.isSettled) this.#needingIndex.push(call)
     // Retry immediately in a new term, where the result may differ. Within the same term, that would be a busy loop.
     if (attempt.term < this.#runtime.state.currentTerm) this.#runtime.push({ type: 'reads' })
     else this.#retryLater()
@@ -100,7 +100,7 @@ export class Reads implements ReadOwner {
 
   /** Resumes queued reads once a leader is known. */
   onLeader(): void {
-    if (this.#asking.length > 0) this.#runtime.push({ type: 'reads' })
+    if (this.#needingIndex.length > 0) this.#runtime.push({ type: 'reads' })
   }
 
   /**
@@ -127,7 +127,7 @@ export class Reads implements ReadOwner {
 
   close(): void {
     this.#retryTimer?.cancel()
-    this.#asking = []
+    this.#needingIndex = []
     this.#waiting = []
     this.#attempts.clear()
   }
@@ -145,7 +145,7 @@ export class Reads implements ReadOwner {
   }
 
   askAgain(call: ReadCall): void {
-    this.#ask(call)
+    this.#requestIndex(call)
   }
 
   hasLeader(): boolean {
@@ -156,9 +156,10 @@ export class Reads implements ReadOwner {
     this.#pendingCount -= 1
   }
 
-  #ask(call: ReadCall): void {
-    this.#asking.push(call)
-    if (this.#asking.length > MAX_PENDING_READS) this.#asking = this.#asking.filter((held) => !held.isSettled)
+  #requestIndex(call: ReadCall): void {
+    this.#needingIndex.push(call)
+    if (this.#needingIndex.length > MAX_PENDING_READS)
+      this.#needingIndex = this.#needingIndex.filter((held) => !held.isSettled)
     this.#runtime.push({ type: 'reads' })
   }
 
@@ -242,7 +243,7 @@ export class ReadTally {
   }
 
   /** Reports and resets the counts. Called at the end of each turn. */
-  tell(): void {
+  flush(): void {
     for (const consistency of KINDS) {
       const count = this.#counts[consistency]
       if (count === 0) continue

@@ -6,14 +6,14 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { EndReason } from '../rules/node-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-interface InnerCall {
+interface ReentrantCall {
   readonly isSettled: boolean
   end(reason: EndReason, cause: unknown): void
 }
 
 export class ReentrantCalls {
   readonly #runtime: NodeRuntime
-  readonly #calls = new Set<InnerCall>()
+  readonly #calls = new Set<ReentrantCall>()
   /** Index of the entry whose `apply` made the calls. */
   #index: LogIndex = 0
   #isOpen = false
@@ -35,12 +35,12 @@ export class ReentrantCalls {
   }
 
   /** Records a new call if it was made from inside `apply`. */
-  note(call: InnerCall): void {
+  record(call: ReentrantCall): void {
     if (this.#isOpen) this.#calls.add(call)
   }
 
   /** Whether the apply that made this call is still in progress. */
-  has(call: InnerCall): boolean {
+  has(call: ReentrantCall): boolean {
     return this.#calls.has(call) && this.#runtime.appliedIndex < this.#index
   }
 

@@ -17,7 +17,7 @@ class TransferCall extends PendingCall<void> {
   /** The target chosen by the core; null until the transfer begins. */
   target: NodeId | null = null
   /** Whether this node has stepped down and the call is waiting to learn the new leader. */
-  isOver = false
+  hasSteppedDown = false
   readonly #release: () => void
 
   constructor(calls: PendingCalls, options: ResolvedCallOptions, about: { to: NodeId | null; release: () => void }) {
@@ -76,7 +76,7 @@ export class Transfers {
     const { options, state } = this.#runtime
     if (state.leaderId === null) return
     for (const call of [...this.#open.values()]) {
-      if (!call.isOver) continue
+      if (!call.hasSteppedDown) continue
       if (state.leaderId !== options.id && (call.to === null || call.to === state.leaderId)) call.resolve()
       else call.reject(new RaftError('RAFT_LEADERSHIP_LOST', wrongLeader(call.target, state.leaderId)))
     }
@@ -100,14 +100,14 @@ export class Transfers {
     this.#runtime.onTransferEnded()
     const { reason } = outcome
     if (reason === 'steppedDown') {
-      if (call !== undefined) call.isOver = true
+      if (call !== undefined) call.hasSteppedDown = true
       return
     }
     logger.warn({ node, to, reason }, 'Leadership transfer given up')
-    call?.reject(this.#givenUp(outcome))
+    call?.reject(this.#abandonedError(outcome))
   }
 
-  #givenUp({ to, reason, wasTold }: Extract<TransferOutcome, { type: 'ended' }>): RaftError {
+  #abandonedError({ to, reason, wasTold }: Extract<TransferOutcome, { type: 'ended' }>): RaftError {
     if (reason === 'notVoter') {
       return new RaftError('RAFT_INVALID_OPTION', `'${to}' stopped being a voter meanwhile: name another voter`)
     }

@@ -7,7 +7,7 @@ import type { Message, ReadIndexRequest } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
-import { surelyTakenBytes } from '../options/limits.js'
+import { guaranteedEntryBytes } from '../options/limits.js'
 import type { Peers } from '../peers/peers.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import { turnScheduler } from '../platform/system-clock.js'
@@ -21,7 +21,7 @@ import { Link } from './link.js'
  * the peer supports channels. Every release rejects this read, because term 0 has no leader, and that response confirms
  * that the connection works. No incarnation of a node has boot number 0.
  */
-const KNOCK: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
+const CONNECT_PROBE: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
 
 /** Maximum number of outdated peers tracked to avoid repeating a warning. Exceeds the maximum cluster size. */
 const MAX_WARNED = 128
@@ -43,7 +43,7 @@ export class Channels implements Component {
   readonly #names = new Set<string>()
   /** Links to members, and to other nodes while they are connected. */
   readonly #links = new Map<NodeId, Link>()
-  readonly #knocked = new Set<NodeId>()
+  readonly #probed = new Set<NodeId>()
   readonly #warned = new BoundedMap<NodeId, true>(MAX_WARNED)
   /** Receipts to send in the next turn, so that the transport is never called re-entrantly (H99). */
   #receipts: (readonly [NodeId, ChannelReceipt])[] = []
@@ -72,14 +72,14 @@ export class Channels implements Component {
     if (to === null) for (const member of this.#members) this.#linkTo(member.id)?.post(posted)
     else if (this.#isKnown(to)) this.#linkTo(to)?.post(posted)
     if (this.#links.size === 0) return
-    this.#askForTurn()
-    this.#askForTick()
+    this.#requestTurn()
+    this.#scheduleTick()
   }
 
   /** Returns a function that stops listening. */
   listen(name: string, receiver: Receiver): () => void {
     // Connect to peers now: one that failed to dial this node while it was down would otherwise still be backing off.
-    if (this.#receivers.size === 0) for (const { id } of this.#members) this.#knockAt(id)
+    if (this.#receivers.size === 0) for (const { id } of this.#members) this.#probe(id)
     const all = this.#receivers.get(name) ?? new Set()
     this.#receivers.set(name, all.add(receiver))
     return () => {
@@ -95,11 +95,11 @@ export class Channels implements Component {
         return true
       case 'channelReceipt':
         this.#links.get(from)?.confirm(message)
-        this.#askForTurn()
+        this.#requestTurn()
         return true
       case 'readIndexResponse':
-        if (message.boot !== KNOCK.boot) return false
-        this.#askForTurn()
+        if (message.boot !== CONNECT_PROBE.boot) return false
+        this.#requestTurn()
         return true
       default:
         return false
@@ -123,7 +123,7 @@ export class Channels implements Component {
 
   /** Batch size (name plus items) that every peer is guaranteed to accept. */
   get #maxBytes(): number {
-    return surelyTakenBytes(this.#runtime.settings.limits)
+    return guaranteedEntryBytes(this.#runtime.settings.limits)
   }
 
   #admit(name: string, { length }: Uint8Array): void {
@@ -168,14 +168,14 @@ export class Channels implements Component {
     if (!batch.wantsReceipt) return
     const last = first - 1 + items.length
     this.#receipts.push([from, { type: 'channelReceipt', term: 0, boot, link, sentBytes, name, last }])
-    this.#askForTurn()
+    this.#requestTurn()
   }
 
   #deliver(name: string, from: NodeId, items: readonly Uint8Array[], missed: number): void {
     for (const receiver of this.#receivers.get(name) ?? []) receiver.take(from, items, missed)
   }
 
-  #askForTurn(): void {
+  #requestTurn(): void {
     if (this.#isTurnDue) return
     this.#isTurnDue = true
     this.#scheduleTurn ??= turnScheduler(this.#runtime.clock)
@@ -187,11 +187,11 @@ export class Channels implements Component {
     for (const [to, receipt] of this.#receipts.splice(0)) this.#runtime.send(to, receipt)
     for (const [peer, link] of this.#links) {
       if (this.#isOpen(peer)) link.pump(this.#maxBytes)
-      else if (!this.#knocked.has(peer) && !link.isSettled) this.#knockAt(peer)
+      else if (!this.#probed.has(peer) && !link.isSettled) this.#probe(peer)
     }
   }
 
-  #askForTick(): void {
+  #scheduleTick(): void {
     const { clock } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + CHANNEL_LIMITS.tickMs, () => this.#tick())
   }
@@ -199,7 +199,7 @@ export class Channels implements Component {
   #tick(): void {
     this.#timer = null
     this.#ticks += 1
-    this.#knocked.clear()
+    this.#probed.clear()
     for (const [peer, link] of this.#links) {
       if (this.#isKnown(peer)) link.expire(this.#ticks - CHANNEL_LIMITS.waitingTicks)
       else this.#links.delete(peer)
@@ -207,7 +207,7 @@ export class Channels implements Component {
     this.#turn()
     for (const [peer, link] of this.#links) {
       if (this.#isOpen(peer)) link.ask()
-      if (!link.isSettled) this.#askForTick()
+      if (!link.isSettled) this.#scheduleTick()
     }
   }
 
@@ -226,9 +226,9 @@ export class Channels implements Component {
     return false
   }
 
-  #knockAt(peer: NodeId): void {
+  #probe(peer: NodeId): void {
     if (peer === this.#runtime.options.id || this.#peers.protocolOf(peer) !== null) return
-    if (this.#links.has(peer)) this.#knocked.add(peer)
-    this.#runtime.send(peer, KNOCK)
+    if (this.#links.has(peer)) this.#probed.add(peer)
+    this.#runtime.send(peer, CONNECT_PROBE)
   }
 }

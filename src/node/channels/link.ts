@@ -12,7 +12,7 @@ const BATCH_OVERHEAD_BYTES = 64
 const ITEM_OVERHEAD_BYTES = 4
 
 /** A queued message, shared by the links to all peers. */
-export interface Posted {
+export interface QueuedMessage {
   readonly name: string
   readonly data: Uint8Array
   /** Tick count at the time the message was posted. */
@@ -31,7 +31,7 @@ export class Link {
   readonly #name: Pick<ChannelBatch, 'boot' | 'link'>
   readonly #transmit: (batch: ChannelBatch) => void
   readonly #counts = new Map<string, Count>()
-  readonly #waiting = new Queue<Posted>()
+  readonly #waiting = new Queue<QueuedMessage>()
   #waitingBytes = 0
   #sentBytes = 0
   #confirmedBytes = 0
@@ -48,7 +48,7 @@ export class Link {
     return this.#waiting.size === 0 && this.#unconfirmed().length === 0
   }
 
-  post(posted: Posted): void {
+  post(posted: QueuedMessage): void {
     this.#waiting.push(posted)
     this.#waitingBytes += weightOf(posted.data)
     while (this.#waitingBytes > CHANNEL_LIMITS.waitingBytes) this.#shift()

@@ -7,9 +7,9 @@ import type { RaftStatus } from '../driver/status.js'
 import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
 import { tagsOf } from '../rules/member-tags.js'
 import { type Evidence, isRunning } from './evidence.js'
-import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
-import { isUnderRepair, standstillAmong } from './rollback-findings.js'
-import { isCaredFor, mayStayAway, sparesAmong, successionText } from './votes.js'
+import { duration, type Finding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
+import { isUnderRepair, findStandstill } from './rollback-findings.js'
+import { hasAutopilot, isAbsenceHarmless, availableSpares, successionText } from './votes.js'
 
 /**
  * Time without contact after which a peer counts as silent, in ms. Used for older releases, which don't report
@@ -26,25 +26,25 @@ export function evenVoters(evidence: Evidence): readonly Finding[] {
   const voters = membersWithVote(configuration.members)
   // Skip joint configurations, where the voter count is about to change.
   if (voters.length === 0 || voters.length % 2 === 1 || configuration.votersOutgoing.length > 0) return []
-  if (isCaredFor(evidence) && sparesAmong(evidence).length > 0) return []
+  if (hasAutopilot(evidence) && availableSpares(evidence).length > 0) return []
   const cause =
     voters.length === 2
       ? 'There are two voters: when either of them is away, nothing can be written.'
       : `There are ${voters.length} voters, an even number: they tolerate the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
-  const mend = isCaredFor(evidence)
+  const mend = hasAutopilot(evidence)
     ? 'Start one more process with a directory: it gets a vote by itself.'
     : 'Add a voter, or make one of them a learner.'
   return [finding('evenVoters', 'advice', { cause, mend, members: voters })]
 }
 
 /** Compares what the leader knows about each other member with what that member reports. */
-export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
+export function peerFindings(evidence: Evidence): readonly Finding[] {
   const { leader, members, nodes, strangers } = evidence
   if (leader === null) return []
   return leader.peers.flatMap((peer) => {
     const member = members.find(({ id }) => id === peer.id)
-    const isSaid = strangers.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
-    if (member === undefined || isSaid) return []
+    const isReported = strangers.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
+    if (member === undefined || isReported) return []
     const found = isSilent(peer)
       ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })
       : lag(leader, peer, member)
@@ -53,7 +53,7 @@ export function troublesOfPeers(evidence: Evidence): readonly Finding[] {
 }
 
 /** Reports links that deliver heartbeats but not entries, as seen by the leader or remembered by a former leader. */
-export function largeMessagesAmong({ nodes, leader }: Evidence): readonly Finding[] {
+export function largeMessageFindings({ nodes, leader }: Evidence): readonly Finding[] {
   return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
     if (peers.length === 0) return []
     const isPast = id !== leader?.id
@@ -96,8 +96,8 @@ function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
   const { peer, member, own } = silent
   const [leader, id] = [silent.leader.id, member.id]
   const members = [id]
-  if (peer.lostStore === true && isCaredFor(evidence) && tagsOf(member) !== null) {
-    return finding('refused', mayStayAway(id, evidence) ? 'advice' : 'warning', {
+  if (peer.lostStore === true && hasAutopilot(evidence) && tagsOf(member) !== null) {
+    return finding('refused', isAbsenceHarmless(id, evidence) ? 'advice' : 'warning', {
       cause: `'${id}' has come back without its disk.`,
       mend: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
       members,
@@ -110,8 +110,8 @@ function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
       members,
     })
   }
-  if (!isRunning(own)) return mayStayAway(id, evidence) ? null : down(evidence, silent)
-  if (isElsewhere(own, member)) return wrongAddress(member, `it is at ${own.address}`)
+  if (!isRunning(own)) return isAbsenceHarmless(id, evidence) ? null : down(evidence, silent)
+  if (hasOtherAddress(own, member)) return wrongAddress(member, `it is at ${own.address}`)
   if (own.suffrage === 'none' && own.leaderContactMs === null) return wrongAddress(member, 'it runs and hears nobody')
   const isOneWay = own.quorumOk && own.leader?.id === leader && own.role !== 'leader'
   return finding('partition', 'error', {
@@ -129,7 +129,7 @@ function down(evidence: Evidence, silent: SilentPeer): Finding {
   const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
   const reach = `If it runs, check that the others reach it at ${address}.`
   const mend =
-    suffrage === 'voter' && isCaredFor(evidence)
+    suffrage === 'voter' && hasAutopilot(evidence)
       ? `${successionText(id, evidence)} ${reach}`
       : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
   return finding('down', 'warning', {
@@ -176,18 +176,18 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
   const needed = Math.floor(voters.length / 2) + 1
   if (failureTolerance(voters, isThere) < 0) {
     const unheard = voters.filter((id) => !isThere(id))
-    const noSpare = isCaredFor(evidence)
+    const noSpare = hasAutopilot(evidence)
       ? " Other processes can't take over: votes move only while there is a majority."
       : ''
     return [
       finding('down', 'error', {
-        cause: `There is no leader, because ${named(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
-        mend: `Start ${named(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
+        cause: `There is no leader, because ${formatIds(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
+        mend: `Start ${formatIds(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
         members: unheard,
       }),
     ]
   }
-  const standstill = standstillAmong(running)
+  const standstill = findStandstill(running)
   if (standstill?.isCertain === true) return [standstill.found]
   const reach = ({ id, connected = [] }: RaftStatus): number =>
     voters.filter((each) => each === id || connected.includes(each)).length
@@ -212,7 +212,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
 }
 
 function linksOf({ id, connected = [] }: RaftStatus): string {
-  return `'${id}' is connected to ${connected.length === 0 ? 'nobody' : named(connected)}`
+  return `'${id}' is connected to ${connected.length === 0 ? 'nobody' : formatIds(connected)}`
 }
 
 function membersWithVote(members: readonly Member[]): readonly NodeId[] {

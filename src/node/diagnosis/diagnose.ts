@@ -1,10 +1,16 @@
 // Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
 import type { RaftStatus } from '../driver/status.js'
-import { distantVoters, evenVoters, largeMessagesAmong, leaderless, troublesOfPeers } from './cluster-findings.js'
+import { distantVoters, evenVoters, largeMessageFindings, leaderless, peerFindings } from './cluster-findings.js'
 import { evidenceOf } from './evidence.js'
 import type { Finding } from './finding.js'
-import { lostEntriesAmong } from './rollback-findings.js'
-import { clocksAmong, failedAmong, slowDisksAmong, strangersAmong, waitingAmong } from './node-findings.js'
+import { lostEntriesFindings } from './rollback-findings.js'
+import {
+  clockFindings,
+  failedNodeFindings,
+  slowDiskFindings,
+  otherClusterFindings,
+  waitingFindings,
+} from './node-findings.js'
 
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
@@ -23,16 +29,16 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
   const found = [
-    ...[strangersAmong, failedAmong, troublesOfPeers, largeMessagesAmong, slowDisksAmong].flatMap((look) =>
-      look(evidence),
+    ...[otherClusterFindings, failedNodeFindings, peerFindings, largeMessageFindings, slowDiskFindings].flatMap(
+      (look) => look(evidence),
     ),
     ...noLeader,
   ]
   const isExplained = (id: string): boolean => noLeader.length > 0 || found.some(({ members }) => members.includes(id))
   const all = [
     ...found,
-    ...waitingAmong(evidence, isExplained),
-    ...[lostEntriesAmong, clocksAmong, evenVoters, distantVoters].flatMap((look) => look(evidence)),
+    ...waitingFindings(evidence, isExplained),
+    ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((look) => look(evidence)),
   ]
   return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }

@@ -19,13 +19,15 @@ export interface Evidence {
 
 /** Builds the evidence from the statuses. Returns null if there are none. */
 export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
-  const witness = [...statuses].sort((a, b) => weightOf(b, statuses) - weightOf(a, statuses) || later(b, a))[0]
+  const witness = [...statuses].sort(
+    (a, b) => weightOf(b, statuses) - weightOf(a, statuses) || compareProgress(b, a),
+  )[0]
   if (witness === undefined) return null
-  const own = statuses.filter((status) => isTogether(status, witness))
+  const own = statuses.filter((status) => isSameCluster(status, witness))
   const { configuration } = witness
   return {
     nodes: new Map(own.map((status) => [status.id, status])),
-    strangers: statuses.filter((status) => !isTogether(status, witness)),
+    strangers: statuses.filter((status) => !isSameCluster(status, witness)),
     witness,
     leader: isLeading(witness) ? witness : null,
     members: configuration.members,
@@ -42,11 +44,11 @@ export function isRunning(status: RaftStatus | undefined): status is RaftStatus 
  * quorum.
  */
 function weightOf(status: RaftStatus, statuses: readonly RaftStatus[]): number {
-  const company = statuses.filter((other) => other.clusterId !== '' && isTogether(other, status)).length
-  return 4 * company + (isLeading(status) ? 2 : 0) + (isRunning(status) ? 1 : 0)
+  const clusterSize = statuses.filter((other) => other.clusterId !== '' && isSameCluster(other, status)).length
+  return 4 * clusterSize + (isLeading(status) ? 2 : 0) + (isRunning(status) ? 1 : 0)
 }
 
-function later(a: RaftStatus, b: RaftStatus): number {
+function compareProgress(a: RaftStatus, b: RaftStatus): number {
   return a.currentTerm - b.currentTerm || a.commitIndex - b.commitIndex
 }
 
@@ -55,7 +57,7 @@ function isLeading({ role, quorumOk }: RaftStatus): boolean {
 }
 
 /** Whether two nodes can be in the same cluster. A node that hasn't joined a cluster yet matches any. */
-function isTogether(one: RaftStatus, other: RaftStatus): boolean {
+function isSameCluster(one: RaftStatus, other: RaftStatus): boolean {
   return !differ(one.clusterId, other.clusterId) && !differ(one.foundingId, other.foundingId)
 }
 

@@ -50,7 +50,7 @@ export function finding(
 }
 
 /** Whether a node reports a different address from the one that the members have for it. */
-export function isElsewhere({ address }: RaftStatus, member: Member): boolean {
+export function hasOtherAddress({ address }: RaftStatus, member: Member): boolean {
   return typeof address === 'string' && address !== member.address
 }
 
@@ -64,7 +64,7 @@ export function wrongAddress({ id, address }: Member, truth: string): Finding {
 }
 
 /** Formats ids as `'a', 'b' and 'c'`. */
-export function named(ids: readonly NodeId[]): string {
+export function formatIds(ids: readonly NodeId[]): string {
   const quoted = ids.map((id) => `'${id}'`)
   return quoted.length < 2 ? quoted.join('') : `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`
 }

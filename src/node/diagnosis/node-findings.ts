@@ -1,25 +1,25 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow, its clock is off, or it belongs to another cluster.
 import type { Evidence } from './evidence.js'
-import { duration, type Finding, finding, isElsewhere, named, wrongAddress } from './finding.js'
-import { isCaredFor, mayStayAway } from './votes.js'
+import { duration, type Finding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
+import { hasAutopilot, isAbsenceHarmless } from './votes.js'
 
 /** Threshold for a slow write. A healthy disk takes a few ms per write, and a busy one tens of ms. */
 const SLOW_WRITE_MS = 500
 /** Clock skew threshold. It is generous because the statuses may have been fetched sequentially. */
 const CLOCK_MS = 5_000
 
-export function strangersAmong(evidence: Evidence): readonly Finding[] {
+export function otherClusterFindings(evidence: Evidence): readonly Finding[] {
   const { strangers, witness, members } = evidence
   return strangers.map((stranger) => {
     const { id, clusterId, foundingId } = stranger
     const member = members.find((each) => each.id === id)
     // The cluster never reached this member, which bootstrapped its own cluster instead.
-    if (member !== undefined && stranger.configuration.members.length === 1 && isElsewhere(stranger, member))
+    if (member !== undefined && stranger.configuration.members.length === 1 && hasOtherAddress(stranger, member))
       return wrongAddress(member, `it is at ${stranger.address}, in a cluster of its own`)
-    const isNamesake = clusterId === witness.clusterId
-    const [theirs, ours] = isNamesake ? [foundingId, witness.foundingId] : [clusterId, witness.clusterId]
-    const what = isNamesake ? `another cluster named '${clusterId}', created as` : 'another cluster,'
-    const again = isCaredFor(evidence)
+    const hasSameClusterId = clusterId === witness.clusterId
+    const [theirs, ours] = hasSameClusterId ? [foundingId, witness.foundingId] : [clusterId, witness.clusterId]
+    const what = hasSameClusterId ? `another cluster named '${clusterId}', created as` : 'another cluster,'
+    const again = hasAutopilot(evidence)
       ? 'and start it with join'
       : `remove '${id}' here, start it without a bootstrap list, and add it`
     return finding('otherCluster', member !== undefined ? 'error' : 'warning', {
@@ -32,7 +32,7 @@ export function strangersAmong(evidence: Evidence): readonly Finding[] {
   })
 }
 
-export function failedAmong({ nodes }: Evidence): readonly Finding[] {
+export function failedNodeFindings({ nodes }: Evidence): readonly Finding[] {
   return [...nodes.values()].flatMap((status) => {
     const { id, failure, explanation } = status
     if (status.role !== 'failed') return []
@@ -51,7 +51,7 @@ export function failedAmong({ nodes }: Evidence): readonly Finding[] {
   })
 }
 
-export function slowDisksAmong({ nodes }: Evidence): readonly Finding[] {
+export function slowDiskFindings({ nodes }: Evidence): readonly Finding[] {
   return [...nodes.values()].flatMap(({ id, slowestWriteMs = 0 }) => {
     if (slowestWriteMs < SLOW_WRITE_MS) return []
     return finding('slowDisk', 'warning', {
@@ -63,7 +63,7 @@ export function slowDisksAmong({ nodes }: Evidence): readonly Finding[] {
 }
 
 /** Reports clock skew. With only two clocks, there is no way to tell which one is wrong. */
-export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
+export function clockFindings({ nodes }: Evidence): readonly Finding[] {
   const clocks = [...nodes.values()].flatMap(({ id, wallTimeMs }) =>
     wallTimeMs === undefined ? [] : { id, wallTimeMs },
   )
@@ -77,7 +77,7 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
     const apart = (clocks.at(-1)?.wallTimeMs ?? 0) - (clocks[0]?.wallTimeMs ?? 0)
     return [
       finding('clock', 'warning', {
-        cause: `The clocks of ${named(members)} are up to ${duration(apart)} apart.`,
+        cause: `The clocks of ${formatIds(members)} are up to ${duration(apart)} apart.`,
         mend,
         members,
       }),
@@ -91,20 +91,20 @@ export function clocksAmong({ nodes }: Evidence): readonly Finding[] {
 }
 
 /** Reports a node's own `explanation` when no other finding covers that node. */
-export function waitingAmong(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
-  const isCared = isCaredFor(evidence)
+export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
+  const isManaged = hasAutopilot(evidence)
   return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {
     if (explanation === null || isExplained(id)) return []
-    const isForgotten = isCared && !evidence.members.some((member) => member.id === id)
-    if (role === 'stopped' && (isForgotten || mayStayAway(id, evidence))) return []
+    const isRemoved = isManaged && !evidence.members.some((member) => member.id === id)
+    if (role === 'stopped' && (isRemoved || isAbsenceHarmless(id, evidence))) return []
     const members = [id]
     if (divergence) {
-      const [out, back] = isCared ? ['stop', 'start'] : ['remove', 'add']
+      const [out, back] = isManaged ? ['stop', 'start'] : ['remove', 'add']
       const mend = `Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
       return finding('diverged', 'error', { cause: explanation, mend, members: divergence.groups.flat() })
     }
     const mend =
-      configuration.members.length === 0 && !isCared
+      configuration.members.length === 0 && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
         : `Ask again in a few seconds: an election or a start takes no longer. If this persists, the log of '${id}' says more.`
     return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, mend, members })

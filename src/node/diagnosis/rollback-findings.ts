@@ -1,9 +1,9 @@
 // Findings for a rolled-back disk (H131): a member that is being repaired, or voters that can't elect a leader.
 import type { PeerStatus } from '../driver/peer-status.js'
-import { entriesText, forgottenText, OLD_DISK, standstillAdvice } from '../driver/rollback-text.js'
+import { entriesText, lostEntriesText, ROLLBACK_CAUSE, standstillAdvice } from '../driver/rollback-text.js'
 import type { RaftStatus } from '../driver/status.js'
 import type { Evidence } from './evidence.js'
-import { type Finding, finding, named } from './finding.js'
+import { type Finding, finding, formatIds } from './finding.js'
 
 const CHECK_THE_DISK =
   'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
@@ -12,20 +12,20 @@ const CHECK_THE_DISK =
  * Reports members that lost entries. Most repairs finish before anyone runs a diagnosis, so a completed repair is still
  * reported, as advice.
  */
-export function lostEntriesAmong({ leader }: Evidence): readonly Finding[] {
+export function lostEntriesFindings({ leader }: Evidence): readonly Finding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, lostEntries: lost }) => {
     if (!lost) return []
     const members = [id]
     if (lost.isRepaired) {
       return finding('lostEntries', 'advice', {
-        cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${OLD_DISK}.`,
+        cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${ROLLBACK_CAUSE}.`,
         mend: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
         members,
       })
     }
     return finding('lostEntries', 'warning', {
-      cause: forgottenText(id, lost),
+      cause: lostEntriesText(id, lost),
       mend: `Keep all members running while '${leader.id}' repairs it; if that doesn't end, the logs of both say why. ${CHECK_THE_DISK}`,
       members,
     })
@@ -44,17 +44,17 @@ interface StandstillFinding {
 }
 
 /** Returns a finding if any of these leaderless nodes is waiting for committed entries; otherwise null. */
-export function standstillAmong(running: readonly RaftStatus[]): StandstillFinding | null {
+export function findStandstill(running: readonly RaftStatus[]): StandstillFinding | null {
   const waiting = running.flatMap(({ id, standstill }) => (standstill ? { ...standstill, id } : []))
   const [latest] = waiting.toSorted((a, b) => b.commitIndex - a.commitIndex)
   if (latest === undefined) return null
   const { commitIndex, toldBy } = latest
   const members = waiting.map(({ id }) => id)
   const lacking = running.filter(({ id, lastIndex }) => members.includes(id) || lastIndex < commitIndex)
-  const lack = `${named(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
+  const lack = `${formatIds(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
   const found = finding('standstill', 'error', {
     cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and nobody is elected without them.`,
-    mend: `${standstillAdvice(toldBy)} Don't restart ${named(members)} meanwhile: a restart forgets that they were committed.`,
+    mend: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart forgets that they were committed.`,
     members,
   })
   return { found, isCertain: lacking.length === running.length }

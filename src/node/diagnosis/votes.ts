@@ -4,7 +4,7 @@
 import type { Member, NodeId } from '../../core/types.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { Evidence } from './evidence.js'
-import { named } from './finding.js'
+import { formatIds } from './finding.js'
 
 const WHY_NO_VOTE = {
   may: 'spare: gets a vote when one is needed',
@@ -13,7 +13,7 @@ const WHY_NO_VOTE = {
 }
 
 /** Returns short labels for a member's voting role, zone and leadership preference. The zone is user-supplied text. */
-export function voteWords(member: Member): readonly string[] {
+export function voteLabels(member: Member): readonly string[] {
   const tags = tagsOf(member)
   if (tags === null) return [member.suffrage]
   return [
@@ -27,7 +27,7 @@ export function voteWords(member: Member): readonly string[] {
  * Whether autopilot manages the voters, judging by the leader's member tags. If there is no leader, uses those of the
  * best-informed node.
  */
-export function isCaredFor({ witness, members }: Evidence): boolean {
+export function hasAutopilot({ witness, members }: Evidence): boolean {
   return tagsOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
 }
 
@@ -35,28 +35,28 @@ export function isCaredFor({ witness, members }: Evidence): boolean {
  * Whether this member's absence is harmless: it has no vote, autopilot removes it if it stays down, and it rejoins if
  * it returns.
  */
-export function mayStayAway(id: NodeId, evidence: Evidence): boolean {
+export function isAbsenceHarmless(id: NodeId, evidence: Evidence): boolean {
   const { members, votersOutgoing } = evidence.configuration
   const member = members.find((each) => each.id === id)
   const hasVote = member?.suffrage === 'voter' || votersOutgoing.some((each) => each.id === id)
-  return isCaredFor(evidence) && !hasVote && tagsOf(member) !== null
+  return hasAutopilot(evidence) && !hasVote && tagsOf(member) !== null
 }
 
 /** Returns the members eligible for promotion, except those that the leader reports as silent. */
-export function sparesAmong(evidence: Evidence): readonly NodeId[] {
+export function availableSpares(evidence: Evidence): readonly NodeId[] {
   const spares = evidence.members.filter((member) => member.suffrage === 'learner' && tagsOf(member)?.votes === 'may')
   return spares.map(({ id }) => id).filter((id) => !isSilent(id, evidence))
 }
 
 /** Describes how autopilot will replace a voter that is down. */
 export function successionText(id: NodeId, evidence: Evidence): string {
-  const spares = sparesAmong(evidence)
+  const spares = availableSpares(evidence)
   const missing = evidence.members.filter((each) => each.suffrage === 'voter' && isSilent(each.id, evidence))
   const start = `start '${id}' again, or another process with a directory, which then gets its vote`
   if (spares.length === 0) return `No spare can take over: ${start}.`
   if (spares.length < missing.length)
-    return `Only ${named(spares)} can take over, for ${missing.length} voters: ${start}.`
-  return `If '${id}' stays away, its vote goes to ${spares.length === 1 ? 'the spare' : 'one of the spares'} ${named(spares)} by itself.`
+    return `Only ${formatIds(spares)} can take over, for ${missing.length} voters: ${start}.`
+  return `If '${id}' stays away, its vote goes to ${spares.length === 1 ? 'the spare' : 'one of the spares'} ${formatIds(spares)} by itself.`
 }
 
 function isSilent(id: NodeId, { leader }: Evidence): boolean {

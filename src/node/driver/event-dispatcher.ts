@@ -22,7 +22,7 @@ export class EventDispatcher {
   readonly #runtime: NodeRuntime
   readonly #nodeLogger: NodeLogger
   readonly #emit: Emit
-  readonly #configurations: ConfigurationNews
+  readonly #configurations: ConfigurationTracker
   readonly #roleSpans: RoleSpans | null
   readonly #elections: ElectionMeter
   readonly #standstill: StandstillWatch
@@ -35,7 +35,7 @@ export class EventDispatcher {
     this.#emit = emit
     this.#elections = new ElectionMeter(options)
     this.#standstill = new StandstillWatch(options, (standstill) => nodeLogger.onStandstill(standstill))
-    this.#configurations = new ConfigurationNews(state.log.configurations.at(-1) ?? null)
+    this.#configurations = new ConfigurationTracker(state.log.configurations.at(-1) ?? null)
     this.#roleSpans = options.spans === null ? null : new RoleSpans(options.spans)
   }
 
@@ -93,7 +93,7 @@ export class EventDispatcher {
   }
 
   /** Queues an event for a configuration that was committed since the last call. */
-  noteConfiguration(): void {
+  checkConfiguration(): void {
     const { state } = this.#runtime
     const held = this.#configurations.next(state.log, state.commitIndex)
     if (held === null) return
@@ -127,23 +127,24 @@ export class EventDispatcher {
 }
 
 /** Yields each committed configuration exactly once. */
-class ConfigurationNews {
-  #told: Held | null
+class ConfigurationTracker {
+  #announced: Held | null
 
   /** @param inForce - the active configuration at startup */
   constructor(inForce: Held | null) {
-    this.#told = inForce
+    this.#announced = inForce
   }
 
   /** Returns the latest committed configuration if it hasn't been announced yet; otherwise null. */
   next(log: LogView, commitIndex: LogIndex): Held | null {
     // Fast path: this runs for every Output, and the latest configuration has almost always been announced already.
-    if (log.configurations.at(-1) === this.#told) return null
+    if (log.configurations.at(-1) === this.#announced) return null
     const held = log.configurations.findLast(({ index }) => index <= commitIndex) ?? null
-    if (held === null || held === this.#told || held.index === this.#told?.index) return null
+    if (held === null || held === this.#announced || held.index === this.#announced?.index) return null
     // The configuration that was active at startup may not be committed yet. Don't announce the ones before it.
-    if (this.#told !== null && this.#told.index > held.index && log.configurations.includes(this.#told)) return null
-    this.#told = held
+    if (this.#announced !== null && this.#announced.index > held.index && log.configurations.includes(this.#announced))
+      return null
+    this.#announced = held
     return held
   }
 }

@@ -5,22 +5,22 @@ import type { Calls } from '../calls/calls.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** @param timeoutMs - total time limit for all steps */
-export async function handOver(runtime: NodeRuntime, calls: Calls, timeoutMs: number): Promise<void> {
+export async function stopGracefully(runtime: NodeRuntime, calls: Calls, timeoutMs: number): Promise<void> {
   const { options } = runtime
-  const farewell = new GracefulStop(runtime, calls, runtime.clock.now() + timeoutMs)
+  const stop = new GracefulStop(runtime, calls, runtime.clock.now() + timeoutMs)
   // Conditions are checked at the end of a turn.
   calls.refuseNew(() => runtime.wake())
   // Loop, because another stopping leader may transfer leadership to this node while it waits.
   do {
-    if (farewell.leads) {
+    if (stop.leads) {
       // A short wait usually drains the calls and spares them a leader change. It is bounded so that a hung call
       // doesn't delay the transfer.
-      await farewell.answer(options.settings.heartbeatIntervalMs)
-      if (!(await farewell.giveAway())) break
+      await stop.drain(options.settings.heartbeatIntervalMs)
+      if (!(await stop.transferLeadership())) break
     }
-    await farewell.answer(Number.POSITIVE_INFINITY, () => farewell.leads)
-  } while (farewell.leads)
-  await farewell.answer(Number.POSITIVE_INFINITY)
+    await stop.drain(Number.POSITIVE_INFINITY, () => stop.leads)
+  } while (stop.leads)
+  await stop.drain(Number.POSITIVE_INFINITY)
   const reason = calls.pending.describeAwaited()
   if (reason === null) return
   options.logger.warn({ node: options.id, transferMs: timeoutMs, reason }, 'Stopping with calls unanswered')
@@ -44,14 +44,14 @@ class GracefulStop {
   }
 
   /** Waits until all calls have drained, `orIf` returns true, or the timeout expires. */
-  async answer(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
+  async drain(atMostMs: number, orIf: () => boolean = () => false): Promise<void> {
     const check = () => (!this.#calls.pending.hasAwaited || orIf() ? true : undefined)
     // Ignore timeouts and node failures: the pending calls report the error themselves.
     await this.#until(check, 'the calls of this node to be answered', atMostMs).catch(() => undefined)
   }
 
   /** Transfers leadership. Resolves with whether another node is now the leader. */
-  async giveAway(): Promise<boolean> {
+  async transferLeadership(): Promise<boolean> {
     const { options, state } = this.#runtime
     const { id, logger } = options
     try {
@@ -59,7 +59,8 @@ class GracefulStop {
         // Wait for any transfer in progress, and start a new one only if that fails.
         const isFree = () => (state.transfer === null ? true : undefined)
         await this.#until(isFree, 'the transfer of leadership that is under way')
-        if (state.role === 'leader') await this.#calls.transfers.transfer(null, this.#left()).catch(passTransferring)
+        if (state.role === 'leader')
+          await this.#calls.transfers.transfer(null, this.#remaining()).catch(ignoreTransferring)
       }
       const isOver = () => (state.leaderId === null ? undefined : true)
       await this.#until(isOver, 'leadership to be handed over')
@@ -71,16 +72,16 @@ class GracefulStop {
   }
 
   async #until(check: () => true | undefined, what: string, atMostMs = Number.POSITIVE_INFINITY): Promise<void> {
-    await this.#calls.conditions.watch(this.#left(atMostMs), { check, describe: () => what })
+    await this.#calls.conditions.watch(this.#remaining(atMostMs), { check, describe: () => what })
   }
 
-  #left(atMostMs = Number.POSITIVE_INFINITY): { readonly signal: undefined; readonly timeoutMs: number } {
+  #remaining(atMostMs = Number.POSITIVE_INFINITY): { readonly signal: undefined; readonly timeoutMs: number } {
     const leftMs = Math.max(0, this.#endsAt - this.#runtime.clock.now())
     return { signal: undefined, timeoutMs: Math.min(leftMs, atMostMs) }
   }
 }
 
 /** Swallows RAFT_TRANSFERRING, which only means that another transfer started just before ours. */
-function passTransferring(error: unknown): void {
+function ignoreTransferring(error: unknown): void {
   if (!isRaftError(error, 'RAFT_TRANSFERRING')) throw error
 }

@@ -15,10 +15,10 @@ import { BoundedMap } from '../platform/bounded-map.js'
 import { LogThrottle } from '../platform/logger.js'
 import { tagsOf } from '../rules/member-tags.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
-import { entriesText, forgottenText, standstillText } from './rollback-text.js'
+import { entriesText, lostEntriesText, standstillText } from './rollback-text.js'
 import { PauseWatch } from './pause-watch.js'
 import type { Standstill } from './standstill.js'
-import { nobodyTakesOver } from './status.js'
+import { hasNoSuccessor } from './status.js'
 import type { SettingValues } from '../options/settings.js'
 import { ProgressLogger } from './progress-logger.js'
 import type { StorageLogger, PeerLogger, RunningOptions, SnapshotLogger, NodeRuntime } from '../runtime/runtime.js'
@@ -35,15 +35,15 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   readonly #options: RunningOptions
   readonly #logger: Logger
   readonly #throttle: LogThrottle
-  readonly #work: ProgressLogger
+  readonly #progress: ProgressLogger
   readonly #clock: Clock
   readonly #pauses: PauseWatch
   readonly #unreachable = new BoundedMap<NodeId, true>(MAX_UNREACHABLE)
   /** Whether the role has been logged. A node starts as a follower without any role change event. */
-  #hasSaidRole = false
+  #hasLoggedRole = false
   #lastIndex: LogIndex
   /** Heartbeat deadline at the last check for lost messages, so that the check runs once per round. */
-  #lookedBefore = 0
+  #checkedDeadline = 0
 
   constructor(runtime: NodeRuntime) {
     const { options, clock, state } = runtime
@@ -51,7 +51,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger = options.logger
     this.#throttle = new LogThrottle(clock)
     this.#lastIndex = state.log.lastIndex
-    this.#work = new ProgressLogger(options.id, options.logger, this.#throttle)
+    this.#progress = new ProgressLogger(options.id, options.logger, this.#throttle)
     this.#clock = clock
     this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
       // A stopping node runs no more turns, which would look like a pause.
@@ -81,7 +81,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   /** Called at the end of each turn. */
   onTurn(state: CoreView): void {
     this.#pauses.onTurn(state.now)
-    this.#work.tellNews(state)
+    this.#progress.logProgress(state)
   }
 
   onOutput(output: Output, state: CoreView): void {
@@ -89,9 +89,9 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     const { id } = this.#options
     // Log the cause before its consequences.
     this.#pauses.onTurn(state.now)
-    this.#sayWhomItRefuses(output.messages)
-    this.#sayWhomItRefuses(output.messagesAfterPersist)
-    this.#sayWhatGetsLost(output, state)
+    this.#logRejectedVotes(output.messages)
+    this.#logRejectedVotes(output.messagesAfterPersist)
+    this.#logLostMessages(output, state)
     if (logTimeJumpMs !== undefined) {
       this.#logger.warn({ node: id, jumpMs: logTimeJumpMs }, 'Log time jumped to the wall clock')
     }
@@ -115,13 +115,13 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   /** @param connected - peers whose connection is up */
   onRole({ role, previous, term, reason }: RoleChange, state: CoreView, connected: readonly NodeId[]): void {
     const node = this.#options.id
-    this.#hasSaidRole = true
-    this.#work.onRole()
+    this.#hasLoggedRole = true
+    this.#progress.onRole()
     if (previous === 'leader') this.#logger.warn({ node, term, reason }, 'Stepping down')
     switch (role) {
       case 'preCandidate':
         this.#logger.debug({ node, term: term + 1, reason }, 'Asking for pre-votes')
-        this.#sayWhoIsMissing(state.quorum, connected)
+        this.#logMissingQuorum(state.quorum, connected)
         return
       case 'candidate':
         this.#logger.info({ node, term }, 'Starting election')
@@ -140,8 +140,8 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     const node = this.#options.id
     if (leaderId === null) this.#logger.info({ node, term }, 'No leader is known')
     else this.#logger.info({ node, term }, `Leader is ${leaderId}`)
-    if (leaderId === null || leaderId === node || this.#hasSaidRole) return
-    this.#hasSaidRole = true
+    if (leaderId === null || leaderId === node || this.#hasLoggedRole) return
+    this.#hasLoggedRole = true
     this.#logger.info({ term }, `Node ${node} is a FOLLOWER`)
   }
 
@@ -151,7 +151,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
       if (this.#unreachable.delete(peer)) this.#logger.info({ node, peer }, 'Peer recovered')
     } else {
       this.#unreachable.set(peer, true)
-      this.#work.onPeerLost(peer)
+      this.#progress.onPeerLost(peer)
       // Under `openCluster` processes exit routinely, and the leader already warns about unexpected exits.
       const level = tagsOf(this.#options.joinAs) === null ? 'warn' : 'info'
       if (this.#hasJustWoken) this.#logger.debug({ node, peer, status }, 'Peer unreachable')
@@ -164,14 +164,14 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     if (!this.#throttle.allows(`${isRepaired ? 'repaired' : 'lost entries'} ${peer}`)) return
     const fields = { node: this.#options.id, peer, firstIndex, lastIndex }
     if (isRepaired) this.#logger.info(fields, `'${peer}' is repaired: it has ${entriesText(fields)} again`)
-    else this.#logger.warn(fields, `${forgottenText(peer, fields)} It is being repaired`)
+    else this.#logger.warn(fields, `${lostEntriesText(peer, fields)} It is being repaired`)
   }
 
   onStandstill(standstill: Standstill): void {
     this.#logger.warn({ node: this.#options.id, ...standstill }, standstillText(standstill))
   }
 
-  #sayWhatGetsLost({ messages }: Output, state: CoreView): void {
+  #logLostMessages({ messages }: Output, state: CoreView): void {
     const { id: node, settings } = this.#options
     for (const { to: leader, message } of messages) {
       if (message.type !== 'unansweredForward' || !this.#throttle.allows('unanswered')) continue
@@ -181,15 +181,15 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
         'Large command unanswered, although the leader is heard: it is lost, or the line is slow',
       )
     }
-    if (state.role !== 'leader' || state.heartbeatDeadline === this.#lookedBefore) return
-    this.#lookedBefore = state.heartbeatDeadline
+    if (state.role !== 'leader' || state.heartbeatDeadline === this.#checkedDeadline) return
+    this.#checkedDeadline = state.heartbeatDeadline
     const peers = peersWithoutEntries(state, settings.electionTimeoutMs)
     if (peers.length === 0 || !this.#throttle.allows(`large ${peers.join()}`)) return
     this.#logger.warn({ node, peers: peers.join() }, `${largeMessagesText(node, peers)} ${LARGE_MESSAGES_ADVICE}`)
   }
 
   /** Logs rejected votes and pre-votes. Granted votes are logged separately. */
-  #sayWhomItRefuses(messages: readonly Envelope[]): void {
+  #logRejectedVotes(messages: readonly Envelope[]): void {
     for (const { to: candidate, message } of messages) {
       const { type } = message
       if ((type !== 'preVoteResponse' && type !== 'requestVoteResponse') || message.voteGranted) continue
@@ -200,7 +200,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     }
   }
 
-  #sayWhoIsMissing(quorum: CoreView['quorum'], connected: readonly NodeId[]): void {
+  #logMissingQuorum(quorum: CoreView['quorum'], connected: readonly NodeId[]): void {
     const node = this.#options.id
     const voters = new Set([...quorum.incoming, ...quorum.outgoing])
     const reached = new Set([node, ...connected].filter((id) => voters.has(id)))
@@ -218,7 +218,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     if (!this.#throttle.allows('stall')) return
     const { id, settings } = this.#options
     const fields = { node: id, tookMs: Math.round(tookMs) }
-    if (state.role === 'leader' && nobodyTakesOver(state, { id, settings })) {
+    if (state.role === 'leader' && hasNoSuccessor(state, { id, settings })) {
       this.#logger.warn(fields, 'Slow fsync, still under way, and nobody can take over from this leader')
     } else this.#logger.warn(fields, 'Slow fsync, still under way')
   }
@@ -278,7 +278,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#logger.warn({ node: this.#options.id, code, reason: message, retryMs }, 'Snapshot failed')
   }
 
-  onFounded(clusterId: string, { currentTerm: term }: CoreView): void {
+  onBootstrapped(clusterId: string, { currentTerm: term }: CoreView): void {
     this.#logger.info({ node: this.#options.id, clusterId, term }, 'Founded a cluster')
   }
 

@@ -7,12 +7,12 @@ import type { Logger } from '../../interfaces/logger.js'
 import type { LogThrottle } from '../platform/logger.js'
 
 /** Interval between checks, ms. */
-const LOOK_MS = 100
+const CHECK_INTERVAL_MS = 100
 /** Interval between heartbeat log lines, in ms. They are repetitive, so they are logged less often. */
 const HEARTBEAT_MS = 1_000
 
 /** What was last logged about a peer. */
-interface Told {
+interface LoggedProgress {
   readonly matchIndex: LogIndex
   /** Whether the peer has caught up with the commit index since it was last unreachable. */
   readonly hasCaughtUp: boolean
@@ -22,14 +22,14 @@ export class ProgressLogger {
   readonly #node: NodeId
   readonly #logger: Logger
   readonly #throttle: LogThrottle
-  #nextLookAt = Number.NEGATIVE_INFINITY
+  #nextCheckAt = Number.NEGATIVE_INFINITY
   #nextHeartbeatAt = Number.NEGATIVE_INFINITY
   /** Values seen at the last check. */
   #commitIndex: LogIndex = 0
   #lastApplied: LogIndex | null = null
   #contactAt = Number.NEGATIVE_INFINITY
   /** Logged progress of each peer, for the current leader term. */
-  readonly #peers = new Map<NodeId, Told>()
+  readonly #peers = new Map<NodeId, LoggedProgress>()
 
   constructor(node: NodeId, logger: Logger, throttle: LogThrottle) {
     this.#node = node
@@ -44,39 +44,42 @@ export class ProgressLogger {
 
   /** Marks the peer as lagging, so that it is logged again when it catches up. */
   onPeerLost(peer: NodeId): void {
-    const told = this.#peers.get(peer)
-    if (told !== undefined) this.#peers.set(peer, { ...told, hasCaughtUp: false })
+    const logged = this.#peers.get(peer)
+    if (logged !== undefined) this.#peers.set(peer, { ...logged, hasCaughtUp: false })
   }
 
   /** Logs any progress since the last check. Call it on every turn. */
-  tellNews(state: CoreView): void {
-    if (state.now < this.#nextLookAt) return
-    this.#nextLookAt = state.now + LOOK_MS
-    if (state.role === 'leader') this.#tellOfPeers(state)
+  logProgress(state: CoreView): void {
+    if (state.now < this.#nextCheckAt) return
+    this.#nextCheckAt = state.now + CHECK_INTERVAL_MS
+    if (state.role === 'leader') this.#logPeers(state)
     if (this.#lastApplied !== null && state.lastApplied > this.#lastApplied) {
       const { lastApplied, commitIndex } = state
       this.#logger.debug({ node: this.#node, lastApplied, commitIndex }, 'Entries applied')
     }
     this.#lastApplied = state.lastApplied
     this.#commitIndex = state.commitIndex
-    if (state.now >= this.#nextHeartbeatAt) this.#tellOfHeartbeats(state)
+    if (state.now >= this.#nextHeartbeatAt) this.#logHeartbeats(state)
   }
 
-  #tellOfPeers(state: CoreView): void {
+  #logPeers(state: CoreView): void {
     for (const peer of this.#peers.keys()) if (!state.progress.has(peer)) this.#peers.delete(peer)
     // Use the commit index of the previous check, because newly committed entries may still be in flight.
     const needed = Math.max(this.#commitIndex, state.termFirstIndex)
     for (const [peer, { matchIndex, state: phase }] of state.progress) {
-      const told = this.#peers.get(peer)
-      if (matchIndex === (told?.matchIndex ?? 0)) continue
-      const isNews = told?.hasCaughtUp !== true && phase === 'replicate' && matchIndex >= needed
-      const level = isNews && this.#throttle.allows(`caught up ${peer}`) ? 'info' : 'debug'
+      const logged = this.#peers.get(peer)
+      if (matchIndex === (logged?.matchIndex ?? 0)) continue
+      const hasJustCaughtUp = logged?.hasCaughtUp !== true && phase === 'replicate' && matchIndex >= needed
+      const level = hasJustCaughtUp && this.#throttle.allows(`caught up ${peer}`) ? 'info' : 'debug'
       this.#logger[level]({ node: this.#node, peer, matchIndex }, 'Log replication successful')
-      this.#peers.set(peer, { matchIndex, hasCaughtUp: phase !== 'snapshot' && (isNews || told?.hasCaughtUp === true) })
+      this.#peers.set(peer, {
+        matchIndex,
+        hasCaughtUp: phase !== 'snapshot' && (hasJustCaughtUp || logged?.hasCaughtUp === true),
+      })
     }
   }
 
-  #tellOfHeartbeats({ now, role, currentTerm: term, commitIndex, leaderId, ...state }: CoreView): void {
+  #logHeartbeats({ now, role, currentTerm: term, commitIndex, leaderId, ...state }: CoreView): void {
     const node = this.#node
     if (role === 'leader') {
       if (state.progress.size === 0) return

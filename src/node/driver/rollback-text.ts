@@ -21,7 +21,7 @@ export function standstillAdvice(toldBy: NodeId): string {
 }
 
 /** Explains why a member is missing entries that it acknowledged. Worded to follow a colon. */
-export const OLD_DISK: string = 'its disk was put back to an earlier state or loses writes'
+export const ROLLBACK_CAUSE: string = 'its disk was put back to an earlier state or loses writes'
 
 /** Formats a range as "entry 4" or "entries 4 to 9". */
 export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
@@ -29,6 +29,6 @@ export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstI
 }
 
 /** Describes a member that lost entries and hasn't been repaired yet. */
-export function forgottenText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
-  return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${OLD_DISK}.`
+export function lostEntriesText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
+  return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${ROLLBACK_CAUSE}.`
 }

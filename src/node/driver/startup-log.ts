@@ -12,13 +12,13 @@ export function logStartup(options: FixedOptions, inForce: Configuration | null)
   // A joining node updates its address itself, and warns if that fails.
   const level = options.join.length === 0 ? 'warn' : 'info'
   if (members === undefined) logger[level]({ node: id }, 'No configuration: waiting to be added to a cluster')
-  else logger.info({ members: members.length }, `Node ${id} started on ${placeOf(options, own)}`)
+  else logger.info({ members: members.length }, `Node ${id} started on ${describeAddress(options, own)}`)
   if (inForce === null) return
   if (own !== undefined) warnOfOtherPort(options, own.address)
   warnOfOtherList(options, inForce)
 }
 
-function placeOf({ ownAddress }: FixedOptions, own: Member | undefined): string {
+function describeAddress({ ownAddress }: FixedOptions, own: Member | undefined): string {
   if (own === undefined) return ownAddress ?? 'an unknown address'
   if (ownAddress === null || ownAddress === own.address) return `${own.address}, the address that the members dial`
   return `${ownAddress}, and the members know it at ${own.address}`

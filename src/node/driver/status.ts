@@ -7,8 +7,8 @@ import { isVoter } from '../../core/quorum.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, Member, NodeId, Role, Term } from '../../core/types.js'
 import type { RaftError, RaftErrorCode } from '../../errors.js'
-import { addAgain } from '../peers/bootstrap.js'
-import { DEAF_TIMEOUTS } from '../peers/peers.js'
+import { rejoinAdvice } from '../peers/bootstrap.js'
+import { VOTE_RESPONSE_TIMEOUTS } from '../peers/peers.js'
 import type { Divergence } from '../agreement/divergence.js'
 import type { FixedOptions } from '../options/options.js'
 import { RULES } from '../../core/rules.js'
@@ -168,7 +168,7 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     commitMs: facts.commitMs,
     connected: [...facts.connected],
     standstill: facts.standstill ?? null,
-    lossesBorne: state.role === 'leader' && !facts.hidesLeader ? lossesOfLeader(state, facts) : null,
+    lossesBorne: state.role === 'leader' && !facts.hidesLeader ? leaderFaultTolerance(state, facts) : null,
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
   }
 }
@@ -228,11 +228,11 @@ export function memberOf(state: CoreView, id: NodeId): Member {
 }
 
 function isQuorumOk(state: CoreView, facts: StatusFacts): boolean {
-  if (state.role === 'leader') return lossesOfLeader(state, facts) >= 0
+  if (state.role === 'leader') return leaderFaultTolerance(state, facts) >= 0
   return state.leaderId !== null && isRecent(state.leaderContactAt, facts)
 }
 
-function lossesOfLeader({ quorum, progress }: CoreView, facts: StatusFacts): number {
+function leaderFaultTolerance({ quorum, progress }: CoreView, facts: StatusFacts): number {
   const isHeard = (id: NodeId): boolean =>
     id === facts.options.id || isRecent(progress.get(id)?.contactAt ?? null, facts)
   return Math.max(-1, failureTolerance(weakerHalf(quorum, isHeard), isHeard))
@@ -255,7 +255,7 @@ function explain(state: CoreView, facts: StatusFacts, configuration: Configurati
   if (configuration === null && state.leaderId !== null)
     return `This node is being added by the leader '${state.leaderId}', and waits for the entries that name the members.${hint}`
   if (configuration === null) {
-    return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${addAgain(options)}.${hint}`
+    return `This node has no configuration: it waits to be added to a cluster, or to be given a bootstrap list. ${rejoinAdvice(options)}.${hint}`
   }
   const stall = explainStall(state, { id: options.id, settings, now: facts.now })
   if (stall !== null) return stall
@@ -289,7 +289,7 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
   // Suspect removal only for a long-standing pre-candidate: every election starts without votes, and a candidate has
   // already won the pre-vote.
   const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
-  const asked = askedMs >= DEAF_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
+  const asked = askedMs >= VOTE_RESPONSE_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
   const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
   const others = deaf.map((id) => `'${id}'`).join(', ')
   const removed =
@@ -330,7 +330,7 @@ interface StallFacts {
 }
 
 /** Whether this leader stays in office despite its slow disk, because no other voter is a better choice. */
-export function nobodyTakesOver(state: CoreView, { id, settings }: StallFacts): boolean {
+export function hasNoSuccessor(state: CoreView, { id, settings }: StallFacts): boolean {
   const options = { id, electionTimeoutMs: settings.electionTimeoutMs }
   return state.transfer === null && successorOf({ state, options, rules: RULES }) === null
 }
@@ -375,7 +375,7 @@ function explainStall(state: CoreView, facts: StallFacts & { readonly now: numbe
   const write = `A write of the log has been under way for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
   if (state.role !== 'leader')
     return `${write} Until it ends the node acknowledges nothing and does not start an election.`
-  if (!nobodyTakesOver(state, facts)) return `${write} This leader hands over to a voter whose disk is faster.`
+  if (!hasNoSuccessor(state, facts)) return `${write} This leader hands over to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
     ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'
     : 'it is the only voter'

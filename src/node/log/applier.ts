@@ -5,7 +5,7 @@ import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import type { ApplyWatch } from './apply-watch.js'
 import type { EntryCache } from './entry-cache.js'
-import { LEAVE_OFF, storeError } from '../rules/failures.js'
+import { CORRUPTION_ADVICE, storeError } from '../rules/failures.js'
 import type { LogReader } from './log-reader.js'
 import type { ApplierWork } from '../rules/node-rules.js'
 import { isThenable } from '../platform/promises.js'
@@ -101,10 +101,10 @@ export class Applier {
    */
   pause(): Promise<void> {
     this.#isPaused = true
-    this.#tellWatch()
+    this.#updateWatch()
     return new Promise((resolve) => {
       this.#onPaused = resolve
-      this.#tellPaused()
+      this.#notifyPaused()
     })
   }
 
@@ -129,7 +129,7 @@ export class Applier {
   close(): void {
     this.#isClosed = true
     this.#page = []
-    this.#tellPaused()
+    this.#notifyPaused()
   }
 
   #runSlice(done?: { readonly entry: LogEntry; readonly result: unknown }): void {
@@ -146,8 +146,8 @@ export class Applier {
       this.#fail(error)
     }
     this.#isInSlice = false
-    this.#tellPaused()
-    this.#tellWatch()
+    this.#notifyPaused()
+    this.#updateWatch()
     if (this.#isClosed || this.#work.isApplying) return
     if (this.#appliedIndex !== this.#reported) {
       this.#reported = this.#appliedIndex
@@ -161,7 +161,7 @@ export class Applier {
    * Reports the waiting entry to the `ApplyWatch`. An entry doesn't count as waiting while a snapshot from the leader
    * is replacing the state.
    */
-  #tellWatch(): void {
+  #updateWatch(): void {
     const waits = this.#work.isApplying || (this.#appliedIndex < this.#target && !this.#isPaused)
     const index = waits && !this.#isClosed ? this.#appliedIndex + 1 : 0
     if (index === this.#watchedIndex) return
@@ -252,7 +252,7 @@ export class Applier {
     this.#work.isHeld = true
     void held.then(() => {
       this.#work.isHeld = false
-      this.#tellPaused()
+      this.#notifyPaused()
       if (!this.#isClosed) this.#runtime.wake()
     })
   }
@@ -264,7 +264,7 @@ export class Applier {
       this.#work.queryCount += 1
       void query.then(() => {
         this.#work.queryCount -= 1
-        this.#tellPaused()
+        this.#notifyPaused()
         if (this.#work.queryCount === 0) this.#runtime.wake()
       })
     }
@@ -285,7 +285,7 @@ export class Applier {
     )
   }
 
-  #tellPaused(): void {
+  #notifyPaused(): void {
     const { isApplying, isFetching, queryCount } = this.#work
     const isBusy = this.#isInSlice || this.#work.isHeld || isApplying || isFetching || queryCount > 0
     if (!this.#isClosed && (isBusy || !this.#isPaused)) return
@@ -315,6 +315,6 @@ function stateMachineError({ index, term }: LogEntry, cause: unknown): RaftError
 function missingError(index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
-    `the log store does not hold entry ${index}, which is committed and durable: ${LEAVE_OFF}`,
+    `the log store does not hold entry ${index}, which is committed and durable: ${CORRUPTION_ADVICE}`,
   )
 }

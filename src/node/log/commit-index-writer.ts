@@ -10,22 +10,22 @@ import type { Applier } from './applier.js'
 import type { LogReader } from './log-reader.js'
 
 /** Minimum interval between two writes of the commit index, in ms. */
-export const COMMIT_NOTE_MS = 1_000
+export const COMMIT_INDEX_INTERVAL_MS = 1_000
 
 export class CommitIndexWriter {
   readonly #runtime: LogRuntime
   readonly #reader: Pick<LogReader, 'noteCommitted'>
   readonly #applier: Applier
   /** The commit index last recorded in the stores. */
-  #notedIndex: LogIndex
+  #recordedIndex: LogIndex
   #notBefore = Number.NEGATIVE_INFINITY
-  #isUnderWay = false
+  #isWriting = false
 
   constructor(runtime: LogRuntime, reader: Pick<LogReader, 'noteCommitted'>, applier: Applier) {
     this.#runtime = runtime
     this.#reader = reader
     this.#applier = applier
-    this.#notedIndex = runtime.state.commitIndex
+    this.#recordedIndex = runtime.state.commitIndex
   }
 
   /**
@@ -34,8 +34,8 @@ export class CommitIndexWriter {
    */
   renew(): void {
     const { now } = this.#runtime.state
-    if (now < this.#notBefore || this.#isUnderWay || !this.#noteApplied()) return
-    this.#notBefore = now + COMMIT_NOTE_MS
+    if (now < this.#notBefore || this.#isWriting || !this.#recordApplied()) return
+    this.#notBefore = now + COMMIT_INDEX_INTERVAL_MS
   }
 
   /**
@@ -44,24 +44,24 @@ export class CommitIndexWriter {
    * then fail in the same way.
    */
   end(failure: unknown): void {
-    if (failure === undefined) this.#noteApplied()
-    else if (isRaftError(failure, 'RAFT_INVARIANT')) this.#note({ index: 0, term: 0 })
+    if (failure === undefined) this.#recordApplied()
+    else if (isRaftError(failure, 'RAFT_INVARIANT')) this.#record({ index: 0, term: 0 })
   }
 
   /** Records the applied index if it has advanced, and returns whether it had. */
-  #noteApplied(): boolean {
+  #recordApplied(): boolean {
     const { appliedIndex: index, appliedTerm: term } = this.#applier
-    if (term === null || index <= this.#notedIndex) return false
-    this.#note({ index, term })
+    if (term === null || index <= this.#recordedIndex) return false
+    this.#record({ index, term })
     return true
   }
 
-  #note(position: LogPosition): void {
-    this.#notedIndex = position.index
-    this.#isUnderWay = true
+  #record(position: LogPosition): void {
+    this.#recordedIndex = position.index
+    this.#isWriting = true
     this.#reader.noteCommitted(position).then(
       () => {
-        this.#isUnderWay = false
+        this.#isWriting = false
       },
       (error: unknown) => this.#runtime.fail(storeError(error)),
     )

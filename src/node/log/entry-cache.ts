@@ -39,7 +39,7 @@ export class EntryCache {
   }
 
   /** Whether the cache is within its limits, so that there is nothing to evict. */
-  get isTrim(): boolean {
+  get isWithinLimits(): boolean {
     return this.#sizeBytes <= this.#settledBytes
   }
 
@@ -128,7 +128,7 @@ export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCache
  * Maximum number of entries that `payloadFrom` samples. A peer may be a million entries behind, and the status is
  * requested often.
  */
-const LOOKS = 128
+const MAX_SAMPLES = 128
 
 interface StoredLog {
   readonly firstIndex: LogIndex
@@ -144,13 +144,13 @@ interface StoredLog {
 export function payloadFrom(first: LogIndex, cache: Pick<EntryCache, 'firstIndex' | 'get'>, log: StoredLog): number {
   const isCached = cache.get(log.lastIndex) !== undefined
   const cached = isCached ? Math.max(first, cache.firstIndex) : log.lastIndex + 1
-  const stride = Math.max(1, Math.ceil((log.lastIndex + 1 - cached) / LOOKS))
-  let [looks, bytes] = [0, 0]
+  const stride = Math.max(1, Math.ceil((log.lastIndex + 1 - cached) / MAX_SAMPLES))
+  let [samples, bytes] = [0, 0]
   for (let index = cached; index <= log.lastIndex; index += stride) {
-    looks += 1
+    samples += 1
     bytes += cache.get(index)?.data.length ?? 0
   }
-  const average = looks === 0 ? 0 : bytes / looks
+  const average = samples === 0 ? 0 : bytes / samples
   const stored = Math.max(0, cached - first)
   const averageStored = log.sizeBytes === null ? average : log.sizeBytes / (log.lastIndex + 1 - log.firstIndex)
   return Math.round(average * Math.max(0, log.lastIndex + 1 - cached) + (stored === 0 ? 0 : averageStored * stored))

@@ -5,7 +5,7 @@ import type { LogIndex } from '../../core/types.js'
 const PERIOD_MS = 30_000
 
 /** The duration of the slowest write in the last minute: a single number that reveals a slow disk even if you check only occasionally. */
-export class WritePace {
+export class WriteLatency {
   #beganAt: number | null = null
   #periodEndsAt = Number.NEGATIVE_INFINITY
   #slowestMs = 0
@@ -19,18 +19,18 @@ export class WritePace {
   /** Records that the write is durable. */
   ended(nowMs: number, tookMs: number): void {
     this.#beganAt = null
-    this.#turn(nowMs)
+    this.#rotate(nowMs)
     this.#slowestMs = Math.max(this.#slowestMs, tookMs)
   }
 
   /** Returns the duration of the slowest recent write, including the one in progress, in ms. */
   slowestMs(nowMs: number): number {
-    this.#turn(nowMs)
-    const underWayMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
-    return Math.max(this.#slowestMs, this.#slowestBeforeMs, underWayMs)
+    this.#rotate(nowMs)
+    const inProgressMs = this.#beganAt === null ? 0 : nowMs - this.#beganAt
+    return Math.max(this.#slowestMs, this.#slowestBeforeMs, inProgressMs)
   }
 
-  #turn(nowMs: number): void {
+  #rotate(nowMs: number): void {
     if (nowMs < this.#periodEndsAt) return
     this.#slowestBeforeMs = nowMs < this.#periodEndsAt + PERIOD_MS ? this.#slowestMs : 0
     this.#slowestMs = 0
@@ -42,40 +42,40 @@ export class WritePace {
 const MEASURE_EVERY_MS = 50
 /** Maximum age of a measurement before it is ignored as stale, in ms. */
 const WINDOW_MS = 10_000
-const MOST_MEASUREMENTS = 64
+const MAX_MEASUREMENTS = 64
 
 /**
  * The time from appending an entry on the leader until a majority has it: a single number that shows write latency even if you check only
  * occasionally. Tracks one entry at a time, so that it costs nothing per entry.
  */
-export class CommitPace {
-  #followed: { readonly index: LogIndex; readonly atMs: number } | null = null
+export class CommitLatency {
+  #tracked: { readonly index: LogIndex; readonly atMs: number } | null = null
   #samples: { readonly atMs: number; readonly tookMs: number }[] = []
 
   /** Records that the leader has appended up to `index`. */
   appended(index: LogIndex, nowMs: number): void {
-    if (this.#followed !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS)
+    if (this.#tracked !== null || nowMs < (this.#samples.at(-1)?.atMs ?? Number.NEGATIVE_INFINITY) + MEASURE_EVERY_MS)
       return
-    this.#followed = { index, atMs: nowMs }
+    this.#tracked = { index, atMs: nowMs }
   }
 
   /** Records that the commit index has reached `index`. */
   committed(index: LogIndex, nowMs: number): void {
-    if (this.#followed === null || index < this.#followed.index) return
-    this.#samples.push({ atMs: nowMs, tookMs: Math.max(0, nowMs - this.#followed.atMs) })
-    if (this.#samples.length > MOST_MEASUREMENTS) this.#samples.shift()
-    this.#followed = null
+    if (this.#tracked === null || index < this.#tracked.index) return
+    this.#samples.push({ atMs: nowMs, tookMs: Math.max(0, nowMs - this.#tracked.atMs) })
+    if (this.#samples.length > MAX_MEASUREMENTS) this.#samples.shift()
+    this.#tracked = null
   }
 
   /** Discards all measurements. Called on non-leaders, which learn of commits only after a delay. */
   reset(): void {
-    if (this.#followed === null && this.#samples.length === 0) return
-    this.#followed = null
+    if (this.#tracked === null && this.#samples.length === 0) return
+    this.#tracked = null
     this.#samples = []
   }
 
   /** Returns the median commit latency of the last few seconds, in ms; null if nothing was committed. */
-  typicalMs(nowMs: number): number | null {
+  medianMs(nowMs: number): number | null {
     const recent = this.#samples.filter(({ atMs }) => nowMs - atMs < WINDOW_MS).map(({ tookMs }) => tookMs)
     return recent.sort((a, b) => a - b)[Math.floor(recent.length / 2)] ?? null
   }
@@ -84,7 +84,7 @@ export class CommitPace {
 /** Minimum interval between two samples, in ms. */
 const SAMPLE_EVERY_MS = 1_000
 /** Maximum number of samples. Beyond it, every other sample is dropped, so older times become less precise. */
-const MOST_SAMPLES = 128
+const MAX_SAMPLES = 128
 
 /**
  * When entries were committed, as seen by this node. Used to tell how far behind a peer is, in time. Samples at most once a second, and
@@ -99,7 +99,7 @@ export class CommitTimes {
     const newest = this.#samples.at(-1)
     if (newest !== undefined && (index <= newest.index || nowMs - newest.atMs < SAMPLE_EVERY_MS)) return
     this.#samples.push({ index, atMs: nowMs })
-    if (this.#samples.length > MOST_SAMPLES) this.#samples = this.#samples.filter((_, number) => number % 2 === 0)
+    if (this.#samples.length > MAX_SAMPLES) this.#samples = this.#samples.filter((_, number) => number % 2 === 0)
   }
 
   /** A lower bound on how long the entry has been committed, ms; 0 if it isn't committed. */

@@ -4,7 +4,7 @@
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { LogPosition, LogStore } from '../../interfaces/log-store.js'
-import { LEAVE_OFF } from '../rules/failures.js'
+import { CORRUPTION_ADVICE } from '../rules/failures.js'
 
 export class LogReader {
   readonly #store: LogStore
@@ -29,7 +29,7 @@ export class LogReader {
         throw new RaftError(
           'RAFT_CORRUPTION',
           `the log store was asked for entries ${first}..${last} and returned ${entry.index} where ${first + at} belongs: ` +
-            LEAVE_OFF,
+            CORRUPTION_ADVICE,
         )
       })
       return entries

@@ -14,7 +14,7 @@ import type { StorageWatch } from './storage-watch.js'
  * Maximum number of responses that may wait for one write, so that a hung disk can't exhaust memory. Further ones are
  * dropped, which Raft tolerates.
  */
-export const MAX_WAITING_ANSWERS = 16_384
+export const MAX_WAITING_RESPONSES = 16_384
 
 type Watch = Pick<StorageWatch, 'began' | 'ended'>
 
@@ -108,7 +108,7 @@ export class LogWriter {
       if (behind === null || !this.#answersWait({ writes, hasEarlierWrites })) {
         this.#runtime.sendAll(output.messagesAfterPersist)
       } else {
-        const room = MAX_WAITING_ANSWERS - behind.envelopes.length
+        const room = MAX_WAITING_RESPONSES - behind.envelopes.length
         for (const envelope of output.messagesAfterPersist.slice(0, room)) behind.envelopes.push(envelope)
       }
     }
@@ -165,7 +165,7 @@ export class LogWriter {
   #begin(): void {
     const batch = this.#waiting.shift()
     if (batch === undefined) {
-      this.#rest()
+      this.#notifyIdle()
       return
     }
     this.#running = batch
@@ -182,7 +182,7 @@ export class LogWriter {
     const batch = this.#running
     this.#running = null
     if (batch === null || this.#isClosed) {
-      this.#rest()
+      this.#notifyIdle()
       return
     }
     this.#isReporting = true
@@ -209,11 +209,11 @@ export class LogWriter {
   #fail(error: unknown): void {
     this.close()
     this.#runtime.fail(storeError(error))
-    this.#rest()
+    this.#notifyIdle()
   }
 
   /** Wakes the `idle` waiters. Called when no write is in progress or queued. */
-  #rest(): void {
+  #notifyIdle(): void {
     const waiters = this.#idleWaiters
     if (waiters.length === 0) return
     this.#idleWaiters = []

@@ -2,11 +2,11 @@
 // disk it never reports anything. The core decides what to do about a stall.
 import { TickTimer } from '../platform/tick-timer.js'
 import type { LogRuntime } from '../runtime/runtime.js'
-import { WritePace } from './latency.js'
+import { WriteLatency } from './latency.js'
 
 export class StorageWatch {
   readonly #runtime: LogRuntime
-  readonly #pace = new WritePace()
+  readonly #latency = new WriteLatency()
   /**
    * After a process pause, this timer fires late and yields to other events first, since the write may have finished in
    * the meantime.
@@ -23,7 +23,7 @@ export class StorageWatch {
   /** Starts timing a write that began at clock time `atMs`. */
   began(atMs: number): void {
     this.#beganAt = atMs
-    this.#pace.began(atMs)
+    this.#latency.began(atMs)
     this.#timer.arm(atMs + this.#runtime.settings.storageStallMs)
   }
 
@@ -31,14 +31,14 @@ export class StorageWatch {
   ended(nowMs: number, measuredMs: number): void {
     const tookMs = Math.min(measuredMs, this.#runtime.nodeLogger.awakeMs(nowMs))
     this.#beganAt = null
-    this.#pace.ended(nowMs, tookMs)
+    this.#latency.ended(nowMs, tookMs)
     this.#runtime.nodeLogger.onWrite(tookMs)
     this.#runtime.options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
   }
 
   /** How long the slowest write of the last minute took, ms. */
   slowestMs(nowMs: number): number {
-    return this.#pace.slowestMs(nowMs)
+    return this.#latency.slowestMs(nowMs)
   }
 
   /** The new limit also applies to the write in progress. */

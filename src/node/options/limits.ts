@@ -38,14 +38,14 @@ export const DEFAULT_LIMITS: ResolvedLimits = Object.freeze({
 })
 
 /** Every transport accepts an entry of this size: the smallest frame limit is 4 KiB. */
-const LEAST_ENTRY_BYTES: number = 3 * 1024
+const MIN_ENTRY_BYTES: number = 3 * 1024
 
 /**
  * Returns the entry size that every member is guaranteed to accept, in bytes. A node with these limits refuses a peer
  * whose transport accepts less.
  */
-export function surelyTakenBytes({ commandBytes, snapshotChunkBytes }: ResolvedLimits): number {
-  return Math.max(commandBytes, snapshotChunkBytes, LEAST_ENTRY_BYTES)
+export function guaranteedEntryBytes({ commandBytes, snapshotChunkBytes }: ResolvedLimits): number {
+  return Math.max(commandBytes, snapshotChunkBytes, MIN_ENTRY_BYTES)
 }
 
 /** Returns the first limit whose messages, including headers, would exceed `maxMessageBytes`; null if all fit. */

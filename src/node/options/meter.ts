@@ -20,21 +20,23 @@ export function meterOf(
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Meter | null {
   // Check the types, because an instrument that predates these methods may have a numeric property of the same name.
-  const takers = new Set(instrumentation.filter((each) => METHODS.some((method) => typeof each[method] === 'function')))
-  if (takers.size === 0) return null
-  const tell = (how: Method, name: string, value: number, labels: object = {}): void => {
-    for (const each of takers) {
+  const instruments = new Set(
+    instrumentation.filter((each) => METHODS.some((method) => typeof each[method] === 'function')),
+  )
+  if (instruments.size === 0) return null
+  const report = (how: Method, name: string, value: number, labels: object = {}): void => {
+    for (const each of instruments) {
       if (typeof each[how] !== 'function') continue
       try {
         each[how](name, value, { node: id, ...labels })
       } catch (error) {
-        takers.delete(each)
+        instruments.delete(each)
         reportError(logger, { node: id, instrumentation: each.name }, 'Instrumentation failed', error)
       }
     }
   }
   return {
-    count: (name, delta, labels) => tell('count', name, delta, labels),
-    observe: (name, value, labels) => tell('observe', name, value, labels),
+    count: (name, delta, labels) => report('count', name, delta, labels),
+    observe: (name, value, labels) => report('observe', name, value, labels),
   }
 }

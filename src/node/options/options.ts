@@ -19,7 +19,7 @@ import { FallbackLogger } from '../platform/fallback-logger.js'
 import { guardedLogger } from '../platform/logger.js'
 import { ownAddressIn, resolveAddresses, resolveJoin } from './addresses.js'
 import { checkDialable, type JoinAs, resolveJoinAs, resolveMember } from './member-spec.js'
-import { DEFAULT_LIMITS, type ResolvedLimits, resolveLimits, surelyTakenBytes } from './limits.js'
+import { DEFAULT_LIMITS, type ResolvedLimits, resolveLimits, guaranteedEntryBytes } from './limits.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
 import { resolveSeed } from './seed.js'
 import {
@@ -314,7 +314,7 @@ function resolveBootstrap(
   // list.
   const first = configuration.members.slice(0, 1)
   const neededBytes = largestConfigurationBytes({ members: configuration.members, votersOutgoing: first })
-  const takenBytes = surelyTakenBytes(limits)
+  const takenBytes = guaranteedEntryBytes(limits)
   if (neededBytes > takenBytes) {
     const text = `bootstrap needs up to ${neededBytes} bytes in the log, and only ${takenBytes} are sure to fit every member`
     refuse(`${text}: shorten addresses and metadata, or raise limits.commandBytes`)

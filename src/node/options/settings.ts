@@ -2,7 +2,7 @@
 // they need it, because a copy would miss the change.
 import { checkKeys, refuse, show } from '../../option-checks.js'
 import type { ReconfigureEvent } from '../../core/event.js'
-import { type Limits, type ResolvedLimits, resolveLimits, surelyTakenBytes } from './limits.js'
+import { type Limits, type ResolvedLimits, resolveLimits, guaranteedEntryBytes } from './limits.js'
 import { type ResolvedSnapshotPolicy, resolveSnapshotPolicy, type SnapshotPolicy } from './snapshot-policy.js'
 
 // A type alias, because an interface isn't assignable to the Record<string, unknown> of a log line.
@@ -136,7 +136,7 @@ export function coreSettings(values: SettingValues, wantedVersion: number): Omit
   const { electionTimeoutMs, heartbeatIntervalMs, limits, maxVersion } = values
   const stateVersion = Math.min(wantedVersion, maxVersion)
   const { appendEntries, inflightMessages } = limits
-  const entryBytes = surelyTakenBytes(limits)
+  const entryBytes = guaranteedEntryBytes(limits)
   return { electionTimeoutMs, heartbeatIntervalMs, appendEntries, inflightMessages, entryBytes, stateVersion }
 }
 

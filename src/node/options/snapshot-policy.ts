@@ -105,7 +105,7 @@ interface SinceSnapshot {
 }
 
 /** Whether an explicitly set threshold is reached. Those apply immediately, regardless of the size of the state. */
-export function isDueAtOnce(
+export function isDueImmediately(
   { everyEntries, everyBytes, isGiven }: ResolvedSnapshotPolicy,
   { entries, bytes }: Pick<SinceSnapshot, 'entries' | 'bytes'>,
 ): boolean {
@@ -117,7 +117,7 @@ export function isDueAtOnce(
  * for its log, however large the state is.
  */
 export function isDueBySize(policy: ResolvedSnapshotPolicy, since: SinceSnapshot): boolean {
-  if (isDueAtOnce(policy, since)) return true
+  if (isDueImmediately(policy, since)) return true
   const { entries, bytes, snapshotBytes, ms } = since
   const isWorthIt = bytes + entries * ENTRY_COST_BYTES >= snapshotBytes
   const enough = ms < SOON.ms && !policy.isGiven.everyEntries ? SOON.times * policy.everyEntries : policy.everyEntries

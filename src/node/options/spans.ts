@@ -26,7 +26,7 @@ export interface Spans {
   begin(name: string, attributes: Attributes, parent?: Span | string): Span
 }
 
-type Taker = InstrumentFor<never> & Required<Pick<InstrumentFor<never>, 'span'>>
+type Tracer = InstrumentFor<never> & Required<Pick<InstrumentFor<never>, 'span'>>
 
 /** Returns null if no instrument implements `span`, so that callers can skip tracing. */
 export function spansOf(
@@ -34,17 +34,17 @@ export function spansOf(
   { id, logger }: { readonly id: NodeId; readonly logger: Logger },
 ): Spans | null {
   // Check the type, because an instrument that predates spans may have an unrelated `span` property.
-  const takers = new Set(instrumentation.filter((each): each is Taker => typeof each.span === 'function'))
-  if (takers.size === 0) return null
-  const drop = (taker: Taker, error: unknown): void => {
-    if (takers.delete(taker))
-      reportError(logger, { node: id, instrumentation: taker.name }, 'Instrumentation failed', error)
+  const tracers = new Set(instrumentation.filter((each): each is Tracer => typeof each.span === 'function'))
+  if (tracers.size === 0) return null
+  const drop = (tracer: Tracer, error: unknown): void => {
+    if (tracers.delete(tracer))
+      reportError(logger, { node: id, instrumentation: tracer.name }, 'Instrumentation failed', error)
   }
   return {
     begin(name, attributes, parent) {
       const span = new SharedSpan(drop)
       const all = { 'raft.node': id, ...attributes }
-      for (const taker of takers) span.begin(taker, { name, attributes: all, parent })
+      for (const tracer of tracers) span.begin(tracer, { name, attributes: all, parent })
       return span
     },
   }
@@ -53,41 +53,41 @@ export function spansOf(
 /** One logical span, backed by a separate span in each instrument. */
 class SharedSpan implements Span {
   carrier: string | undefined
-  readonly #drop: (taker: Taker, error: unknown) => void
-  #parts: { readonly taker: Taker; readonly span: InstrumentedSpan; readonly carrier: string | undefined }[] = []
+  readonly #drop: (tracer: Tracer, error: unknown) => void
+  #parts: { readonly taker: Tracer; readonly span: InstrumentedSpan; readonly carrier: string | undefined }[] = []
 
-  constructor(drop: (taker: Taker, error: unknown) => void) {
+  constructor(drop: (tracer: Tracer, error: unknown) => void) {
     this.#drop = drop
   }
 
-  begin(taker: Taker, what: { name: string; attributes: Attributes; parent: Span | string | undefined }): void {
+  begin(tracer: Tracer, what: { name: string; attributes: Attributes; parent: Span | string | undefined }): void {
     const { name, attributes, parent } = what
-    const carrier = parent instanceof SharedSpan ? parent.#carrierOf(taker) : (parent as string | undefined)
+    const carrier = parent instanceof SharedSpan ? parent.#carrierOf(tracer) : (parent as string | undefined)
     // The instrument doesn't record the parent span.
     if (parent instanceof SharedSpan && carrier === undefined) return
     try {
-      const span = taker.span(name, attributes, carrier)
+      const span = tracer.span(name, attributes, carrier)
       const own = span.carrier
-      this.#parts.push({ taker, span, carrier: own })
+      this.#parts.push({ taker: tracer, span, carrier: own })
       this.carrier ??= own
     } catch (error) {
-      this.#drop(taker, error)
+      this.#drop(tracer, error)
     }
   }
 
   end(error?: unknown): void {
     const parts = this.#parts
     this.#parts = []
-    for (const { taker, span } of parts) {
+    for (const { taker: tracer, span } of parts) {
       try {
         span.end(error)
       } catch (thrown) {
-        this.#drop(taker, thrown)
+        this.#drop(tracer, thrown)
       }
     }
   }
 
-  #carrierOf(taker: Taker): string | undefined {
-    return this.#parts.find((part) => part.taker === taker)?.carrier
+  #carrierOf(tracer: Tracer): string | undefined {
+    return this.#parts.find((part) => part.taker === tracer)?.carrier
   }
 }

@@ -4,11 +4,11 @@ import type { Message } from '../../core/messages.js'
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { Destination } from '../../interfaces/transport.js'
 import { isUnspecified, portOf } from '../options/member-spec.js'
-import { isAnswer } from './identity.js'
+import { isVoteOrAck } from './identity.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 /** How long the first address is tried without a response before rotating to the next, in ms. */
-const TURN_MS = 2_000
+const ROTATE_MS = 2_000
 
 interface Entry {
   to: Destination
@@ -45,13 +45,13 @@ export class AddressBook {
   /** All possible addresses of that member, most likely first. */
   placesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
     const { addresses, bootstrap } = this.#runtime.options
-    const told = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
-    const all = [...new Set([configured, ...told.filter((address) => address !== undefined)])]
+    const given = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
+    const all = [...new Set([configured, ...given.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
     // With nothing better, try a wildcard address, which may reach another node on this machine. Never dial this node's
     // own port.
-    const places = named.length > 0 ? named : all.filter((address) => portOf(address) !== this.#ownPort)
-    const [address, ...otherAddresses] = places
+    const candidates = named.length > 0 ? named : all.filter((address) => portOf(address) !== this.#ownPort)
+    const [address, ...otherAddresses] = candidates
     if (address === undefined) return { id }
     return otherAddresses.length === 0 ? { id, address } : { id, address, otherAddresses }
   }
@@ -65,7 +65,7 @@ export class AddressBook {
     const entry = this.#entries.get(peer)
     if (entry === undefined || entry.triedSince === null) return
     const isEcho = message.type === 'heartbeat' && message.echoBoot === this.#boot
-    if (isAnswer(message) || (isEcho && message.echoMs >= entry.triedSince)) entry.triedSince = null
+    if (isVoteOrAck(message) || (isEcho && message.echoMs >= entry.triedSince)) entry.triedSince = null
   }
 
   /**
@@ -84,7 +84,7 @@ export class AddressBook {
     if (address === undefined || next === undefined) return
     const now = this.#runtime.clock.now()
     entry.triedSince ??= now
-    if (now - entry.triedSince < TURN_MS) return
+    if (now - entry.triedSince < ROTATE_MS) return
     entry.triedSince = now
     entry.to = { id, address: next, otherAddresses: [...others, address] }
   }

@@ -46,10 +46,10 @@ export class AddressClaims {
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
       if (await this.#answersAt(from, asked.address)) this.#runtime.push({ type: 'receive', from, message })
-      else this.#answer(from, message, 'unreachable')
+      else this.#respond(from, message, 'unreachable')
     })
     // Acknowledge a repeated request, or the sender would mistake the long silence for a dead leader.
-    if (!isNew) this.#answer(from, message, 'progress')
+    if (!isNew) this.#respond(from, message, 'progress')
     return true
   }
 
@@ -64,7 +64,7 @@ export class AddressClaims {
     return true
   }
 
-  #answer(to: NodeId, { boot, number }: MembershipRequest, outcome: 'progress' | 'unreachable'): void {
+  #respond(to: NodeId, { boot, number }: MembershipRequest, outcome: 'progress' | 'unreachable'): void {
     const { currentTerm: term, log } = this.#runtime.state
     const about = { problem: '', member: to, index: 0, lastIndex: log.lastIndex, configuration: null }
     this.#runtime.send(to, { type: 'membershipResponse', term, boot, number, outcome, ...about })

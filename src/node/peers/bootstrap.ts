@@ -11,71 +11,71 @@ import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { AddressBook } from './address-book.js'
 import type { Identity } from './identity.js'
-import { founderOf } from './store-identity.js'
+import { bootstrapNodeOf } from './store-identity.js'
 import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
-type Places = Pick<AddressBook, 'placesOf'>
+type AddressLookup = Pick<AddressBook, 'placesOf'>
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
-const KNOCK: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
+const CONNECT_PROBE: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
 /** Interval between probes of the `join` addresses, in ms. */
-const LOOK_MS = 2_000
+const PROBE_INTERVAL_MS = 2_000
 
-const UNDER_WAY =
+const IN_PROGRESS_TEXT =
   'The cluster is being created: its first members are being added, and one of them then becomes the leader'
 
 export class Bootstrap {
   readonly #runtime: PeersRuntime
   readonly #identity: Identity
-  readonly #addresses: Places
+  readonly #addresses: AddressLookup
   readonly #connected = new Set<NodeId>()
   #timer: Timer | undefined
-  #hasFounded = false
+  #hasBootstrapped = false
   /** Whether this node may create the cluster. False until the `join` addresses have had a first chance to respond. */
-  #mayFound = false
-  #nextLookAt = Number.NEGATIVE_INFINITY
+  #mayBootstrap = false
+  #nextProbeAt = Number.NEGATIVE_INFINITY
   #isClosed = true
   #wasHidden = false
-  #isOver: boolean
+  #isDone: boolean
   #isFirstStart: boolean
-  #lastSaid: string | null = null
+  #lastLogged: string | null = null
 
-  constructor(runtime: PeersRuntime, identity: Identity, addresses: Places) {
+  constructor(runtime: PeersRuntime, identity: Identity, addresses: AddressLookup) {
     this.#runtime = runtime
     this.#identity = identity
     this.#addresses = addresses
-    this.#isOver = wasOver(runtime.options.id, runtime.state)
+    this.#isDone = wasBootstrapped(runtime.options.id, runtime.state)
     this.#isFirstStart = runtime.state.log.lastIndex === 0
   }
 
   begin(): void {
     this.#isClosed = false
-    this.#knock()
-    this.#foundOrWait()
+    this.#dialMembers()
+    this.#bootstrapOrWait()
   }
 
   onPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (status === 'up') this.#connected.add(peer)
     else this.#connected.delete(peer)
-    if (!this.#isClosed) this.#foundOrWait()
+    if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
   /** A description of the nodes that this one is waiting for; null if it isn't waiting for a cluster to be created. */
   get explanation(): string | null {
-    const list = this.#waitsBy
-    if (this.isUnderWay) return this.#explainUnderWay()
+    const list = this.#awaitedMembers
+    if (this.isInProgress) return this.#explainInProgress()
     if (list === null) return null
-    const { foundedPeers: founded } = this.#identity
-    const founder = founderOf({ members: list })
+    const { peersInCluster: founded } = this.#identity
+    const founder = bootstrapNodeOf({ members: list })
     if (founded.length > 0) {
       // The peers joined the cluster that the bootstrapping node offered while connected to this store, so they were
       // just added sooner.
       const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
-      if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return UNDER_WAY
+      if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
       const belong = founded.length === 1 ? 'belongs' : 'belong'
-      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${addAgain(this.#runtime.options)}`
+      return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
     if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
@@ -89,11 +89,11 @@ export class Bootstrap {
    * Explains a bootstrap in progress, which can be slow on a busy machine or disk. Mentions a lost disk only if a
    * member has connected with an empty one.
    */
-  #explainUnderWay(): string {
+  #explainInProgress(): string {
     const listed = this.#runtime.options.bootstrap?.members ?? []
     const wiped = listed.find(({ id }) => this.#runtime.refusalOf(id, Number.POSITIVE_INFINITY)?.isEmpty === true)
-    if (wiped === undefined) return UNDER_WAY
-    return `${UNDER_WAY}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
+    if (wiped === undefined) return IN_PROGRESS_TEXT
+    return `${IN_PROGRESS_TEXT}. Nothing is accepted yet: if '${wiped.id}' lost its disk meanwhile, wipe them all and start again`
   }
 
   /** Whether this node started with an empty log, and only the membership has been committed so far. */
@@ -105,30 +105,30 @@ export class Bootstrap {
    * Whether the bootstrapping node is still the only voter in the committed configuration. Until the cluster matches
    * the bootstrap list, no leader is announced, because an operator might stop it.
    */
-  get isUnderWay(): boolean {
+  get isInProgress(): boolean {
     const { state } = this.#runtime
     const { bootstrap } = this.#runtime.options
-    if (this.#isOver || bootstrap === null) return false
+    if (this.#isDone || bootstrap === null) return false
     const [first, ...later] = state.log.configurations
     if (first === undefined) return false
     const isAlone =
       first.index === 1 && votersOf(first.configuration.members).length < votersOf(bootstrap.members).length
     const isDone = ({ index, configuration }: typeof first): boolean =>
       index <= state.commitIndex && configuration.votersOutgoing.length === 0
-    this.#isOver = !isAlone || later.some(isDone)
-    return !this.#isOver
+    this.#isDone = !isAlone || later.some(isDone)
+    return !this.#isDone
   }
 
   /** Whether the leader is hidden: the cluster is being created, or this node does not know its members yet. */
   get hidesLeader(): boolean {
-    return this.isUnderWay || this.#runtime.state.log.configurations.length === 0
+    return this.isInProgress || this.#runtime.state.log.configurations.length === 0
   }
 
   /**
    * Filters role and leader events for listeners: suppresses them while the leader is hidden, then reports the
    * resulting state.
    */
-  newsOf({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
+  visibleEvents({ roles, leader }: Output): Pick<Output, 'roles' | 'leader'> {
     const { state } = this.#runtime
     const wasHidden = this.#wasHidden
     this.#wasHidden = this.hidesLeader
@@ -146,7 +146,7 @@ export class Bootstrap {
   }
 
   /** The bootstrap members that this node is waiting for; null if it isn't waiting. */
-  get #waitsBy(): readonly Member[] | null {
+  get #awaitedMembers(): readonly Member[] | null {
     const { bootstrap } = this.#runtime.options
     const isMember = this.#runtime.state.log.configurations.length > 0 || this.#identity.isFounded
     return bootstrap === null || isMember ? null : bootstrap.members
@@ -159,15 +159,16 @@ export class Bootstrap {
     return this.#connected.has(id) && heard !== null && this.#runtime.rules.isEmptyStore(heard.nonce)
   }
 
-  #knock(): void {
+  #dialMembers(): void {
     const { id: own, clock, settings, transport } = this.#runtime.options
-    const list = this.#waitsBy
+    const list = this.#awaitedMembers
     if (list === null || this.#isClosed) return
     for (const member of list) {
-      if (member.id !== own && !this.#connected.has(member.id)) transport.send(this.#addresses.placesOf(member), KNOCK)
+      if (member.id !== own && !this.#connected.has(member.id))
+        transport.send(this.#addresses.placesOf(member), CONNECT_PROBE)
     }
-    if (clock.now() >= this.#nextLookAt) void this.#lookAround(list)
-    this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#knock())
+    if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses(list)
+    this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#dialMembers())
   }
 
   /**
@@ -175,7 +176,7 @@ export class Bootstrap {
    * which case no node dials this one. A hello from a `join` address reveals that. So does a refusal, which means that
    * this node is still a member under the disk that it lost.
    */
-  async #lookAround(list: readonly Member[]): Promise<void> {
+  async #probeJoinAddresses(list: readonly Member[]): Promise<void> {
     const { join, clock, transport } = this.#runtime.options
     const isUnlisted = (address: string): boolean => list.every((member) => member.address !== address)
     let isRefused = false
@@ -187,32 +188,32 @@ export class Bootstrap {
       isRefused ||= answers.some((answer) => answer.status === 'rejected' && isRefusal(answer.reason))
     }
     const names = join.filter(isUnlisted)
-    this.#nextLookAt = Number.POSITIVE_INFINITY
-    this.#mayFound ||= names.length === 0
+    this.#nextProbeAt = Number.POSITIVE_INFINITY
+    this.#mayBootstrap ||= names.length === 0
     if (names.length === 0) return
     await Promise.allSettled(names.map(greet))
-    this.#nextLookAt = clock.now() + LOOK_MS
-    this.#mayFound = !isRefused
-    if (!this.#isClosed) this.#foundOrWait()
+    this.#nextProbeAt = clock.now() + PROBE_INTERVAL_MS
+    this.#mayBootstrap = !isRefused
+    if (!this.#isClosed) this.#bootstrapOrWait()
   }
 
-  #foundOrWait(): void {
+  #bootstrapOrWait(): void {
     const { id: own, logger } = this.#runtime.options
     const identity = this.#identity
-    const list = this.#waitsBy
-    if (list === null || this.#hasFounded) return
-    const isFounder = founderOf({ members: list }) === own
+    const list = this.#awaitedMembers
+    if (list === null || this.#hasBootstrapped) return
+    const isFounder = bootstrapNodeOf({ members: list }) === own
     // Consider unlisted peers too: a node added later may be the only survivor of this node's former cluster.
-    const isFree = this.#mayFound && identity.foundedPeers.length === 0
+    const isFree = this.#mayBootstrap && identity.peersInCluster.length === 0
     if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
-      this.#hasFounded = true
+      this.#hasBootstrapped = true
       const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
       this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })
       return
     }
     const text = this.explanation
-    if (text !== null && text !== this.#lastSaid) logger.info({ node: own }, text)
-    this.#lastSaid = text
+    if (text !== null && text !== this.#lastLogged) logger.info({ node: own }, text)
+    this.#lastLogged = text
   }
 }
 
@@ -222,7 +223,7 @@ export function isRefusal(error: unknown): boolean {
 }
 
 /** Returns advice for a node that has no data but may still be a member. */
-export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
+export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   if (tagsOf(joinAs) !== null)
     return `If '${id}' was a member with another disk, the leader makes room for it by itself`
   return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
@@ -232,7 +233,7 @@ export function addAgain({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): s
  * Whether bootstrap had finished before this start: a configuration after the first was active, or the only voter had
  * no other members to add. After that, changing the bootstrap list has no effect.
  */
-function wasOver(id: NodeId, { log, founding }: CoreView): boolean {
+function wasBootstrapped(id: NodeId, { log, founding }: CoreView): boolean {
   const held = log.configurations.at(-1)
   if (held === undefined) return false
   return held.index > 1 || (founding === null && findMember(held.configuration, id)?.suffrage === 'voter')

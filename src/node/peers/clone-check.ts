@@ -23,7 +23,7 @@ export class CloneCheck {
   readonly #itself: NodeId
   readonly #otherRun: NodeId
   /** State of the probe. `late` means that the node has started while the probe is still outstanding. */
-  #question: 'none' | 'awaited' | 'late' = 'none'
+  #probeState: 'none' | 'awaited' | 'late' = 'none'
   #lastWarnedOf: string | null = null
 
   /** @param node - the `TransportLocal` to wrap */
@@ -37,7 +37,7 @@ export class CloneCheck {
   /** The wrapped `TransportLocal` to pass to the transport. */
   get local(): TransportLocal {
     const node = this.#node
-    if (!this.#canAsk) return node
+    if (!this.#canProbe) return node
     const isPeer = (id: NodeId): boolean => id !== this.#itself && id !== this.#otherRun
     return {
       id: node.id,
@@ -65,10 +65,10 @@ export class CloneCheck {
   ask(configuration: Configuration | null): Promise<RaftError | null> | null {
     const { id, transport } = this.#options
     const address = findMember(configuration, id)?.address
-    if (!this.#canAsk || address === undefined || address === transport.address || isUnspecified(address)) return null
-    this.#question = 'awaited'
+    if (!this.#canProbe || address === undefined || address === transport.address || isUnspecified(address)) return null
+    this.#probeState = 'awaited'
     return this.#whoIsAt(address).then((found) => {
-      this.#question = 'none'
+      this.#probeState = 'none'
       if (found !== this.#otherRun) return null
       return identityError(
         `'${id}' already runs at ${address} with a copy of this disk. Give this machine an empty directory and an id of its own; ` +
@@ -82,14 +82,14 @@ export class CloneCheck {
    * member there.
    */
   stopWaiting(): void {
-    if (this.#question === 'awaited') this.#question = 'late'
+    if (this.#probeState === 'awaited') this.#probeState = 'late'
   }
 
   /**
    * Whether the transport can probe an address. One without `answersAt` either routes by node id or can't identify the
    * node at an address.
    */
-  get #canAsk(): boolean {
+  get #canProbe(): boolean {
     const { transport } = this.#options
     return transport.answersAt !== undefined && transport.whoIsAt !== undefined
   }
@@ -104,21 +104,21 @@ export class CloneCheck {
   }
 
   #accept(bytes: Uint8Array): NodeId {
-    const [said, own] = [helloIn(bytes), decodeHello(this.#node.hello)]
-    if (said === null || !isSameStore(said, own)) return this.#node.accept(bytes)
-    if (runOf(said) !== runOf(own)) {
-      this.#warnOf(runOf(said))
+    const [peerHello, own] = [helloIn(bytes), decodeHello(this.#node.hello)]
+    if (peerHello === null || !isSameStore(peerHello, own)) return this.#node.accept(bytes)
+    if (runOf(peerHello) !== runOf(own)) {
+      this.#warnOf(runOf(peerHello))
       return this.#otherRun
     }
     // Avoid RAFT_IDENTITY, which a program might mistake for a connection from another cluster and act on.
-    if (this.#question === 'late')
+    if (this.#probeState === 'late')
       throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which does no harm')
-    return this.#question === 'awaited' ? this.#itself : this.#node.accept(bytes)
+    return this.#probeState === 'awaited' ? this.#itself : this.#node.accept(bytes)
   }
 
   #warnOf(run: string): void {
     const { id, logger } = this.#options
-    if (this.#question !== 'none' || run === this.#lastWarnedOf) return
+    if (this.#probeState !== 'none' || run === this.#lastWarnedOf) return
     this.#lastWarnedOf = run
     logger.warn({ node: id }, 'Another process was started with a copy of the disk of this node')
   }

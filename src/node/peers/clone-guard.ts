@@ -18,9 +18,9 @@ export interface Run {
  * Time that the earlier incarnation has to respond, in election timeouts. The later one redials with backoff, so it is
  * admitted after about twice that.
  */
-const PATIENCE_TIMEOUTS = 0.5
+const GRACE_TIMEOUTS = 0.5
 
-interface Rival extends Run {
+interface Suspect extends Run {
   /** When this incarnation was first refused. */
   readonly since: number
   /**
@@ -33,7 +33,7 @@ interface Rival extends Run {
 export class CloneGuard {
   readonly #runtime: NodeRuntime
   /** Suspected clones of connected members, keyed by the id that they claim. */
-  readonly #rivals = new Map<NodeId, Rival>()
+  readonly #suspects = new Map<NodeId, Suspect>()
   readonly #connected = new Set<NodeId>()
 
   constructor(runtime: NodeRuntime) {
@@ -45,14 +45,14 @@ export class CloneGuard {
       this.#connected.add(peer)
     } else {
       this.#connected.delete(peer)
-      this.#rivals.delete(peer)
+      this.#suspects.delete(peer)
     }
   }
 
   /** Records that the connected incarnation of `peer` is alive. */
   heard(peer: NodeId): void {
-    const rival = this.#rivals.size === 0 ? undefined : this.#rivals.get(peer)
-    if (rival !== undefined) rival.isCopy = true
+    const suspect = this.#suspects.size === 0 ? undefined : this.#suspects.get(peer)
+    if (suspect !== undefined) suspect.isCopy = true
   }
 
   /** @throws RaftError RAFT_IDENTITY while the peer's `earlier` incarnation may still be alive */
@@ -63,13 +63,13 @@ export class CloneGuard {
     const address = findMember(configuration, peer)?.address
     const canAsk = address !== undefined && options.transport.answersAt !== undefined
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#connected.has(peer)) return
-    const known = this.#rivals.get(peer)
-    const rival = known !== undefined && isSame(known, comes) ? known : this.#challenge(peer, address, comes)
+    const known = this.#suspects.get(peer)
+    const suspect = known !== undefined && isSame(known, comes) ? known : this.#challenge(peer, address, comes)
     // Require a higher boot count: a transport may distinguish incarnations by boot count alone, and would otherwise
     // deliver messages from both.
-    const isRestart = !rival.isCopy && comes.bootCount > earlier.bootCount
-    if (isRestart && clock.now() - rival.since >= PATIENCE_TIMEOUTS * settings.electionTimeoutMs) {
-      this.#rivals.delete(peer)
+    const isRestart = !suspect.isCopy && comes.bootCount > earlier.bootCount
+    if (isRestart && clock.now() - suspect.since >= GRACE_TIMEOUTS * settings.electionTimeoutMs) {
+      this.#suspects.delete(peer)
       return
     }
     throw identityError(
@@ -78,18 +78,18 @@ export class CloneGuard {
     )
   }
 
-  #challenge(peer: NodeId, address: string, { storeId, bootCount, run }: Run): Rival {
-    const rival = { storeId, bootCount, run, since: this.#runtime.clock.now(), isCopy: false }
-    this.#rivals.set(peer, rival)
-    void this.#ask(peer, address)
-    return rival
+  #challenge(peer: NodeId, address: string, { storeId, bootCount, run }: Run): Suspect {
+    const suspect = { storeId, bootCount, run, since: this.#runtime.clock.now(), isCopy: false }
+    this.#suspects.set(peer, suspect)
+    void this.#probe(peer, address)
+    return suspect
   }
 
   /**
    * Probes the peer's address. Followers don't message each other, so silence alone proves nothing. The hello of any
    * node that responds is passed to `check`.
    */
-  async #ask(peer: NodeId, address: string): Promise<void> {
+  async #probe(peer: NodeId, address: string): Promise<void> {
     // A transport is never called re-entrantly (H99).
     await Promise.resolve()
     try {

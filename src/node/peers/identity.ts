@@ -11,7 +11,15 @@ import { excessOf } from '../options/limits.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 import type { FixedOptions } from '../options/options.js'
 import { type Run, CloneGuard } from './clone-guard.js'
-import { LOST_DATA, madeAt, makeRun, founderOf, nonceOf, identityError, runOf } from './store-identity.js'
+import {
+  LOST_DATA,
+  storeCreatedAt,
+  makeIncarnationToken,
+  bootstrapNodeOf,
+  nonceOf,
+  identityError,
+  runOf,
+} from './store-identity.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
@@ -19,7 +27,7 @@ import type { NodeRuntime } from '../runtime/runtime.js'
 const PROTOCOL_VERSIONS: { readonly min: number; readonly max: number } = Object.freeze({ min: 1, max: 5 })
 
 /** The contents of a peer's latest hello. */
-export interface Heard extends Run {
+export interface PeerHello extends Run {
   readonly clusterId: string
   /** The bootstrap nonce of the peer's cluster; '' if it has none. */
   readonly nonce: string
@@ -39,26 +47,26 @@ const MAX_REMEMBERED_PEERS = 1_024
 /** The hello of a node, and its checks on other nodes' hellos. */
 export class Identity {
   readonly #runtime: NodeRuntime
-  readonly #rivals: CloneGuard
+  readonly #cloneGuard: CloneGuard
   readonly #run: Uint8Array
   /** The bootstrap nonce in this node's hello at startup. Connections opened at that time still use it. */
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
-  readonly #heard = new BoundedMap<NodeId, Heard>(MAX_REMEMBERED_PEERS)
+  readonly #hellos = new BoundedMap<NodeId, PeerHello>(MAX_REMEMBERED_PEERS)
 
   constructor(runtime: NodeRuntime, identity: StoreIdentity) {
     this.#runtime = runtime
     this.#identity = identity
     this.#offeredNonce = identity.nonce
-    this.#rivals = new CloneGuard(runtime)
-    this.#run = makeRun(runtime.clock)
+    this.#cloneGuard = new CloneGuard(runtime)
+    this.#run = makeIncarnationToken(runtime.clock)
     this.#hello = helloOf(runtime.options, identity, this.#run)
   }
 
   /** The clone guard, which must be notified of connection changes and received messages. */
-  get rivals(): Pick<CloneGuard, 'onPeerStatus' | 'heard'> {
-    return this.#rivals
+  get cloneGuard(): Pick<CloneGuard, 'onPeerStatus' | 'heard'> {
+    return this.#cloneGuard
   }
 
   /** Whether this node belongs to a cluster, in which case it can never adopt another. */
@@ -75,15 +83,15 @@ export class Identity {
   }
 
   /** Peers that already belong to a cluster with this id, whether or not they are in the bootstrap list. */
-  get foundedPeers(): readonly NodeId[] {
-    const belongs = ({ clusterId, nonce }: Heard): boolean =>
+  get peersInCluster(): readonly NodeId[] {
+    const belongs = ({ clusterId, nonce }: PeerHello): boolean =>
       clusterId === this.#identity.clusterId && !this.#runtime.rules.isEmptyStore(nonce)
-    return [...this.#heard].filter(([, each]) => belongs(each)).map(([id]) => id)
+    return [...this.#hellos].filter(([, each]) => belongs(each)).map(([id]) => id)
   }
 
   /** Returns the peer's latest hello; null if it never sent one. */
-  heardOf(peer: NodeId): Heard | null {
-    return this.#heard.get(peer) ?? null
+  heardOf(peer: NodeId): PeerHello | null {
+    return this.#hellos.get(peer) ?? null
   }
 
   /** Marks the bootstrap as complete, once the new cluster has its initial members. Returns the identity to persist. */
@@ -101,10 +109,10 @@ export class Identity {
    * be durable before anything is acknowledged; null if the leader's cluster is unknown.
    */
   adoptFrom(leader: NodeId): StoreIdentity | null {
-    const said = this.#heard.get(leader)
-    if (said === undefined) return null
-    const nonce = said.nonce || this.#nonceUnderWay(said)
-    return nonce === '' ? null : this.#become({ clusterId: said.clusterId, nonce, bootstrapDigest: '' })
+    const peerHello = this.#hellos.get(leader)
+    if (peerHello === undefined) return null
+    const nonce = peerHello.nonce || this.#inferNonce(peerHello)
+    return nonce === '' ? null : this.#become({ clusterId: peerHello.clusterId, nonce, bootstrapDigest: '' })
   }
 
   /**
@@ -112,13 +120,14 @@ export class Identity {
    * it since; this takes precedence because a bootstrapping node that lost its disk offers a nonce that it will never
    * use. Otherwise it is the nonce offered by the leader or by the bootstrapping node.
    */
-  #nonceUnderWay({ clusterId, offeredNonce }: Heard): string {
+  #inferNonce({ clusterId, offeredNonce }: PeerHello): string {
     const made = new Set<string>()
-    for (const each of this.#heard.values()) if (each.nonce !== '' && each.clusterId === clusterId) made.add(each.nonce)
+    for (const each of this.#hellos.values())
+      if (each.nonce !== '' && each.clusterId === clusterId) made.add(each.nonce)
     const [known = ''] = made
     if (made.size > 0) return made.size === 1 ? known : ''
     const { bootstrap } = this.#runtime.options
-    const founder = bootstrap === null ? undefined : this.#heard.get(founderOf(bootstrap))
+    const founder = bootstrap === null ? undefined : this.#hellos.get(bootstrapNodeOf(bootstrap))
     return offeredNonce || founder?.offeredNonce || ''
   }
 
@@ -128,17 +137,17 @@ export class Identity {
    * member that we know (H49).
    * @param counts - whether the peer's message is a vote, an acknowledgement or a join request
    */
-  isStranger(peer: NodeId, counts: boolean): boolean {
-    const said = this.#heard.get(peer)
-    if (said === undefined) return false
+  isFromOtherCluster(peer: NodeId, counts: boolean): boolean {
+    const peerHello = this.#hellos.get(peer)
+    if (peerHello === undefined) return false
     const [own, { clusterId }] = [this.foundingId, this.#identity]
-    if (differ(said.clusterId, clusterId) || differ(said.nonce, own)) return true
+    if (differ(peerHello.clusterId, clusterId) || differ(peerHello.nonce, own)) return true
     // Responses are let through: only the member itself responds on the connection over which it was added, and its
     // response identifies its store.
     return (
       !counts &&
-      differ(said.offeredNonce, own) &&
-      findMember(this.#runtime.configuration, peer)?.storeId !== said.storeId
+      differ(peerHello.offeredNonce, own) &&
+      findMember(this.#runtime.configuration, peer)?.storeId !== peerHello.storeId
     )
   }
 
@@ -158,8 +167,12 @@ export class Identity {
    * back. Such a peer may send messages, but its votes and acknowledgements don't count as the member's.
    */
   hasOtherStore(peer: NodeId): boolean {
-    const [expected, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
-    return expected !== undefined && said !== undefined && !this.#runtime.rules.isMembersStore(expected, said.storeId)
+    const [expected, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
+    return (
+      expected !== undefined &&
+      peerHello !== undefined &&
+      !this.#runtime.rules.isMembersStore(expected, peerHello.storeId)
+    )
   }
 
   /**
@@ -167,9 +180,9 @@ export class Identity {
    * the member's store. It is never refused, but none of its responses count.
    */
   hasLaterStore(peer: NodeId): boolean {
-    const [storeId, said] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#heard.get(peer)]
-    if (storeId === undefined || said === undefined || !this.hasOtherStore(peer)) return false
-    return said.nonce === '' || madeAt(said) > madeAt({ storeId })
+    const [storeId, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
+    if (storeId === undefined || peerHello === undefined || !this.hasOtherStore(peer)) return false
+    return peerHello.nonce === '' || storeCreatedAt(peerHello) > storeCreatedAt({ storeId })
   }
 
   get clusterId(): string {
@@ -219,12 +232,12 @@ export class Identity {
           `check the addresses and the bootstrap lists of both${advice}`,
       )
     }
-    this.#checkFounding(peer)
+    this.#checkBootstrap(peer)
     this.#checkStore(peer)
     this.#checkOther(peer)
     this.#checkCapacity(peer)
-    const earlier = this.#heard.get(peer.nodeId)
-    if (earlier !== undefined) this.#rivals.check(peer.nodeId, { earlier, comes: { ...peer, run: runOf(peer) } })
+    const earlier = this.#hellos.get(peer.nodeId)
+    if (earlier !== undefined) this.#cloneGuard.check(peer.nodeId, { earlier, comes: { ...peer, run: runOf(peer) } })
     this.#remember(peer)
     return peer.nodeId
   }
@@ -233,7 +246,7 @@ export class Identity {
    * Requires matching bootstrap lists while neither node has a cluster, and matching bootstrap nonces afterwards (H113,
    * H120).
    */
-  #checkFounding(peer: Hello): void {
+  #checkBootstrap(peer: Hello): void {
     const { id } = this.#runtime.options
     const own = this.#identity
     const [theirs, ours] = [nonceOf(peer), this.foundingId]
@@ -263,11 +276,11 @@ export class Identity {
    */
   #checkStore(peer: Hello): void {
     const storeId = findMember(this.#runtime.configuration, peer.nodeId)?.storeId
-    const heard = this.#heard.get(peer.nodeId)
+    const heard = this.#hellos.get(peer.nodeId)
     const isOther = storeId !== undefined && !this.#runtime.rules.isMembersStore(storeId, peer.storeId)
     if (isOther && nonceOf(peer) === '') {
-      const isCaredFor = tagsOf(findMember(this.#runtime.configuration, peer.nodeId)) !== null
-      const advice = isCaredFor
+      const hasAutopilot = tagsOf(findMember(this.#runtime.configuration, peer.nodeId)) !== null
+      const advice = hasAutopilot
         ? 'the leader adds it again as a new one'
         : `remove '${peer.nodeId}' from the cluster and add it again`
       throw identityError(
@@ -275,7 +288,7 @@ export class Identity {
           `or replaced, and its votes are lost with it; ${advice}`,
       )
     }
-    if (isOther && heard?.storeId === storeId && madeAt(peer) < madeAt(heard)) {
+    if (isOther && heard?.storeId === storeId && storeCreatedAt(peer) < storeCreatedAt(heard)) {
       throw identityError(
         `peer '${peer.nodeId}' comes with store '${peer.storeId}', which is older than that of the member, '${storeId}': it was replaced; ` +
           'stop it, or wipe it and add it under an id of its own',
@@ -303,7 +316,7 @@ export class Identity {
   #remember(peer: Hello): void {
     const { nodeId, clusterId, storeId, bootCount, maxMessageBytes, maxVersion } = peer
     const [nonce, hasList] = [nonceOf(peer), peer.bootstrapDigest !== '' && peer.bootstrapDigest !== LOST_DATA]
-    this.#heard.set(nodeId, {
+    this.#hellos.set(nodeId, {
       clusterId,
       nonce,
       offeredNonce: peer.nonce,
@@ -335,7 +348,7 @@ export class Identity {
 }
 
 /** Whether the message counts as a vote or as an acknowledgement. */
-export function isAnswer({ type }: Message): boolean {
+export function isVoteOrAck({ type }: Message): boolean {
   switch (type) {
     case 'preVoteResponse':
     case 'requestVoteResponse':

@@ -12,10 +12,10 @@ import type { PeersRuntime, RefusedHello } from '../runtime/runtime.js'
 import type { AddressBook } from './address-book.js'
 import type { AddressClaims } from './address-claims.js'
 import type { Bootstrap } from './bootstrap.js'
-import { type Identity, isAnswer } from './identity.js'
+import { type Identity, isVoteOrAck } from './identity.js'
 import type { Joining } from './joining.js'
 import type { MessageSpans } from './message-spans.js'
-import { AnswerTimes } from './round-trip.js'
+import { HeartbeatLatency } from './round-trip.js'
 import { nonceOf } from './store-identity.js'
 
 /** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms permanently. */
@@ -44,7 +44,7 @@ export class Inbound {
   #lastRefusal: string | null = null
   readonly #refusals = new BoundedMap<NodeId, RefusedHello>(MAX_REMEMBERED_REFUSALS)
   readonly #upSince = new Map<NodeId, number>()
-  readonly #answerTimes = new AnswerTimes()
+  readonly #heartbeatLatency = new HeartbeatLatency()
 
   constructor(runtime: PeersRuntime, context: InboundContext) {
     this.#runtime = runtime
@@ -67,7 +67,7 @@ export class Inbound {
 
   /** A peer's shortest recent heartbeat round trip, ms; null for none. */
   roundTripMs(peer: NodeId): number | null {
-    return this.#answerTimes.shortestMs(peer, this.#runtime.clock.now())
+    return this.#heartbeatLatency.shortestMs(peer, this.#runtime.clock.now())
   }
 
   /** Peers whose connection is up. */
@@ -105,12 +105,12 @@ export class Inbound {
   #receive(from: NodeId, message: Message): void {
     const { nodeLogger, state, isClosed } = this.#runtime
     const { identity, addresses, traced, log } = this.#context
-    const counts = isAnswer(message)
-    if (isClosed || identity.isStranger(from, counts || asksForPlace(from, message))) return
-    identity.rivals.heard(from)
+    const counts = isVoteOrAck(message)
+    if (isClosed || identity.isFromOtherCluster(from, counts || isJoinRequest(from, message))) return
+    identity.cloneGuard.heard(from)
     addresses.heard(from, message)
     traced?.received(from, message)
-    if (!identity.isFounded && isOfLeader(message) && !this.#isFounding) {
+    if (!identity.isFounded && isFromLeader(message) && !this.#isBootstrapping) {
       const adopted = identity.adoptFrom(from)
       // The leader's cluster is unknown, so nothing may be acknowledged to it.
       if (adopted === null) return
@@ -119,8 +119,8 @@ export class Inbound {
     }
     if (counts && identity.hasOtherStore(from)) return
     if (message.type === 'heartbeatResponse')
-      this.#answerTimes.answered(from, message.echoMs, this.#runtime.clock.now())
-    if (message.term > mostPlausibleTerm(state)) nodeLogger.onImplausibleTerm(from, message.term)
+      this.#heartbeatLatency.answered(from, message.echoMs, this.#runtime.clock.now())
+    if (message.term > maxPlausibleTerm(state)) nodeLogger.onImplausibleTerm(from, message.term)
     else if (!this.#isIntercepted(from, message)) this.#runtime.push({ type: 'receive', from, message })
   }
 
@@ -131,7 +131,7 @@ export class Inbound {
   }
 
   /** Whether this node is bootstrapping a cluster of its own, which it leads alone so far. */
-  get #isFounding(): boolean {
+  get #isBootstrapping(): boolean {
     return this.#runtime.state.log.configurations.length > 0
   }
 
@@ -139,7 +139,7 @@ export class Inbound {
     if (this.#runtime.isClosed) return
     const { identity, founding } = this.#context
     this.#runtime.nodeLogger.onPeerStatus(peer, status)
-    identity.rivals.onPeerStatus(peer, status)
+    identity.cloneGuard.onPeerStatus(peer, status)
     if (status !== 'up') this.#upSince.delete(peer)
     else if (!this.#upSince.has(peer)) this.#upSince.set(peer, this.#runtime.clock.now())
     const storeId = status === 'up' ? identity.heardOf(peer)?.storeId : undefined
@@ -164,17 +164,17 @@ export class Inbound {
   }
 
   #remember(hello: Uint8Array, error: RaftError): void {
-    const said = decodeHello(hello)
-    const { nodeId, storeId } = said
-    this.#refusals.set(nodeId, { error, storeId, isEmpty: nonceOf(said) === '', at: this.#runtime.clock.now() })
+    const peerHello = decodeHello(hello)
+    const { nodeId, storeId } = peerHello
+    this.#refusals.set(nodeId, { error, storeId, isEmpty: nonceOf(peerHello) === '', at: this.#runtime.clock.now() })
   }
 }
 
-function isOfLeader({ type }: Message): boolean {
+function isFromLeader({ type }: Message): boolean {
   return type === 'appendEntries' || type === 'heartbeat' || type === 'installSnapshot'
 }
 
-function mostPlausibleTerm({ currentTerm, log }: CoreView): Term {
+function maxPlausibleTerm({ currentTerm, log }: CoreView): Term {
   // An empty log gets the same lead too. Otherwise a cluster that reached `MAX_FIRST_TERM` could never elect another
   // leader.
   return Math.max(currentTerm + MAX_TERM_LEAD, log.lastIndex === 0 ? MAX_FIRST_TERM : 0)
@@ -184,7 +184,7 @@ function mostPlausibleTerm({ currentTerm, log }: CoreView): Term {
  * Whether the sender is asking to be added. A bootstrapping node that lost its disk offers a nonce that it will never
  * use, and could never rejoin if this request were dropped.
  */
-function asksForPlace(from: NodeId, message: Message): boolean {
+function isJoinRequest(from: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every(({ id }) => id === from)
 }

@@ -10,20 +10,20 @@ import { findMember } from '../../core/configuration.js'
 import { textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import { isUnspecified } from '../options/member-spec.js'
-import { addAgain, isRefusal } from './bootstrap.js'
+import { rejoinAdvice, isRefusal } from './bootstrap.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 import type { Identity } from './identity.js'
 
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
 /** Time within which the bootstrapping node is expected to add the other initial members, in ms. */
-const FOUNDING_MS = 2_000
+const BOOTSTRAP_WAIT_MS = 2_000
 /** Election timeouts without an answer after which a request is abandoned. The leader gives up on a silent learner after ten. */
-const PATIENCE_TIMEOUTS = 15
+const REQUEST_TIMEOUTS = 15
 /** Maximum number of redirects from member to member before starting over. */
 const MAX_HOPS = 5
 
-type Place = Pick<Member, 'id' | 'address'>
+type Endpoint = Pick<Member, 'id' | 'address'>
 
 interface OpenRequest {
   readonly number: number
@@ -57,7 +57,7 @@ export class Joining {
    */
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
-  #isUnderWay = false
+  #isActive = false
   #problem: string | null = null
 
   constructor(runtime: NodeRuntime, identity: Identity, boot: number) {
@@ -69,7 +69,7 @@ export class Joining {
   /** Describes the state of the join attempts; null if this node isn't trying to join, or has become a member. */
   get explanation(): string | null {
     const { state } = this.#runtime
-    if (!this.#isUnderWay || state.log.configurations.length > 0 || this.#isAmongFounders) return null
+    if (!this.#isActive || state.log.configurations.length > 0 || this.#isInitialMember) return null
     const places = this.#runtime.options.join.join(', ')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
     return `This node asks to be added to the cluster of ${places}, again and again${problem}`
@@ -78,17 +78,17 @@ export class Joining {
   begin(): void {
     const { options, state } = this.#runtime
     if (options.join.length === 0 || (state.log.configurations.length > 0 && !this.#isHalfway)) return
-    this.#isUnderWay = true
-    void this.#founding().then(() => this.#run())
+    this.#isActive = true
+    void this.#waitForBootstrap().then(() => this.#run())
   }
 
   /**
    * Requests to join even though the store knows its cluster, until a leader adds this node or contacts it as a member.
    */
   rejoin(nextNumber: () => number): void {
-    if (this.#isUnderWay || this.#runtime.isClosed || this.#runtime.configuration === null) return
+    if (this.#isActive || this.#runtime.isClosed || this.#runtime.configuration === null) return
     this.#numberAsMember = nextNumber
-    this.#isUnderWay = true
+    this.#isActive = true
     void this.#run()
   }
 
@@ -101,7 +101,7 @@ export class Joining {
   }
 
   close(): void {
-    this.#isUnderWay = false
+    this.#isActive = false
     for (const { timer, end } of this.#timers) {
       timer.cancel()
       end()
@@ -141,60 +141,60 @@ export class Joining {
     return this.#numberAsMember === null && own?.suffrage === 'voter' && own.storeId === this.#identity.storeId
   }
 
-  get #goesOn(): boolean {
+  get #shouldContinue(): boolean {
     // A node whose response was lost may have become a voter, and even been elected.
-    return this.#isUnderWay && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
+    return this.#isActive && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
   async #run(): Promise<void> {
     const { id: node, logger } = this.#runtime.options
     let pauseMs = FIRST_PAUSE_MS
-    while (this.#goesOn) {
-      const setback = await this.#askAround()
-      if (!this.#isUnderWay) break
-      if (setback === null || (setback.toldBy === 'leader' && this.#hasGotVote)) {
+    while (this.#shouldContinue) {
+      const failure = await this.#tryAddresses()
+      if (!this.#isActive) break
+      if (failure === null || (failure.toldBy === 'leader' && this.#hasGotVote)) {
         logger.info({ node }, 'Joined the cluster')
         break
       }
-      const { address: member, reason, toldBy } = setback
+      const { address: member, reason, toldBy } = failure
       // Waiting is normal when many nodes join concurrently, since the leader adds them one at a time.
-      const isPassing = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
-      const level = isPassing || this.#isInDoubt ? 'debug' : 'warn'
+      const isTransient = toldBy === 'busy' && this.#runtime.options.joinAs.suffrage === 'learner'
+      const level = isTransient || this.#isInDoubt ? 'debug' : 'warn'
       if (reason !== this.#problem) logger[level]({ node, member, reason }, 'Not added to the cluster yet')
       this.#problem = reason
-      await this.#pause(isPassing ? this.#runtime.settings.heartbeatIntervalMs : pauseMs)
-      if (!isPassing) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
+      await this.#pause(isTransient ? this.#runtime.settings.heartbeatIntervalMs : pauseMs)
+      if (!isTransient) pauseMs = Math.min(2 * pauseMs, LONGEST_PAUSE_MS)
     }
-    this.#isUnderWay = false
+    this.#isActive = false
   }
 
   /** Whether this node has a bootstrap list and no peer has reported belonging to a cluster. */
-  get #isAmongFounders(): boolean {
-    return this.#runtime.options.bootstrap !== null && this.#identity.foundedPeers.length === 0
+  get #isInitialMember(): boolean {
+    return this.#runtime.options.bootstrap !== null && this.#identity.peersInCluster.length === 0
   }
 
   /** Whether the cluster may still be created with this node. */
-  #awaitsFounding(): boolean {
-    return this.#isAmongFounders && !this.#identity.isFounded
+  #awaitsBootstrap(): boolean {
+    return this.#isInitialMember && !this.#identity.isFounded
   }
 
   /**
    * Waits for the bootstrapping node to add this initial member. The node requests to join only if that doesn't happen.
    */
-  async #founding(): Promise<void> {
-    if (!this.#awaitsFounding()) return
+  async #waitForBootstrap(): Promise<void> {
+    if (!this.#awaitsBootstrap()) return
     // Also watch the configuration: the other initial members' hellos report no cluster for as long as their
     // connections last.
-    while (this.#isUnderWay && this.#awaitsFounding() && this.#runtime.configuration === null)
+    while (this.#isActive && this.#awaitsBootstrap() && this.#runtime.configuration === null)
       await this.#pause(FIRST_PAUSE_MS)
-    if (this.#isUnderWay) await this.#pause(FOUNDING_MS)
-    if (this.#runtime.state.log.configurations.length > 0) this.#isUnderWay = false
+    if (this.#isActive) await this.#pause(BOOTSTRAP_WAIT_MS)
+    if (this.#runtime.state.log.configurations.length > 0) this.#isActive = false
   }
 
   /**
    * Dials all addresses concurrently, then sends the request to each responding node in turn until the leader answers.
    */
-  async #askAround(): Promise<Outcome> {
+  async #tryAddresses(): Promise<Outcome> {
     const { options, clock, settings } = this.#runtime
     const { id, join } = options
     const own = this.#ownAddress
@@ -207,11 +207,11 @@ export class Joining {
     const leader = this.#leader
     if (leader !== null) return this.#ask(leader, own)
     const addresses = await this.#addressesBesides(own)
-    const knocks = new Map(addresses.map((address) => [address, this.#knock(address)]))
-    let setback: JoinFailure | null = null
-    while (knocks.size > 0 && this.#goesOn) {
-      const found = await Promise.race(knocks.values())
-      knocks.delete(found.address)
+    const probes = new Map(addresses.map((address) => [address, this.#probe(address)]))
+    let failure: JoinFailure | null = null
+    while (probes.size > 0 && this.#shouldContinue) {
+      const found = await Promise.race(probes.values())
+      probes.delete(found.address)
       // A name may resolve to this node, too.
       if ('id' in found && found.id === id) continue
       const askedAt = clock.now()
@@ -220,10 +220,10 @@ export class Joining {
       // After a slow attempt, probe the remaining addresses again: they may have gone down too, and each would cost the
       // same wait.
       if (clock.now() - askedAt > settings.electionTimeoutMs)
-        for (const address of knocks.keys()) knocks.set(address, this.#knock(address))
-      if (setback === null || (setback.toldBy === 'nobody' && outcome.toldBy === 'member')) setback = outcome
+        for (const address of probes.keys()) probes.set(address, this.#probe(address))
+      if (failure === null || (failure.toldBy === 'nobody' && outcome.toldBy === 'member')) failure = outcome
     }
-    return setback ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)
+    return failure ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)
   }
 
   /** The addresses in `join`, with each name resolved to all its current addresses, and those of the members that this node knows. */
@@ -236,21 +236,21 @@ export class Joining {
     return [...new Set([...given.flat(), ...known])].filter((address) => address !== own)
   }
 
-  async #knock(address: string): Promise<Place | JoinFailure> {
+  async #probe(address: string): Promise<Endpoint | JoinFailure> {
     const { options, configuration } = this.#runtime
     try {
       const known = configuration?.members.find((member) => member.address === address)
       return { id: (await options.transport.whoIsAt?.(address)) ?? known?.id ?? '', address }
     } catch (error) {
       const isRefused = isRefusal(error)
-      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${addAgain(options)}` : ''}`
+      const reason = `${address}: ${textOf(error)}${isRefused ? `. ${rejoinAdvice(options)}` : ''}`
       return { address, reason, toldBy: isRefused ? 'member' : 'nobody' }
     }
   }
 
   /** Sends the join request, following redirects to the leader. */
-  async #ask(first: Place, own: string): Promise<Outcome> {
-    const setback = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
+  async #ask(first: Endpoint, own: string): Promise<Outcome> {
+    const failure = (toldBy: JoinFailure['toldBy'], reason: string): JoinFailure => ({
       address: first.address,
       reason,
       toldBy,
@@ -259,25 +259,25 @@ export class Joining {
     let term: Term = 0
     // A member isn't redirected: it finds the leader itself.
     let knowsWay = this.#runtime.configuration !== null
-    for (let hop = 0; hop < MAX_HOPS && this.#goesOn; hop++) {
+    for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
       const answer = await this.#request(place, term, own)
-      if (answer === null) return setback('member', `'${place.id}' at ${place.address} does not answer`)
+      if (answer === null) return failure('member', `'${place.id}' at ${place.address} does not answer`)
       if (answer.outcome === 'done') return null
       if (answer.outcome !== 'notLeader') {
-        return setback(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(place.id, own, answer))
+        return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(place.id, own, answer))
       }
       const leader = findMember(answer.configuration, answer.member)
       knowsWay ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === place.id)
-      if (isLost) return setback('member', explainLost(place.id, knowsWay))
+      if (isLost) return failure('member', explainLost(place.id, knowsWay))
       place = leader ?? place
       term = answer.term
     }
-    return setback('member', 'the leader changes: asking again')
+    return failure('member', 'the leader changes: asking again')
   }
 
   /** Retransmits the request until it is answered, and resolves with the final response; null on timeout. */
-  #request({ id, address }: Place, term: Term, own: string): Promise<MembershipResponse | null> {
+  #request({ id, address }: Endpoint, term: Term, own: string): Promise<MembershipResponse | null> {
     const { options, settings, clock } = this.#runtime
     const boot = this.#boot
     this.#lastNumber = this.#numberAsMember?.() ?? this.#lastNumber + 1
@@ -301,7 +301,8 @@ export class Joining {
       this.#open = { number, onAnswer }
       const repeat = async (): Promise<void> => {
         while (this.#open?.number === number) {
-          if (!this.#goesOn || clock.now() - heardAt > PATIENCE_TIMEOUTS * settings.electionTimeoutMs) return end(null)
+          if (!this.#shouldContinue || clock.now() - heardAt > REQUEST_TIMEOUTS * settings.electionTimeoutMs)
+            return end(null)
           this.#send({ id, address }, request)
           await this.#pause(settings.electionTimeoutMs)
         }
@@ -310,7 +311,7 @@ export class Joining {
     })
   }
 
-  #send(to: Place, message: Message): void {
+  #send(to: Endpoint, message: Message): void {
     try {
       this.#runtime.options.transport.send(to, message)
     } catch {
@@ -319,7 +320,7 @@ export class Joining {
   }
 
   /** The leader's id and address, if it has contacted this node within an election timeout; otherwise null. */
-  get #leader(): Place | null {
+  get #leader(): Endpoint | null {
     const { state, clock, settings, configuration } = this.#runtime
     const isHeard = state.role === 'leader' || clock.now() - state.leaderContactAt < settings.electionTimeoutMs
     return state.leaderId === null || !isHeard ? null : findMember(configuration, state.leaderId)

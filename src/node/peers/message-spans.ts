@@ -11,13 +11,13 @@ const MAX_AWAITED = 1_024
  * Identifies a request by its type and the fields that its response echoes. A response may refer to either the start or
  * the end of the request's entries.
  */
-interface Question {
+interface RequestKey {
   readonly type: Message['type']
   readonly from: number
   readonly to: number
 }
 
-interface Awaited extends Question {
+interface Awaited extends RequestKey {
   readonly peer: NodeId
   readonly span: Span
 }
@@ -31,7 +31,7 @@ export class MessageSpans {
   }
 
   sent(peer: NodeId, message: Message): void {
-    const question = questionOf(message)
+    const question = requestKeyOf(message)
     if (question === null) return
     const attributes = { 'raft.peer': peer, 'raft.term': message.term }
     const span = this.#spans.begin(`raft.${message.type}`, attributes, NO_PARENT)
@@ -63,7 +63,7 @@ export class MessageSpans {
 }
 
 /** Returns the key of a request; null for a message that expects no response. */
-function questionOf(message: Message): Question | null {
+function requestKeyOf(message: Message): RequestKey | null {
   const { type } = message
   switch (type) {
     case 'preVote':
@@ -89,7 +89,7 @@ function questionOf(message: Message): Question | null {
 }
 
 /** Returns the key of the request that `message` answers; null if it isn't a response. */
-function answeredBy(message: Message): Question | null {
+function answeredBy(message: Message): RequestKey | null {
   switch (message.type) {
     case 'preVoteResponse':
       return at('preVote', message.round)
@@ -120,6 +120,6 @@ function answeredBy(message: Message): Question | null {
   }
 }
 
-function at(type: Message['type'], position: number): Question {
+function at(type: Message['type'], position: number): RequestKey {
   return { type, from: position, to: position }
 }

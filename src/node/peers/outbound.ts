@@ -80,9 +80,9 @@ export class Outbound {
   /** Resumes sending queued ranges after an acknowledgement, a write or a leadership change. */
   pump(): void {
     for (const lane of this.#lanes.values()) {
-      this.#noteAcknowledged(lane)
+      this.#releaseAcknowledged(lane)
       if (lane.queue.length > 0) this.#pumpLane(lane)
-      else if (!this.#runtime.state.progress.has(lane.peer)) this.#forget(lane)
+      else if (!this.#runtime.state.progress.has(lane.peer)) this.#dropLane(lane)
     }
   }
 
@@ -102,9 +102,9 @@ export class Outbound {
     }
     if (this.#avoidsRepeat(lane, range)) return
     supersede(lane, range)
-    if (range.last >= range.first && !this.#isReplicating(lane)) forgetInflight(lane)
+    if (range.last >= range.first && !this.#isReplicating(lane)) clearInflight(lane)
     const held = lane.queue[0]
-    if (range.last < range.first && held !== undefined && !lane.isReading) this.#askAtHeld(lane, range, held)
+    if (range.last < range.first && held !== undefined && !lane.isReading) this.#probeAheadOfQueue(lane, range, held)
     else lane.queue.push(range)
     this.#pumpLane(lane)
   }
@@ -119,7 +119,7 @@ export class Outbound {
     if (sent === undefined || range.first > sent.last) return false
     if (!this.#runtime.rules.asksFirst(lane.inflightBytes > CHEAP_BYTES)) return false
     if (!this.#isReplicating(lane) || range.last < range.first) {
-      this.#askBefore(lane, range)
+      this.#probeWithoutEntries(lane, range)
       return true
     }
     if (range.first === lane.askedBefore) return false
@@ -131,7 +131,7 @@ export class Outbound {
   }
 
   /** Sends the probe without its entries. If the logs match at that point, the core requests the entries again. */
-  #askBefore(lane: Lane, range: AppendRange): void {
+  #probeWithoutEntries(lane: Lane, range: AppendRange): void {
     lane.queue.length = 0
     lane.askedBefore = range.first
     this.#transmitEntries(lane, range, [])
@@ -141,7 +141,7 @@ export class Outbound {
    * Sends the core's empty probe ahead of the ranges held by a full window, because the messages filling the window may
    * have been lost. The probe refers to the last entry that was actually sent.
    */
-  #askAtHeld(lane: Lane, range: AppendRange, { prevLogIndex, prevLogTerm }: AppendRange): void {
+  #probeAheadOfQueue(lane: Lane, range: AppendRange, { prevLogIndex, prevLogTerm }: AppendRange): void {
     this.#transmitEntries(lane, { ...range, prevLogIndex, prevLogTerm }, [])
   }
 
@@ -150,7 +150,7 @@ export class Outbound {
       const range = lane.queue[0]
       if (range === undefined) return
       if (!this.#runtime.rules.maySendRange(this.#isCurrent(lane))) {
-        this.#forget(lane)
+        this.#dropLane(lane)
         return
       }
       if (range.last < range.first) {
@@ -158,7 +158,7 @@ export class Outbound {
         this.#transmitEntries(lane, range, [])
         continue
       }
-      if (!this.#hasRoom(lane)) return
+      if (!this.#hasCapacity(lane)) return
       if (range.first < this.#context.cache.firstIndex) {
         if (!this.#mayRead(lane)) return
         const joined = this.#joinFirst(lane.queue, range)
@@ -224,7 +224,7 @@ export class Outbound {
       return false
     }
     if (!this.#isReplicating(lane) && this.#runtime.rules.asksFirst(payloadBytes(piece) > CHEAP_BYTES)) {
-      this.#askBefore(lane, range)
+      this.#probeWithoutEntries(lane, range)
       return false
     }
     if (tail.index < range.last) {
@@ -262,7 +262,7 @@ export class Outbound {
       // Don't time probes: they are retransmitted, so a response can't be matched to a particular send.
       const nowMs = this.#runtime.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
-      else lane.roundTrip.forget()
+      else lane.roundTrip.cancelTiming()
     }
     // Use the latest commitIndex of this leader term, so that a queued range doesn't carry a stale one.
     const leaderCommit = Math.max(range.leaderCommit, this.#runtime.state.commitIndex)
@@ -279,8 +279,8 @@ export class Outbound {
   }
 
   /** Whether the byte window has capacity. An empty window accepts a message of any size. */
-  #hasRoom(lane: Lane): boolean {
-    this.#noteAcknowledged(lane)
+  #hasCapacity(lane: Lane): boolean {
+    this.#releaseAcknowledged(lane)
     return lane.inflight.length === 0 || lane.inflightBytes < this.#runtime.settings.limits.inflightBytes
   }
 
@@ -296,7 +296,7 @@ export class Outbound {
     return this.#runtime.state.progress.get(peer)?.state === 'replicate'
   }
 
-  #noteAcknowledged(lane: Lane): void {
+  #releaseAcknowledged(lane: Lane): void {
     const { state, clock } = this.#runtime
     const matchIndex = state.progress.get(lane.peer)?.matchIndex ?? 0
     let acknowledged = 0
@@ -316,7 +316,7 @@ export class Outbound {
     return state.role === 'leader' && state.currentTerm === term && state.progress.get(peer)?.session === addedAt
   }
 
-  #forget(lane: Lane): void {
+  #dropLane(lane: Lane): void {
     lane.queue.length = 0
     if (this.#lanes.get(lane.peer) === lane) this.#lanes.delete(lane.peer)
   }
@@ -345,10 +345,10 @@ function payloadBytes(entries: readonly LogEntry[]): number {
  * Clears the window when the core starts probing. Messages sent before the probe may be permanently lost, and would
  * otherwise occupy the window forever.
  */
-function forgetInflight(lane: Lane): void {
+function clearInflight(lane: Lane): void {
   lane.inflight.length = 0
   lane.inflightBytes = 0
-  lane.roundTrip.forget()
+  lane.roundTrip.cancelTiming()
 }
 
 /**
@@ -361,6 +361,6 @@ function supersede(lane: Lane, { first, last }: AppendRange): void {
   while (lane.queue.length > 0 && (lane.queue.at(-1)?.last ?? 0) >= first) lane.queue.pop()
   while (lane.inflight.length > 0 && (lane.inflight.at(-1)?.last ?? 0) >= first) {
     lane.inflightBytes -= lane.inflight.pop()?.bytes ?? 0
-    lane.roundTrip.forget()
+    lane.roundTrip.cancelTiming()
   }
 }

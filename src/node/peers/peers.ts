@@ -18,7 +18,7 @@ import { bootNumber } from './store-identity.js'
 import type { PeersRuntime, RefusedHello, Component } from '../runtime/runtime.js'
 
 /** Election timeouts within which a reachable voter is expected to answer a candidate. */
-export const DEAF_TIMEOUTS: number = 5
+export const VOTE_RESPONSE_TIMEOUTS: number = 5
 
 type Log = Pick<NodeLog, 'cache' | 'reader' | 'writeIdentity'>
 
@@ -57,7 +57,7 @@ export class Peers implements Component {
   readonly #log: Log
   readonly #identity: Identity
   readonly #addresses: AddressBook
-  readonly #founding: Bootstrap
+  readonly #bootstrap: Bootstrap
   readonly #joining: Joining
   readonly #inbound: Inbound
   readonly #outbound: Outbound
@@ -79,7 +79,7 @@ export class Peers implements Component {
     this.#traced = traced
     this.#identity = identity
     this.#addresses = addresses
-    this.#founding = founding
+    this.#bootstrap = founding
     this.#joining = joining
     this.#inbound = new Inbound(runtime, { identity, addresses, founding, joining, claims, log, traced })
     this.#outbound = new Outbound(runtime, { identity, addresses, cache: log.cache, reader: log.reader, traced })
@@ -96,14 +96,14 @@ export class Peers implements Component {
 
   /** Whether this node is bootstrapping a cluster and still adding its initial members. */
   get isFounding(): boolean {
-    return this.#founding.isUnderWay
+    return this.#bootstrap.isInProgress
   }
 
   /**
    * Whether the leader goes unreported, because there is no configuration or it doesn't match the bootstrap list yet.
    */
   get hidesLeader(): boolean {
-    return this.#founding.hidesLeader
+    return this.#bootstrap.hidesLeader
   }
 
   /** Whether the leader would drop this node's forwarded requests, mistaking it for a member of another cluster. */
@@ -121,13 +121,13 @@ export class Peers implements Component {
     return {
       clusterId: this.clusterId,
       foundingId: this.#identity.foundingId,
-      founding: this.#joining.explanation ?? this.#founding.explanation,
+      founding: this.#joining.explanation ?? this.#bootstrap.explanation,
       hidesLeader: this.hidesLeader,
       lastRefusal: this.#inbound.lastRefusal,
       connected: this.connected,
-      longConnected: this.#founding.isFirstStart
+      longConnected: this.#bootstrap.isFirstStart
         ? []
-        : this.#inbound.connectedFor(DEAF_TIMEOUTS * settings.electionTimeoutMs),
+        : this.#inbound.connectedFor(VOTE_RESPONSE_TIMEOUTS * settings.electionTimeoutMs),
       refusalOf: (peer, withinMs) => this.refusalOf(peer, withinMs),
       withLaterStore: this.connected.filter((peer) => this.#identity.hasLaterStore(peer)),
       roundTripMs: (peer) => this.#inbound.roundTripMs(peer),
@@ -153,7 +153,7 @@ export class Peers implements Component {
 
   /** Starts the timers. */
   begin(): void {
-    this.#founding.begin()
+    this.#bootstrap.begin()
     this.#joining.begin()
   }
 
@@ -187,8 +187,8 @@ export class Peers implements Component {
   }
 
   /** Returns the role and leader changes that may be announced; some are hidden during bootstrap. */
-  newsOf(output: Output): Pick<Output, 'roles' | 'leader'> {
-    return this.#founding.newsOf(output)
+  visibleEvents(output: Output): Pick<Output, 'roles' | 'leader'> {
+    return this.#bootstrap.visibleEvents(output)
   }
 
   /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */
@@ -207,7 +207,7 @@ export class Peers implements Component {
   }
 
   close(): void {
-    this.#founding.close()
+    this.#bootstrap.close()
     this.#joining.close()
     this.#outbound.close()
     this.#traced?.close()

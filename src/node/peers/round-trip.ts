@@ -1,5 +1,5 @@
 // Estimates the latency to each peer from its shortest recent round trip. `RoundTrip` paces a peer that is catching up,
-// and `AnswerTimes` feeds the status.
+// and `HeartbeatLatency` feeds the status.
 import type { NodeId } from '../../core/types.js'
 import { BoundedMap } from '../platform/bounded-map.js'
 
@@ -42,7 +42,7 @@ export class RoundTrip {
   }
 
   /** Cancels the timing, because the message will be resent and its response would be ambiguous. */
-  forget(): void {
+  cancelTiming(): void {
     this.#timed = null
   }
 
@@ -71,7 +71,7 @@ interface Times {
  * Tracks each peer's heartbeat round-trip time. A response may be delayed by a write on the peer, so the minimum over
  * the last few seconds is used.
  */
-export class AnswerTimes {
+export class HeartbeatLatency {
   readonly #times = new BoundedMap<NodeId, Times>(MAX_PEERS)
 
   /**

@@ -21,7 +21,7 @@ export function makeStoreId(wallMs: number, random: string): string {
  * also increases when a new store replaces a lost one, even though the new store's boot count restarts at 1 (H66).
  */
 export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
-  return madeAt({ storeId }) + bootCount
+  return storeCreatedAt({ storeId }) + bootCount
 }
 
 /**
@@ -30,7 +30,7 @@ export function bootNumber({ storeId, bootCount }: StoreIdentity): number {
  * for the lost incarnation (H131). Seconds fit into 32 bits, which may be all that a store keeps.
  */
 export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCount'>, wallMs: number): number {
-  const madeAtMs = madeAt(identity)
+  const madeAtMs = storeCreatedAt(identity)
   const ageSeconds = madeAtMs === 0 ? 0 : Math.floor((wallMs - madeAtMs) / 1_000)
   return Math.max(identity.bootCount + 1, ageSeconds)
 }
@@ -40,7 +40,7 @@ export function nextBootCount(identity: Pick<StoreIdentity, 'storeId' | 'bootCou
  * readings: the monotonic one has sub-microsecond resolution, and unlike random bytes they keep simulations
  * deterministic.
  */
-export function makeRun(clock: Clock): Uint8Array {
+export function makeIncarnationToken(clock: Clock): Uint8Array {
   return new Uint8Array(Float64Array.of(clock.wallTime(), clock.now()).buffer)
 }
 
@@ -50,7 +50,7 @@ export function runOf({ auth }: Pick<Hello, 'auth'>): string {
 }
 
 /** Returns the store's creation time in ms since the Unix epoch; 0 if its id doesn't encode one. */
-export function madeAt({ storeId }: Pick<StoreIdentity, 'storeId'>): number {
+export function storeCreatedAt({ storeId }: Pick<StoreIdentity, 'storeId'>): number {
   const made = /^[0-9a-f]{12}/.exec(storeId)
   return made === null ? 0 : Number.parseInt(made[0], 16)
 }
@@ -99,7 +99,7 @@ interface StoredIdentity {
  * Returns the bootstrapping node, which creates the cluster once all are present: the listed voter with the smallest
  * id.
  */
-export function founderOf({ members }: Pick<Configuration, 'members'>): NodeId {
+export function bootstrapNodeOf({ members }: Pick<Configuration, 'members'>): NodeId {
   return votersOf(members).toSorted()[0] ?? ''
 }
 
@@ -107,7 +107,7 @@ export function founderOf({ members }: Pick<Configuration, 'members'>): NodeId {
  * Whether the bootstrapping node still has to add the listed members: it is the only voter, and never recorded the
  * bootstrap as complete.
  */
-export function isStillFounding(
+export function isStillBootstrapping(
   { bootstrapDigest: digest, nodeId }: StoreIdentity,
   configuration: Configuration | null,
   list: Configuration | null,
@@ -134,7 +134,7 @@ export function identityAtStart(
   const digest = bootstrapDigest(bootstrap)
   // A joining node has no cluster id until it joins. The one in its options is only what it expects from peers.
   const clusterId = bootstrap === null ? '' : (given ?? digest)
-  const isFounder = bootstrap !== null && founderOf(bootstrap) === nodeId
+  const isFounder = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
   if (identity === null) {
     const storeId = makeStoreId(options.clock.wallTime(), makeId())
     const begins = { clusterId, nonce: isFounder ? makeId() : '', storeId, bootCount: 1, leasePromiseMs: 0 }
@@ -143,7 +143,7 @@ export function identityAtStart(
   checkOwner(identity, options)
   const bootCount = nextBootCount(identity, options.clock.wallTime())
   const storedDigest = identity.bootstrapDigest ?? ''
-  if (isStillFounding(identity, configuration, bootstrap)) {
+  if (isStillBootstrapping(identity, configuration, bootstrap)) {
     if (digest !== storedDigest) throw bootstrapError(options, storedDigest, digest)
     return { ...identity, nodeId, bootCount }
   }

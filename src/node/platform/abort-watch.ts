@@ -22,7 +22,7 @@ class AbortWatch {
   readonly #signal: AbortSignal
   readonly #waiting = new Set<OnAbort>()
   /** Runs the callbacks. Each one unregisters itself, and may unregister others. */
-  readonly #tell = (): void => {
+  readonly #notify = (): void => {
     for (const onAbort of this.#waiting) onAbort(this.#signal.reason)
   }
 
@@ -31,11 +31,12 @@ class AbortWatch {
   }
 
   add(onAbort: OnAbort): void {
-    if (this.#waiting.size === 0) this.#signal.addEventListener('abort', this.#tell, { once: true })
+    if (this.#waiting.size === 0) this.#signal.addEventListener('abort', this.#notify, { once: true })
     this.#waiting.add(onAbort)
   }
 
   remove(onAbort: OnAbort): void {
-    if (this.#waiting.delete(onAbort) && this.#waiting.size === 0) this.#signal.removeEventListener('abort', this.#tell)
+    if (this.#waiting.delete(onAbort) && this.#waiting.size === 0)
+      this.#signal.removeEventListener('abort', this.#notify)
   }
 }

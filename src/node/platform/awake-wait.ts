@@ -3,11 +3,11 @@
 
 export class AwakeWait {
   #beganAt: number
-  #lookedAt: number
+  #measuredAt: number
 
   constructor(now: number) {
     this.#beganAt = now
-    this.#lookedAt = now
+    this.#measuredAt = now
   }
 
   /**
@@ -15,8 +15,8 @@ export class AwakeWait {
    * and restarts the measurement.
    */
   measure(now: number, standstillMs: number): number {
-    if (now - this.#lookedAt > standstillMs) this.#beganAt = now
-    this.#lookedAt = now
+    if (now - this.#measuredAt > standstillMs) this.#beganAt = now
+    this.#measuredAt = now
     return now - this.#beganAt
   }
 

@@ -1,7 +1,7 @@
 // A queue with O(1) push, shift and pop. `Array.shift` would move all remaining items.
 
 /** Number of vacated slots at the front that are tolerated before the array is compacted. */
-const MAX_GONE = 1_024
+const MAX_VACATED = 1_024
 
 export class Queue<Item extends object> {
   /** Backing array. The slots before `#head` are vacated. */
@@ -44,7 +44,7 @@ export class Queue<Item extends object> {
     if (item === undefined) return undefined
     this.#items[this.#head] = undefined
     this.#head += 1
-    if (this.#head > MAX_GONE && this.#head * 2 > this.#items.length) {
+    if (this.#head > MAX_VACATED && this.#head * 2 > this.#items.length) {
       this.#items = this.#items.slice(this.#head)
       this.#head = 0
     }

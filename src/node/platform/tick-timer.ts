@@ -15,7 +15,7 @@ export class TickTimer {
   #deadline = Number.POSITIVE_INFINITY
   #firesAt = Number.POSITIVE_INFINITY
   #timer: Timer | undefined
-  #steppedAside = false
+  #isPostponed = false
 
   constructor(options: {
     clock: Clock
@@ -61,12 +61,12 @@ export class TickTimer {
     this.#timer = undefined
     this.#firesAt = Number.POSITIVE_INFINITY
     const isLate = now - firedAt > this.#lateMs
-    if (isLate && !this.#steppedAside) {
-      this.#steppedAside = true
+    if (isLate && !this.#isPostponed) {
+      this.#isPostponed = true
       this.#schedule(now)
       return
     }
-    this.#steppedAside = false
+    this.#isPostponed = false
     if (now >= this.#deadline) this.#onTick()
     else this.arm(this.#deadline)
   }

@@ -116,7 +116,7 @@ export class Forwards {
     const { clock, settings } = this.#runtime
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => {
       this.#timer = null
-      this.#giveUpBefore(currentTerm)
+      this.#abandonBefore(currentTerm)
       // The term may have advanced again while the timer ran.
       this.onTerm(this.#currentTerm)
     })
@@ -127,7 +127,7 @@ export class Forwards {
     this.#timer = null
   }
 
-  #giveUpBefore(term: Term): void {
+  #abandonBefore(term: Term): void {
     for (const [number, forward] of this.#open) {
       if (forward.term >= term) continue
       this.#open.delete(number)

@@ -31,12 +31,12 @@ export class Admission {
       sizeBytes += length
     }
     if (state.role !== 'leader' && commands.length > 1) this.#checkForward(commands.length, sizeBytes)
-    this.requireRoom(sizeBytes, pendingCount)
+    this.requireCapacity(sizeBytes, pendingCount)
     return sizeBytes
   }
 
   /** @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE */
-  requireRoom(sizeBytes: number, pendingCount: number): void {
+  requireCapacity(sizeBytes: number, pendingCount: number): void {
     const { state, settings } = this.#runtime
     const { limits } = settings
     const budget = this.#budget

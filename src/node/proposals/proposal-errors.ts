@@ -4,7 +4,7 @@ import { RaftError, NotLeaderError } from '../../errors.js'
 import type { ProposeRefusal } from '../../core/messages.js'
 
 /** Returns the error for a call whose entry was covered by an installed snapshot, so that its result is unknown. */
-export function jumpedError(firstIndex: LogIndex, index: LogIndex): RaftError {
+export function snapshotInstalledError(firstIndex: LogIndex, index: LogIndex): RaftError {
   return new RaftError(
     'RAFT_TIMEOUT',
     `the command waited at index ${firstIndex}, and this node installed a snapshot of index ${index}, which does not include ` +

@@ -48,7 +48,7 @@ export class ProposalMeter {
   /** Reports the timings of a settled call, unless `failed` was called for it first. */
   ended(call: TimedCall): void {
     if (call !== this.#call) return
-    this.noteStages()
+    this.recordStages()
     const meter = this.#meter
     const endedAt = this.#runtime.clock.now()
     // Missing stages were passed within the final turn, and took no measurable time.
@@ -68,7 +68,7 @@ export class ProposalMeter {
   }
 
   /** Records the stages that the timed call has reached. Called once the core has processed the turn's events. */
-  noteStages(): void {
+  recordStages(): void {
     if (this.#call === null || this.#call.stage === 'waiting') return
     const { persistedIndex, commitIndex, now } = this.#runtime.state
     const { lastIndex, stage } = this.#call

@@ -9,31 +9,31 @@ import type { Span, Spans } from '../options/spans.js'
 type TracedState = Pick<CoreView, 'role' | 'currentTerm' | 'leaderId' | 'persistedIndex' | 'commitIndex' | 'progress'>
 
 /** Log position of the proposal's last entry. */
-interface Place {
+interface EntryPosition {
   readonly index: LogIndex
   readonly term: Term
 }
 
 export class ProposalTrace {
   readonly #spans: Spans
-  readonly #whole: Span
+  readonly #root: Span
   readonly #onPlaced: (trace: ProposalTrace) => void
   /** The stages in progress. */
   readonly #stages = new Map<'queue' | 'append' | 'write' | 'commit' | 'apply', Span>()
   readonly #replicas = new Map<NodeId, Span>()
-  #place: Place | null = null
+  #position: EntryPosition | null = null
   #isEnded = false
 
   /** @param onPlaced - called when the proposal is in a log; the owner must call `advance` from then on */
   constructor(spans: Spans, whole: Span, onPlaced: (trace: ProposalTrace) => void) {
     this.#spans = spans
-    this.#whole = whole
+    this.#root = whole
     this.#onPlaced = onPlaced
   }
 
   /** Trace context to send to a remote leader; undefined if the span isn't recorded. */
   get carrier(): string | undefined {
-    return this.#whole.carrier
+    return this.#root.carrier
   }
 
   get isEnded(): boolean {
@@ -55,22 +55,22 @@ export class ProposalTrace {
   appendedAt(index: LogIndex, term: Term): void {
     if (this.#isEnded) return
     if (!this.#stages.has('append')) this.taken()
-    this.#place = { index, term }
+    this.#position = { index, term }
     this.#onPlaced(this)
   }
 
   /** Ends the stages that have finished, and starts the next ones. */
   advance(state: TracedState): void {
-    if (this.#place === null) return
-    const { index } = this.#place
+    if (this.#position === null) return
+    const { index } = this.#position
     const [isWritten, isCommitted] = [state.persistedIndex >= index, state.commitIndex >= index]
     if (!this.#isEnded) {
-      if (this.#endStage('append')) this.#spread(state, this.#place, { isWritten, isCommitted })
+      if (this.#endStage('append')) this.#spread(state, this.#position, { isWritten, isCommitted })
       if (isWritten) this.#endStage('write')
       if (isCommitted) this.#endStage('commit')
       if (isWritten && isCommitted && !this.#stages.has('apply')) this.#beginStage('apply')
     }
-    this.#endReplicated(state, this.#place)
+    this.#endReplicated(state, this.#position)
   }
 
   /** Whether a member has yet to confirm that it holds the entry. */
@@ -89,7 +89,7 @@ export class ProposalTrace {
     this.#isEnded = true
     for (const span of this.#stages.values()) span.end(error)
     this.#stages.clear()
-    this.#whole.end(error)
+    this.#root.end(error)
   }
 
   /** Ends the replication spans of members that haven't responded, with a timeout error. */
@@ -101,7 +101,7 @@ export class ProposalTrace {
 
   #spread(
     { role, currentTerm, progress }: TracedState,
-    { index, term }: Place,
+    { index, term }: EntryPosition,
     { isWritten, isCommitted }: { readonly isWritten: boolean; readonly isCommitted: boolean },
   ): void {
     const place = { 'raft.index': index, 'raft.term': term }
@@ -110,11 +110,11 @@ export class ProposalTrace {
     if (role !== 'leader' || currentTerm !== term) return
     for (const [peer, { matchIndex }] of progress) {
       if (matchIndex >= index) continue
-      this.#replicas.set(peer, this.#spans.begin('raft.replicate', { ...place, 'raft.peer': peer }, this.#whole))
+      this.#replicas.set(peer, this.#spans.begin('raft.replicate', { ...place, 'raft.peer': peer }, this.#root))
     }
   }
 
-  #endReplicated({ role, currentTerm, progress }: TracedState, { index, term }: Place): void {
+  #endReplicated({ role, currentTerm, progress }: TracedState, { index, term }: EntryPosition): void {
     if (this.#replicas.size === 0) return
     if (role !== 'leader' || currentTerm !== term) this.giveUpReplicas(`this node doesn't lead term ${term} any more`)
     for (const [peer, span] of this.#replicas) {
@@ -126,7 +126,7 @@ export class ProposalTrace {
 
   #beginStage(stage: 'queue' | 'append' | 'write' | 'commit' | 'apply', attributes = {}): void {
     if (this.#isEnded) return
-    this.#stages.set(stage, this.#spans.begin(`raft.${stage}`, attributes, this.#whole))
+    this.#stages.set(stage, this.#spans.begin(`raft.${stage}`, attributes, this.#root))
   }
 
   /** Ends a stage, and returns whether it was in progress. */

@@ -109,7 +109,7 @@ export class ProposalTraces {
       this.#forOthers.delete(trace)
       if (trace.awaitsReplicas) this.#awaitReplicas(trace)
     }
-    if (this.#hasNewsForLate()) this.#advanceLate()
+    if (this.#hasLateProgress()) this.#advanceLate()
   }
 
   /** Ends the remaining spans when the node stops. */
@@ -135,7 +135,7 @@ export class ProposalTraces {
    * Whether any `#late` trace may have progressed. While a member is down, a thousand traces may wait for it, and
    * checking each on every turn would double the cost of a proposal.
    */
-  #hasNewsForLate(): boolean {
+  #hasLateProgress(): boolean {
     if (this.#late.size === 0) return false
     const { role, currentTerm, progress } = this.#runtime.state
     if (role !== 'leader' || currentTerm !== this.#lateTerm) return true

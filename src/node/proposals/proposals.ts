@@ -20,7 +20,7 @@ import { ProposalMeter } from './proposal-meter.js'
 import { ProposalTraces } from './proposal-traces.js'
 import { commandsOf, type Proposal, ProposalCall, type ProposalOwner } from './proposal-call.js'
 import { Admission, forwardBytes } from './proposal-admission.js'
-import { fencedError, jumpedError, tooLarge, overtakenError } from './proposal-errors.js'
+import { fencedError, snapshotInstalledError, tooLarge, overtakenError } from './proposal-errors.js'
 
 /** Settled calls that the queue may still hold before it is swept. */
 const COMPACT_AFTER = 1_024
@@ -29,7 +29,11 @@ const COMPACT_AFTER = 1_024
  * Rejection reasons that allow a retry, with another leader or after a delay. After `tooLarge`, all but the largest
  * calls are retried.
  */
-const HOLDING_BACK: ReadonlySet<ProposeRefusal> = new Set<ProposeRefusal>(['notLeader', 'transferring', 'tooLarge'])
+const RETRYABLE_REFUSALS: ReadonlySet<ProposeRefusal> = new Set<ProposeRefusal>([
+  'notLeader',
+  'transferring',
+  'tooLarge',
+])
 
 /** Commands for one propose event. */
 interface ProposalBatch {
@@ -52,12 +56,12 @@ export class Proposals implements ProposalOwner, Component {
   readonly #context: ProposalsContext
   readonly #appended = new AppendedCalls()
   readonly #forwards: Forwards
-  readonly #heldBack: RetryQueue
+  readonly #retryQueue: RetryQueue
   readonly #admission: Admission
   /** Queued calls, in call order. Settled ones are skipped. */
   #waiting = new Queue<ProposalCall>()
   #settledWaiting = 0
-  readonly #handed = new Map<number, readonly ProposalCall[]>()
+  readonly #submitted = new Map<number, readonly ProposalCall[]>()
   #lastBatchId = 0
   #pendingCount = 0
   /** Set while the core rejects proposals because of a leadership transfer. */
@@ -75,7 +79,7 @@ export class Proposals implements ProposalOwner, Component {
     this.meter = meter === null ? null : new ProposalMeter(runtime, meter)
     this.traces = spans === null ? null : new ProposalTraces(runtime, spans)
     this.#forwards = new Forwards(runtime, this.#appended)
-    this.#heldBack = new RetryQueue(runtime)
+    this.#retryQueue = new RetryQueue(runtime)
     this.#admission = new Admission(runtime, context.budget)
   }
 
@@ -86,7 +90,7 @@ export class Proposals implements ProposalOwner, Component {
 
   /** Whether any calls are waiting to be submitted to the core. */
   get hasWaiting(): boolean {
-    return this.#waiting.size > 0 || !this.#heldBack.isEmpty
+    return this.#waiting.size > 0 || !this.#retryQueue.isEmpty
   }
 
   /** Queues one call. @throws RaftError when it can't be accepted, in which case it has no effect */
@@ -119,7 +123,7 @@ export class Proposals implements ProposalOwner, Component {
    * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE
    */
   reserve(sizeBytes: number, isHeld: boolean): void {
-    if (!isHeld) this.#admission.requireRoom(sizeBytes, this.#pendingCount)
+    if (!isHeld) this.#admission.requireCapacity(sizeBytes, this.#pendingCount)
     this.#context.budget.addWaiting(sizeBytes)
     this.#pendingCount += 1
   }
@@ -139,14 +143,14 @@ export class Proposals implements ProposalOwner, Component {
       this.#rejectWaiting()
       return null
     }
-    this.#isLeaderLost = !isLeader && this.#isUnheard()
-    if (state.leaderId === null || this.#isLeaderLost || this.#isHeld || !this.#hasBroughtBack()) return null
-    if (!isLeader && this.#forwards.isFull(this.#handed.size)) return null
+    this.#isLeaderLost = !isLeader && this.#isLeaderUnreachable()
+    if (state.leaderId === null || this.#isLeaderLost || this.#isHeld || !this.#requeueRetries()) return null
+    if (!isLeader && this.#forwards.isFull(this.#submitted.size)) return null
     const calls = isLeader ? this.#takeRun() : this.#takeForward()
     const [first] = calls
     if (first === undefined) return null
     this.#lastBatchId += 1
-    this.#handed.set(this.#lastBatchId, calls)
+    this.#submitted.set(this.#lastBatchId, calls)
     return { id: this.#lastBatchId, entryType: first.entryType, commands: commandsOf(calls) }
   }
 
@@ -169,17 +173,17 @@ export class Proposals implements ProposalOwner, Component {
       case 'appended':
         // Forwards sent before this node became leader have now been overtaken, and can't be retried in order.
         this.#onAccepted(this.runtime.state.forwardNumber)
-        return this.#onAppended(this.#takeHanded(result.id), result.firstIndex, result.term)
+        return this.#onAppended(this.#takeSubmitted(result.id), result.firstIndex, result.term)
       case 'forwarded': {
-        const calls = this.#takeHanded(result.id)
+        const calls = this.#takeSubmitted(result.id)
         this.traces?.forwarded(result.number, calls)
         return this.#forwards.sent(result.number, result.term, calls)
       }
       case 'noLeader':
-        return this.#requeue(this.#takeHanded(result.id))
+        return this.#requeue(this.#takeSubmitted(result.id))
       case 'transferring':
         this.#isHeld = true
-        return this.#requeue(this.#takeHanded(result.id))
+        return this.#requeue(this.#takeSubmitted(result.id))
       case 'accepted':
         this.#onAccepted(result.number)
         this.#forwards.accepted(result.number, result.firstIndex, result.term)
@@ -201,14 +205,14 @@ export class Proposals implements ProposalOwner, Component {
 
   close(): void {
     this.traces?.close()
-    this.#heldBack.close()
+    this.#retryQueue.close()
     this.#forwards.close()
   }
 
   /** Resolves immediately, because this component does no storage I/O. */
   async idle(): Promise<void> {}
 
-  #isUnheard(): boolean {
+  #isLeaderUnreachable(): boolean {
     return isCutOff(this.runtime.state) || this.#context.peers.isTakenForStranger
   }
 
@@ -217,9 +221,9 @@ export class Proposals implements ProposalOwner, Component {
    * each turn.
    */
   endTurn(): void {
-    this.meter?.noteStages()
+    this.meter?.recordStages()
     this.traces?.advance()
-    if (this.#isLeaderLost && !this.#isUnheard()) this.runtime.push(PROPOSALS_WAIT)
+    if (this.#isLeaderLost && !this.#isLeaderUnreachable()) this.runtime.push(PROPOSALS_WAIT)
   }
 
   /** Called when the node enters a new term. */
@@ -234,9 +238,9 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /** Rejects the calls covered by a snapshot installed at `index`, since this node can't determine their outcome. */
-  onJumped(index: LogIndex): void {
+  onSnapshotInstalled(index: LogIndex): void {
     for (const call of this.#appended.takeUpTo(index)) {
-      if (!call.isSettled) call.reject(jumpedError(call.firstIndex, index))
+      if (!call.isSettled) call.reject(snapshotInstalledError(call.firstIndex, index))
     }
   }
 
@@ -268,7 +272,7 @@ export class Proposals implements ProposalOwner, Component {
     const calls: ProposalCall[] = []
     const others: ProposalCall[] = []
     for (const call of this.#takeWaiting()) {
-      if (!this.#mayGo(call)) continue
+      if (!this.#maySubmit(call)) continue
       if (calls.length > 0 && call.entryType !== calls[0]?.entryType) others.push(call)
       else calls.push(call)
     }
@@ -285,7 +289,7 @@ export class Proposals implements ProposalOwner, Component {
   }
 
   /** Whether the call should still be submitted. Rejects it if its `ifTerm` doesn't match the current term. */
-  #mayGo(call: ProposalCall): boolean {
+  #maySubmit(call: ProposalCall): boolean {
     if (call.isSettled) return false
     const { ifTerm } = call.options
     if (ifTerm === undefined || ifTerm === this.runtime.state.currentTerm) return true
@@ -305,7 +309,7 @@ export class Proposals implements ProposalOwner, Component {
     this.#waiting = new Queue()
     for (; waiting.first !== undefined; waiting.shift()) {
       const call = waiting.first
-      if (!this.#mayGo(call)) continue
+      if (!this.#maySubmit(call)) continue
       if (calls.length > 0 && call.entryType !== calls[0]?.entryType) {
         others.push(call)
         continue
@@ -332,9 +336,9 @@ export class Proposals implements ProposalOwner, Component {
     return calls
   }
 
-  #takeHanded(id: number): readonly ProposalCall[] {
-    const calls = this.#handed.get(id) ?? []
-    this.#handed.delete(id)
+  #takeSubmitted(id: number): readonly ProposalCall[] {
+    const calls = this.#submitted.get(id) ?? []
+    this.#submitted.delete(id)
     return calls
   }
 
@@ -346,37 +350,37 @@ export class Proposals implements ProposalOwner, Component {
   #onRefused(number: number, refusal: ProposeRefusal): void {
     if (refusal === 'tooLarge') this.#forwards.refuseLargest(number)
     const isLast = number > this.#highestAccepted && !this.#forwards.isFollowedInLaterTerm(number)
-    if (isLast && HOLDING_BACK.has(refusal)) this.#holdBack(number)
+    if (isLast && RETRYABLE_REFUSALS.has(refusal)) this.#holdBack(number)
     else this.#forwards.refused(number, refusal)
   }
 
   #holdBack(number: number): void {
     const { term, calls } = this.#forwards.takeBack(number)
-    if (calls.length > 0) this.#heldBack.add({ number, calls }, term)
+    if (calls.length > 0) this.#retryQueue.add({ number, calls }, term)
   }
 
   /**
    * Moves the held-back calls to the front of the queue, and returns whether none remain held back. To preserve call
    * order, this waits until no forward is open, and rejects the calls if that takes too long.
    */
-  #hasBroughtBack(): boolean {
-    if (this.#heldBack.isEmpty) return true
-    if (this.#forwards.openCount > 0 || this.#handed.size > 0) {
-      if (!this.#heldBack.isOverdue) return false
+  #requeueRetries(): boolean {
+    if (this.#retryQueue.isEmpty) return true
+    if (this.#forwards.openCount > 0 || this.#submitted.size > 0) {
+      if (!this.#retryQueue.isOverdue) return false
       this.#rejectOvertaken(Number.POSITIVE_INFINITY)
       return true
     }
-    this.#requeue(this.#heldBack.take(this.runtime.state.currentTerm))
-    return this.#heldBack.isEmpty
+    this.#requeue(this.#retryQueue.take(this.runtime.state.currentTerm))
+    return this.#retryQueue.isEmpty
   }
 
   #onAccepted(number: number): void {
     this.#highestAccepted = Math.max(this.#highestAccepted, number)
-    if (!this.#heldBack.isEmpty) this.#rejectOvertaken(number)
+    if (!this.#retryQueue.isEmpty) this.#rejectOvertaken(number)
   }
 
   #rejectOvertaken(number: number): void {
-    for (const call of this.#heldBack.takeOvertaken(number)) call.reject(overtakenError())
+    for (const call of this.#retryQueue.takeOvertaken(number)) call.reject(overtakenError())
   }
 
   #onAppended(calls: readonly ProposalCall[], firstIndex: LogIndex, term: Term): void {

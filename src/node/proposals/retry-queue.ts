@@ -6,7 +6,7 @@ import type { ProposalCall } from './proposal-call.js'
 import { PROPOSALS_WAIT, type NodeRuntime } from '../runtime/runtime.js'
 
 /** How many heartbeat intervals held-back calls wait for the answer to another forward, which may be lost. */
-export const PATIENCE_INTERVALS = 5
+export const MAX_WAIT_INTERVALS = 5
 
 interface Refused {
   readonly number: number
@@ -42,7 +42,7 @@ export class RetryQueue {
 
   /** Whether the calls have waited too long for the response to another forward. */
   get isOverdue(): boolean {
-    return this.#intervals >= PATIENCE_INTERVALS
+    return this.#intervals >= MAX_WAIT_INTERVALS
   }
 
   /**

@@ -10,18 +10,18 @@ import {
 import { ChunkBuffer } from '../platform/peekable-stream.js'
 
 export class BackupReader {
-  readonly #pieces: ChunkBuffer
+  readonly #buffer: ChunkBuffer
   readonly #decoder: BackupDecoder = new BackupDecoder()
 
   constructor(backup: AsyncIterable<Uint8Array>) {
-    this.#pieces = new ChunkBuffer(backup, 'backup')
+    this.#buffer = new ChunkBuffer(backup, 'backup')
   }
 
   /** Reads the header; called first. @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
   async header(): Promise<BackupHeader> {
     const preamble = await this.#peek(PREAMBLE_BYTES)
     this.#decoder.preamble(preamble)
-    this.#pieces.drop(PREAMBLE_BYTES)
+    this.#buffer.drop(PREAMBLE_BYTES)
     const { payload } = await this.#next()
     return this.#decoder.header(payload)
   }
@@ -33,24 +33,24 @@ export class BackupReader {
       if (type === 'trailer') break
       if (payload.byteLength > 0) yield payload
     }
-    if (await this.#pieces.has(1)) throw this.#decoder.damage('more bytes follow its end')
+    if (await this.#buffer.has(1)) throw this.#decoder.corruptionError('more bytes follow its end')
   }
 
   /** Releases the stream. Never rejects. */
   async close(): Promise<void> {
-    await this.#pieces.close()
+    await this.#buffer.close()
   }
 
   async #next(): Promise<{ readonly type: BackupRecordType; readonly payload: Uint8Array }> {
     const { type, payloadBytes } = this.#decoder.head(await this.#peek(RECORD_HEAD_BYTES))
     const recordBytes = RECORD_HEAD_BYTES + payloadBytes
     const payload = this.#decoder.record(await this.#peek(recordBytes))
-    this.#pieces.drop(recordBytes)
+    this.#buffer.drop(recordBytes)
     return { type, payload }
   }
 
   async #peek(length: number): Promise<Uint8Array> {
-    if (await this.#pieces.has(length)) return this.#pieces.peek(length)
-    throw this.#decoder.damage(`it is cut off after ${this.#pieces.heldBytes} more bytes`)
+    if (await this.#buffer.has(length)) return this.#buffer.peek(length)
+    throw this.#decoder.corruptionError(`it is cut off after ${this.#buffer.heldBytes} more bytes`)
   }
 }

@@ -49,7 +49,7 @@ export interface RecoveredCluster {
 }
 
 const KEYS: readonly string[] = ['logStore', 'snapshotStore', 'member', 'dryRun']
-const NOBODY: Configuration = { members: [], votersOutgoing: [] }
+const EMPTY_CONFIGURATION: Configuration = { members: [], votersOutgoing: [] }
 
 /**
  * Makes a stopped survivor the only voter of its cluster, after a majority is permanently lost. Choose the survivor with the highest
@@ -72,7 +72,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
   const member = resolveMember(options.member, 'recoverCluster')
   if (member.suffrage !== 'voter') refuse(`member '${member.id}' is a learner: the only member must be a voter`)
   const orUnfit = (error: unknown): never => {
-    throw isRaftError(error, 'RAFT_CORRUPTION') ? unfit(member.id, error) : error
+    throw isRaftError(error, 'RAFT_CORRUPTION') ? unusableSurvivorError(member.id, error) : error
   }
   const log = await logStore.open().catch(orUnfit)
   try {
@@ -88,7 +88,7 @@ export async function recoverCluster(options: RecoverClusterOptions): Promise<Re
  * Wraps a store error, whose advice to leave the node off doesn't apply here because there is no majority to continue
  * without it.
  */
-function unfit(id: string, cause: RaftError): RaftError {
+function unusableSurvivorError(id: string, cause: RaftError): RaftError {
   return new RaftError(
     'RAFT_CORRUPTION',
     `'${id}' can't continue alone, and nothing was changed: try another survivor, or restore a backup. ` +
@@ -125,7 +125,7 @@ async function survey(storage: RaftStorage, log: RestoredLog, id: string): Promi
     lastIndex: replacedBy?.lastIncludedIndex ?? log.lastIndex,
     lastTerm: replacedBy?.lastIncludedTerm ?? log.termRuns.at(-1)?.term ?? log.previousTerm,
     snapshotIndex: snapshot?.lastIncludedIndex ?? 0,
-    previous: replacedBy?.configuration ?? configuration ?? NOBODY,
+    previous: replacedBy?.configuration ?? configuration ?? EMPTY_CONFIGURATION,
   }
   const logTime = replacedBy === null ? await lastTimestamp(storage, log) : 0
   const timestamp = Math.max(snapshot?.lastIncludedTimestamp ?? 0, logTime)

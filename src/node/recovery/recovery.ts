@@ -5,7 +5,7 @@ import type { RestoredState } from '../../core/state.js'
 import type { Configuration, LogIndex } from '../../core/types.js'
 import type { LogStore, RestoredLog, StoreIdentity } from '../../interfaces/log-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { identityAtStart, isStillFounding } from '../peers/store-identity.js'
+import { identityAtStart, isStillBootstrapping } from '../peers/store-identity.js'
 import type { Internals } from '../rules/internals.js'
 import type { FixedOptions } from '../options/options.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
@@ -63,11 +63,11 @@ export async function recover(options: FixedOptions, internals: Internals, check
     const log = resetTo === null ? opened : logAfterReset(opened, resetTo)
     const logTime = Math.max(snapshot?.lastIncludedTimestamp ?? 0, await lastTimestamp(options, log))
     check()
-    const founding = isStillFounding(identity, known, options.bootstrap)
+    const founding = isStillBootstrapping(identity, known, options.bootstrap)
       ? (options.bootstrap?.members ?? [])
       : undefined
     const { leasePromiseMs } = identity
-    const stored = { ...restoredState(log, snapshot), ...notedCommit(logStore, log, snapshot) }
+    const stored = { ...restoredState(log, snapshot), ...storedCommitIndex(logStore, log, snapshot) }
     const restored = { ...stored, logTime, configuration: base, leasePromiseMs, founding }
     return { restored, identity, snapshot, snapshotBytes: latest?.sizeBytes ?? 0 }
   } catch (error) {
@@ -82,15 +82,17 @@ export async function recover(options: FixedOptions, internals: Internals, check
  * uncommitted entries, so the record is then ignored entirely. It is also ignored if the node couldn't clear it, as
  * with a store wrapper that forwards only the required methods.
  */
-function notedCommit(
+function storedCommitIndex(
   store: LogStore,
   log: RestoredLog,
   snapshot: SnapshotMeta | null,
 ): Pick<RestoredState, 'commitIndex'> {
   if (store.noteCommitted === undefined) return {}
   const { index = 0, term = 0 } = log.committed ?? {}
-  const isNews = Number.isSafeInteger(index) && index > (snapshot?.lastIncludedIndex ?? 0)
-  return isNews && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term }) ? { commitIndex: index } : {}
+  const isAfterSnapshot = Number.isSafeInteger(index) && index > (snapshot?.lastIncludedIndex ?? 0)
+  return isAfterSnapshot && holds(log, { lastIncludedIndex: index, lastIncludedTerm: term })
+    ? { commitIndex: index }
+    : {}
 }
 
 /**

@@ -5,7 +5,7 @@ import { isRaftError, RaftError } from '../../errors.js'
 import type { RestoredLog } from '../../interfaces/log-store.js'
 import type { StoredSnapshot, RaftStorage } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { LEAVE_OFF } from '../rules/failures.js'
+import { CORRUPTION_ADVICE } from '../rules/failures.js'
 import { readConfiguration } from '../../core/configuration-codec.js'
 import type { Configuration, LogEntry } from '../../core/types.js'
 
@@ -21,7 +21,7 @@ export function checkPosition({ firstIndex }: RestoredLog, snapshot: StoredSnaps
   const what = snapshot === null ? 'there is no snapshot' : `the latest snapshot ends at ${held}`
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the log begins at index ${firstIndex} and ${what}, so the entries between are missing: ${LEAVE_OFF}`,
+    `the log begins at index ${firstIndex} and ${what}, so the entries between are missing: ${CORRUPTION_ADVICE}`,
   )
 }
 
@@ -35,7 +35,7 @@ export function checkMeta({ hardState }: RestoredLog, meta: SnapshotMeta): void 
   if (problem === null) return
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the snapshot of index ${lastIncludedIndex} is not valid: ${problem}: ${LEAVE_OFF}`,
+    `the snapshot of index ${lastIncludedIndex} is not valid: ${problem}: ${CORRUPTION_ADVICE}`,
   )
 }
 
@@ -51,7 +51,8 @@ export function checkTerms({ termRuns, previousTerm, hardState }: RestoredLog): 
   if (lastTerm <= hardState.currentTerm) return
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the log store holds an entry of term ${lastTerm}, and currentTerm is only ${hardState.currentTerm}: ` + LEAVE_OFF,
+    `the log store holds an entry of term ${lastTerm}, and currentTerm is only ${hardState.currentTerm}: ` +
+      CORRUPTION_ADVICE,
   )
 }
 
@@ -61,7 +62,7 @@ export function storedConfiguration({ index, data }: Pick<LogEntry, 'index' | 'd
   if ('configuration' in read) return read.configuration
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the configuration at index ${index} of the log store is not valid (${read.problem}): ${LEAVE_OFF}`,
+    `the configuration at index ${index} of the log store is not valid (${read.problem}): ${CORRUPTION_ADVICE}`,
   )
 }
 
@@ -75,7 +76,7 @@ export function checkBeginning({ firstIndex, lastIndex }: RestoredLog, configura
   if (configuration !== null || lastIndex < firstIndex) return
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the log store holds entries ${firstIndex} to ${lastIndex} but no configuration, and every log begins with one: ${LEAVE_OFF}`,
+    `the log store holds entries ${firstIndex} to ${lastIndex} but no configuration, and every log begins with one: ${CORRUPTION_ADVICE}`,
   )
 }
 
@@ -118,6 +119,6 @@ export async function lastTimestamp(
   if (entry?.index === lastIndex) return entry.timestamp
   throw new RaftError(
     'RAFT_CORRUPTION',
-    `the log store says that its last entry is ${lastIndex}, but does not have it: ${LEAVE_OFF}`,
+    `the log store says that its last entry is ${lastIndex}, but does not have it: ${CORRUPTION_ADVICE}`,
   )
 }

@@ -9,7 +9,7 @@ import { ChunkBuffer } from '../platform/peekable-stream.js'
 import { isThenable } from '../platform/promises.js'
 import { decodeSessionEntry } from './session-entry.js'
 import type { LiveSession, SessionAnswer } from './session-record.js'
-import { behindSessions, takeSessions } from './session-snapshot.js'
+import { prependSessions, takeSessions } from './session-snapshot.js'
 import { SessionTable } from './session-table.js'
 
 interface ReplicatedStateParts {
@@ -104,7 +104,7 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     const step = decodeSessionEntry(entry.data)
     if (step.type === 'open') return this.#sessions.open(entry, step)
     if (step.type === 'close') return this.#sessions.close(entry, step)
-    const verdict = this.#sessions.judge(entry, step)
+    const verdict = this.#sessions.decide(entry, step)
     if (verdict.type !== 'run') return verdict
     const result = this.#applyCommand(entry, step.command)
     const keep = (settled: unknown): unknown => this.#keep(verdict.session, step.sequence, entry, settled)
@@ -119,7 +119,9 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
     const { stateMachine, rules } = this.#parts
     const records = rules.keepsSessionsInSnapshots() ? this.#sessions.capture() : []
     const chunks = stateMachine.snapshot({ ...context, version: this.#version })
-    return isThenable(chunks) ? chunks.then((given) => behindSessions(records, given)) : behindSessions(records, chunks)
+    return isThenable(chunks)
+      ? chunks.then((given) => prependSessions(records, given))
+      : prependSessions(records, chunks)
   }
 
   /** Restores the sessions and the state machine. If this rejects, the sessions are unchanged. */

@@ -60,7 +60,7 @@ export class SessionRing {
   }
 
   /** Returns the least recently checked session, and moves it to the end of the ring. */
-  turn(): LiveSession | undefined {
+  rotate(): LiveSession | undefined {
     const first = this.#first
     if (first === null) return undefined
     this.#first = first.next

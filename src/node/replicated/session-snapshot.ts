@@ -77,7 +77,7 @@ export async function takeSessions(pieces: ChunkBuffer): Promise<readonly Sessio
  * Streams the encoded sessions followed by `chunks`. The first chunk is requested as soon as the iterator is created
  * (H52).
  */
-export function behindSessions(
+export function prependSessions(
   records: readonly SessionRecord[],
   chunks: AsyncIterable<Uint8Array>,
 ): AsyncIterable<Uint8Array> {
@@ -140,7 +140,7 @@ export async function* withoutSessions(chunks: AsyncIterable<Uint8Array>): Async
   const pieces = new ChunkBuffer(chunks, 'the snapshot')
   try {
     await takeSessions(pieces)
-    yield* behindSessions([], pieces.rest())
+    yield* prependSessions([], pieces.rest())
   } finally {
     await pieces.close()
   }

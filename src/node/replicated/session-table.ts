@@ -72,13 +72,13 @@ export class SessionTable {
     { id, openedAt, ttlMs }: Extract<SessionEntry, { readonly type: 'open' }>,
   ): SessionReply {
     this.#sweep(timestamp)
-    const held = this.#living(id, timestamp)
+    const held = this.#getUnexpired(id, timestamp)
     if (openedAt !== 0 && held?.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
     if (held !== null) {
       this.#sessions.editable(held).touch(timestamp)
       return openedOf(held)
     }
-    if (!this.#hasRoom(timestamp)) return { type: 'refused', reason: 'tableFull' }
+    if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
     const life = { openedAt: index, ttlMs, activeAt: timestamp }
     return openedOf(this.#add({ id, ...life, acknowledged: 0, lastSequence: 0, answers: [], answersBytes: 0 }))
   }
@@ -90,10 +90,10 @@ export class SessionTable {
   }
 
   /** Decides whether a command runs. */
-  judge({ timestamp }: LogEntry, command: Command): CommandVerdict {
+  decide({ timestamp }: LogEntry, command: Command): CommandVerdict {
     const { id, openedAt, sequence } = command
     this.#sweep(timestamp)
-    const held = this.#living(id, timestamp)
+    const held = this.#getUnexpired(id, timestamp)
     if (held === null || held.openedAt !== openedAt) return { type: 'refused', reason: 'expired' }
     const session = this.#sessions.editable(held)
     session.touch(timestamp)
@@ -104,7 +104,7 @@ export class SessionTable {
     if (sequence <= session.lastSequence) return { type: 'refused', reason: 'overtaken' }
     const isFull = session.answers.length >= MAX_ANSWERS || session.answersBytes >= MAX_ANSWER_BYTES
     if (isFull) return { type: 'refused', reason: 'answersFull' }
-    if (!this.#hasRoom(timestamp)) return { type: 'refused', reason: 'tableFull' }
+    if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
     return { type: 'run', session }
   }
 
@@ -128,7 +128,7 @@ export class SessionTable {
     for (const record of records) this.#add(record)
   }
 
-  #living(id: string, timestamp: number): LiveSession | null {
+  #getUnexpired(id: string, timestamp: number): LiveSession | null {
     const held = this.#sessions.get(id)
     return held === undefined || this.#isExpired(held, timestamp) ? null : held
   }
@@ -137,19 +137,19 @@ export class SessionTable {
     return this.#rules.isSessionExpired(timestamp - activeAt, ttlMs)
   }
 
-  #hasRoom(timestamp: number): boolean {
+  #hasCapacity(timestamp: number): boolean {
     if (this.#bytes < MAX_TABLE_BYTES) return true
-    for (let count = 0; count < SWEPT_WHEN_FULL; count++) this.#lookAtNext(timestamp)
+    for (let count = 0; count < SWEPT_WHEN_FULL; count++) this.#sweepNext(timestamp)
     return this.#bytes < MAX_TABLE_BYTES
   }
 
   #sweep(timestamp: number): void {
-    for (let count = 0; count < SWEPT_PER_ENTRY; count++) this.#lookAtNext(timestamp)
+    for (let count = 0; count < SWEPT_PER_ENTRY; count++) this.#sweepNext(timestamp)
   }
 
   /** Checks the next session in the ring, and deletes it if it has expired. */
-  #lookAtNext(timestamp: number): void {
-    const record = this.#sessions.turn()
+  #sweepNext(timestamp: number): void {
+    const record = this.#sessions.rotate()
     if (record !== undefined && this.#isExpired(record, timestamp)) this.#delete(record.id)
   }
 

@@ -5,7 +5,7 @@ import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { isError } from '../../values.js'
 
 /** Advice for a node whose directory can't be trusted. Worded to follow a colon. */
-export const LEAVE_OFF: string =
+export const CORRUPTION_ADVICE: string =
   'leave this node off and its directory as it is, the majority continues without it; to bring it back, remove the member, and add it ' +
   'again with a new, empty directory'
 

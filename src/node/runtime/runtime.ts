@@ -1,7 +1,7 @@
 // The interfaces that connect the components of a running node. They let a component call or notify the rest of the
 // node without importing the components above it. `Driver` in driver/driver.ts implements the runtime interfaces, and
 // `NodeLogger` the logging ones.
-import type { CoreEvent, ProposeEvent, ReadEvent, Timeless } from '../../core/event.js'
+import type { CoreEvent, ProposeEvent, ReadEvent, UnstampedEvent } from '../../core/event.js'
 import type { Envelope, Message, OutboundMessage } from '../../core/messages.js'
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from '../../core/types.js'
@@ -168,7 +168,7 @@ export interface RunningOptions extends FixedOptions {
 
 /** An event without its timestamps, which are read when the core is stepped. */
 export type InboxItem =
-  | Timeless<Exclude<CoreEvent, ProposeEvent | ReadEvent>>
+  | UnstampedEvent<Exclude<CoreEvent, ProposeEvent | ReadEvent>>
   /** Signals that proposals are waiting. The batch is chosen when this item is processed. */
   | { readonly type: 'proposals' }
   | { readonly type: 'reads' }

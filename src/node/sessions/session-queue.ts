@@ -20,7 +20,7 @@ const BATCH_BYTES: number = 256 * 1024
 /** Election timeouts after which an unanswered forwarded proposal is resent, since the transport may have lost it. */
 const ATTEMPT_TIMEOUTS = 4
 
-export interface QueueNeighbours {
+export interface QueueDependencies {
   readonly calls: PendingCalls
   readonly proposals: Proposals
 }
@@ -34,7 +34,7 @@ export class SessionQueue implements SessionStepOwner {
   /** The steps in the proposal that is in progress. */
   #sent: readonly SessionStep[] = []
   #attempt: ProposalCall | null = null
-  #isGivenUp = false
+  #isAbandoned = false
   #retryTimer: Timer | null = null
   #watchTimer: Timer | null = null
   /** Whether the next proposal is limited to a single step, for example because the last one was too large. */
@@ -42,7 +42,7 @@ export class SessionQueue implements SessionStepOwner {
   /** Shortened resend timeout used while the session is closing, in ms; null until then. */
   #hurriedMs: number | null = null
 
-  constructor(runtime: NodeRuntime, { calls, proposals }: QueueNeighbours) {
+  constructor(runtime: NodeRuntime, { calls, proposals }: QueueDependencies) {
     this.calls = calls
     this.spans = runtime.options.spans
     this.#runtime = runtime
@@ -57,7 +57,7 @@ export class SessionQueue implements SessionStepOwner {
    * Checks that another call fits. Call it before assigning the call's sequence. @throws RaftError RAFT_OVERLOADED,
    * RAFT_TOO_LARGE, RAFT_STOPPED
    */
-  checkRoom(sizeBytes: number): void {
+  checkCapacity(sizeBytes: number): void {
     if (this.calls.refusesNew)
       throw new RaftError('RAFT_STOPPED', 'the node was stopped: resume the session on another node')
     if (this.#waiting.length >= MAX_QUEUED_STEPS) {
@@ -67,7 +67,7 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals.unreserve(sizeBytes)
   }
 
-  /** Queues a call. Call `checkRoom` first, in the same turn. */
+  /** Queues a call. Call `checkCapacity` first, in the same turn. */
   add(plan: SessionStepPlan, options: ResolvedProposeOptions): Promise<unknown> {
     const step = new SessionStep(this, options, plan)
     this.#reserve(step)
@@ -93,12 +93,12 @@ export class SessionQueue implements SessionStepOwner {
       // Abandon the proposal in progress. Either all of its calls have settled, and it shouldn't block the next steps.
       // Or no leader has seen it and this call was reported as `rejected`, so the others must be resent without its
       // commands.
-      this.#giveUp()
+      this.#abandon()
     }
   }
 
   #pump(): void {
-    if (this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isOver) return
+    if (this.#sent.length > 0 || this.#retryTimer !== null || this.calls.isClosed) return
     const steps = this.#take()
     const [first] = steps
     if (first === undefined) return
@@ -134,7 +134,7 @@ export class SessionQueue implements SessionStepOwner {
       if (this.#attempt !== attempt) return
       if (attempt.stage !== 'forwarded') return this.#watch(attempt)
       if (this.#hurriedMs !== null) this.#hurriedMs *= 2
-      this.#giveUp()
+      this.#abandon()
     })
   }
 
@@ -142,8 +142,8 @@ export class SessionQueue implements SessionStepOwner {
    * Abandons the proposal in progress. Avoids an AbortController, because creating one costs as much as the rest of a
    * proposal.
    */
-  #giveUp(): void {
-    this.#isGivenUp = true
+  #abandon(): void {
+    this.#isAbandoned = true
     if (this.#attempt?.isSettled === false) this.#attempt.end('aborted', undefined)
   }
 
@@ -177,7 +177,7 @@ export class SessionQueue implements SessionStepOwner {
     this.#proposals.unreserve(step.plan.sizeBytes)
   }
 
-  #bringBack(steps: readonly SessionStep[]): void {
+  #requeue(steps: readonly SessionStep[]): void {
     for (const step of steps) this.#reserve(step)
     this.#waiting = [...steps, ...this.#waiting]
   }
@@ -190,13 +190,13 @@ export class SessionQueue implements SessionStepOwner {
       at += step.plan.count
     }
     if (again.length > 0) this.#oneByOne = true
-    this.#bringBack(again)
+    this.#requeue(again)
     this.#pump()
   }
 
   #onFailed(error: unknown): void {
     const failure = isRaftError(error) ? error : new RaftError('RAFT_INVARIANT', String(error), { outcome: 'unknown' })
-    const isGivenUp = this.#isGivenUp
+    const isGivenUp = this.#isAbandoned
     const steps = this.#takeSent().filter((step) => !step.isSettled)
     const isWithdrawn = isGivenUp && failure.outcome === 'rejected'
     for (const step of steps) {
@@ -206,13 +206,13 @@ export class SessionQueue implements SessionStepOwner {
     const isTooLarge = isRaftError(failure, 'RAFT_TOO_LARGE') && steps.length > 1
     if (isGivenUp || isTooLarge) {
       this.#oneByOne = isTooLarge
-      this.#bringBack(steps)
+      this.#requeue(steps)
     } else if (this.#isFinal(failure)) {
       for (const step of steps) step.giveUp(failure)
     } else if (steps.length > 0) {
       // A smaller proposal may still fit.
       this.#oneByOne = isRaftError(failure, 'RAFT_OVERLOADED')
-      this.#bringBack(steps)
+      this.#requeue(steps)
       this.#retryLater()
       return
     }
@@ -223,7 +223,7 @@ export class SessionQueue implements SessionStepOwner {
     const steps = this.#sent
     this.#sent = []
     this.#attempt = null
-    this.#isGivenUp = false
+    this.#isAbandoned = false
     this.#watchTimer?.cancel()
     return steps
   }

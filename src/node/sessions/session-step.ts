@@ -35,7 +35,7 @@ export interface SessionStepPlan {
   /** Encodes the entries. Called for each attempt, so that they carry the latest acknowledgement. */
   entries(attempt: number): readonly Uint8Array[]
   /** Whether the acknowledgement has advanced since the entries were last encoded. */
-  hasNews(): boolean
+  hasNewAcknowledgement(): boolean
   /** @param replies - one for each entry, none of them refused */
   resultOf(replies: readonly SessionReply[]): unknown
   /** Called when the call ends: it was answered, it will never run, or its outcome is unknown. */
@@ -43,7 +43,7 @@ export interface SessionStepPlan {
 }
 
 /** The outcome details for a call's error. */
-interface Fate {
+interface ErrorOutcome {
   readonly isInDoubt: boolean
   readonly cause: unknown
   /** @defaultValue what the code implies */
@@ -109,7 +109,7 @@ export class SessionStep extends PendingCall<unknown> {
     }
     const { reason } = refused
     const isPartlyDone = replies.some((reply) => reply.type !== 'refused')
-    if (reason === 'answersFull' && this.plan.hasNews() && !this.isSettled) {
+    if (reason === 'answersFull' && this.plan.hasNewAcknowledgement() && !this.isSettled) {
       this.#mayBeApplied ||= isPartlyDone
       return true
     }
@@ -162,11 +162,11 @@ export class SessionStep extends PendingCall<unknown> {
     }
   }
 
-  #end(code: RaftErrorCode, message: string, fate: Fate): void {
+  #end(code: RaftErrorCode, message: string, fate: ErrorOutcome): void {
     this.reject(this.#errorOf(code, message, fate))
   }
 
-  #errorOf(code: RaftErrorCode, message: string, { isInDoubt, cause, retryable }: Fate): RaftError {
+  #errorOf(code: RaftErrorCode, message: string, { isInDoubt, cause, retryable }: ErrorOutcome): RaftError {
     const { sequence, isForgotten = false } = this.plan
     const isRepeatable = isInDoubt && sequence !== null && code !== 'RAFT_SESSION_EXPIRED' && !isForgotten
     const repeat = isRepeatable ? `; to learn its outcome, propose it again with sequence ${sequence}` : ''

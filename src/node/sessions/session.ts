@@ -113,13 +113,13 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     }
     this.#acknowledged = Math.max(this.#acknowledged, upTo)
     for (const sequence of this.#settled) if (sequence <= upTo) this.#settled.delete(sequence)
-    this.#raise()
+    this.#advanceAcknowledged()
   }
 
   async close(options: CallOptions = {}): Promise<void> {
     const call = resolveCallOptions(options, DEFAULT_CALL_TIMEOUT_MS)
     throwIfAborted(call)
-    this.#parts.queue.checkRoom(SESSION_COMMAND_OVERHEAD_BYTES)
+    this.#parts.queue.checkCapacity(SESSION_COMMAND_OVERHEAD_BYTES)
     this.#isClosed = true
     this.#parts.queue.hurry()
     const entry = { type: 'close', id: this.id, openedAt: this.openedAt } as const
@@ -131,7 +131,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         count: 1,
         sizeBytes: SESSION_COMMAND_OVERHEAD_BYTES,
         entries: () => [encodeSessionEntry(entry)],
-        hasNews: () => false,
+        hasNewAcknowledgement: () => false,
         resultOf: () => undefined,
         onEnd: (end) => {
           if (end === 'rejected') this.#isClosed = false
@@ -162,7 +162,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
     try {
       throwIfAborted(call)
       if (this.#isClosed) throw new RaftError('RAFT_SESSION_EXPIRED', 'the session was closed: open another one')
-      this.#parts.queue.checkRoom(sizeOf(encoded))
+      this.#parts.queue.checkCapacity(sizeOf(encoded))
       return this.#number(encoded.length, call.sequence)
     } catch (error) {
       throw isRaftError(error) ? inDoubt(error, call.sequence) : error
@@ -179,13 +179,13 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   ): Promise<unknown> {
     const sequences = encoded.map((_, at) => first + at)
     const { rules, queue, forgetAbandonedCalls } = this.#parts
-    let told = 0
+    let sentAcknowledged = 0
     const encodeAt = (command: Uint8Array, at: number, attempt: number): Uint8Array => {
       const sequence = rules.sequenceOfAttempt(first + at, attempt)
       const openedAt = this.openedAt
       // Never acknowledge this sequence itself, because a retried command still needs its result.
       const acknowledged = Math.min(this.#acknowledged, sequence - 1)
-      told = acknowledged
+      sentAcknowledged = acknowledged
       return encodeSessionEntry({ type: 'command', id: this.id, openedAt, sequence, acknowledged, command })
     }
     return queue.add(
@@ -198,14 +198,14 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
         ifTerm: call.ifTerm,
         isForgotten: forgetAbandonedCalls,
         entries: (attempt) => encoded.map((command, at) => encodeAt(command, at, attempt)),
-        hasNews: () => Math.min(this.#acknowledged, first - 1) > told,
+        hasNewAcknowledgement: () => Math.min(this.#acknowledged, first - 1) > sentAcknowledged,
         resultOf: (replies) => replies.map((reply) => this.#proposedOf(reply)),
         onEnd: (end) => {
           if (end === 'unknown' && !forgetAbandonedCalls) return
           // Skip already acknowledged sequences, which a retry may use, because they would never be removed from the
           // set.
           for (const sequence of sequences) if (sequence > this.#acknowledged) this.#settled.add(sequence)
-          this.#raise()
+          this.#advanceAcknowledged()
         },
       },
       call,
@@ -226,7 +226,7 @@ export class ClientSession<Command, Result> implements Session<Command, Result> 
   }
 
   /** Acknowledges everything before the first sequence that isn't settled. */
-  #raise(): void {
+  #advanceAcknowledged(): void {
     while (this.#settled.delete(this.#acknowledged + 1)) this.#acknowledged += 1
   }
 

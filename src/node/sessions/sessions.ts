@@ -4,20 +4,20 @@ import type { StoreIdentity } from '../../interfaces/log-store.js'
 import type { ResolvedSessionOptions } from '../options/call-options.js'
 import { ClientSession, type Session } from './session.js'
 import { encodeSessionEntry } from '../replicated/session-entry.js'
-import { type QueueNeighbours, SessionQueue } from './session-queue.js'
+import { type QueueDependencies, SessionQueue } from './session-queue.js'
 import type { SessionReply } from '../replicated/session-table.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
 export class Sessions {
   readonly #runtime: NodeRuntime
-  readonly #neighbours: QueueNeighbours
+  readonly #dependencies: QueueDependencies
   /** Uniquely identifies this incarnation of the node. */
   readonly #runId: string
   #opened = 0
 
-  constructor(runtime: NodeRuntime, neighbours: QueueNeighbours, { storeId, bootCount }: StoreIdentity) {
+  constructor(runtime: NodeRuntime, neighbours: QueueDependencies, { storeId, bootCount }: StoreIdentity) {
     this.#runtime = runtime
-    this.#neighbours = neighbours
+    this.#dependencies = neighbours
     this.#runId = `${storeId}.${bootCount}`
   }
 
@@ -28,10 +28,10 @@ export class Sessions {
   ): Promise<Session<unknown, unknown>> {
     this.#opened += 1
     const id = wanted ?? `${this.#runId}.${this.#opened}`
-    const queue = new SessionQueue(this.#runtime, this.#neighbours)
+    const queue = new SessionQueue(this.#runtime, this.#dependencies)
     // Encoded now, so that the call itself rejects an invalid id.
     const entry = encodeSessionEntry({ type: 'open', id, openedAt, ttlMs })
-    queue.checkRoom(entry.length)
+    queue.checkCapacity(entry.length)
     const opened = await queue.add(
       {
         what: `the request to open session '${id}'`,
@@ -40,7 +40,7 @@ export class Sessions {
         count: 1,
         sizeBytes: entry.length,
         entries: () => [entry],
-        hasNews: () => false,
+        hasNewAcknowledgement: () => false,
         resultOf: ([reply]) => reply,
         onEnd: () => undefined,
       },

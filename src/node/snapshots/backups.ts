@@ -126,13 +126,13 @@ class Backup implements AsyncIterator<Uint8Array, undefined> {
     return new Promise((resolve) => {
       this.#endWait = resolve
       void this.#bytes.next().then(
-        (result) => this.#came(result, resolve),
+        (result) => this.#onValue(result, resolve),
         (error: unknown) => this.#failed(error),
       )
     })
   }
 
-  #came(
+  #onValue(
     result: IteratorResult<Uint8Array, undefined>,
     resolve: (result: IteratorResult<Uint8Array, undefined>) => void,
   ): void {

@@ -2,7 +2,7 @@
 // that heartbeats share (H94), and would have to be resent in full if the connection broke.
 
 /** Initial and minimum chunk size, in bytes. */
-export const LEAST_CHUNK_BYTES: number = 4 * 1024
+export const MIN_CHUNK_BYTES: number = 4 * 1024
 
 /** How long the bytes of one chunk should keep the link busy, ms. */
 const CHUNK_MS = 100
@@ -21,13 +21,13 @@ interface Chunk {
 
 export class ChunkPace {
   /** Chunks in flight; bounded by the sender's window. */
-  #underWay: Chunk[] = []
+  #inflight: Chunk[] = []
   /**
    * The shortest response time. Network latency and the peer's disk add this much to a chunk of any size, so it doesn't
    * count as transfer time.
    */
   #shortestMs = Number.POSITIVE_INFINITY
-  #nextBytes = LEAST_CHUNK_BYTES
+  #nextBytes = MIN_CHUNK_BYTES
 
   /** Suggested size of the next chunk. The sender applies its own limit on top. */
   get nextBytes(): number {
@@ -35,28 +35,28 @@ export class ChunkPace {
   }
 
   /** Number of unacknowledged chunks. */
-  get underWayCount(): number {
-    return this.#underWay.length
+  get inflightCount(): number {
+    return this.#inflight.length
   }
 
   sent(chunk: Omit<Chunk, 'place'>): void {
-    this.#underWay.push({ ...chunk, place: this.#underWay.length + 1 })
+    this.#inflight.push({ ...chunk, place: this.#inflight.length + 1 })
   }
 
   /** Records that the peer has everything up to `offset`. */
   answered(offset: number, nowMs: number): void {
-    const last = this.#underWay.findLast(({ end }) => end <= offset)
+    const last = this.#inflight.findLast(({ end }) => end <= offset)
     if (last === undefined) return
-    this.#underWay = this.#underWay.filter(({ end }) => end > offset)
+    this.#inflight = this.#inflight.filter(({ end }) => end > offset)
     const tookMs = nowMs - last.sentAtMs
     this.#shortestMs = Math.min(this.#shortestMs, tookMs)
     const onLineMs = Math.max(tookMs / last.place - this.#shortestMs, CHUNK_MS / MAX_GROWTH)
-    this.#nextBytes = Math.max(LEAST_CHUNK_BYTES, Math.floor((last.sizeBytes * CHUNK_MS) / onLineMs))
+    this.#nextBytes = Math.max(MIN_CHUNK_BYTES, Math.floor((last.sizeBytes * CHUNK_MS) / onLineMs))
   }
 
   /** Drops the in-flight chunks as lost. The link may have changed, so the chunk size restarts at the minimum. */
-  forget(): void {
-    this.#underWay = []
-    this.#nextBytes = LEAST_CHUNK_BYTES
+  reset(): void {
+    this.#inflight = []
+    this.#nextBytes = MIN_CHUNK_BYTES
   }
 }

@@ -13,7 +13,7 @@ import type { NodeRules } from '../rules/node-rules.js'
  */
 export const MAX_BYTES_KEPT_FOR_PEERS: number = 128 * 1024 * 1024
 /** Number of position samples per byte limit. The log may keep up to one sampling interval less than the limit. */
-const MARKS = 64
+const SAMPLES_PER_LIMIT = 64
 
 /** The node's apply progress. */
 interface Applied {
@@ -67,26 +67,26 @@ export class LogRetention {
 /** Tracks the newest applied entries that fit within a byte limit. */
 class LogTail {
   /** Samples of the apply progress, increasing in both index and bytes. Never empty. */
-  readonly #tags: Applied[]
+  readonly #samples: Applied[]
 
   /**
    * The size of the entries before the snapshot is unknown, so they are conservatively counted as the size of the whole
    * log.
    */
   constructor({ snapshotIndex, logBytes }: Beginning) {
-    this.#tags = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
-    if (snapshotIndex > 0) this.#tags.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
+    this.#samples = [{ appliedIndex: snapshotIndex, appliedBytes: 0 }]
+    if (snapshotIndex > 0) this.#samples.unshift({ appliedIndex: 0, appliedBytes: -logBytes })
   }
 
   /** The index after which all entries fit within the limit. */
   get baseIndex(): LogIndex {
-    return (this.#tags[0] as Applied).appliedIndex
+    return (this.#samples[0] as Applied).appliedIndex
   }
 
   extend({ appliedIndex, appliedBytes }: Applied, limitBytes: number): void {
-    const tags = this.#tags
-    if (appliedBytes - (tags.at(-1) as Applied).appliedBytes > limitBytes / MARKS)
-      tags.push({ appliedIndex, appliedBytes })
-    while (appliedBytes - (tags[0] as Applied).appliedBytes > limitBytes) tags.shift()
+    const samples = this.#samples
+    if (appliedBytes - (samples.at(-1) as Applied).appliedBytes > limitBytes / SAMPLES_PER_LIMIT)
+      samples.push({ appliedIndex, appliedBytes })
+    while (appliedBytes - (samples[0] as Applied).appliedBytes > limitBytes) samples.shift()
   }
 }

@@ -24,7 +24,7 @@ export async function restore(
   const { meta } = snapshot
   const { stateMachine } = options
   const watched = new WatchedChunks(snapshot)
-  const patience = warnOfSlowness(options, meta)
+  const slowWarning = warnOfSlowness(options, meta)
   try {
     await stateMachine.restore(watched.chunks(), structuredClone(meta))
   } catch (error) {
@@ -33,10 +33,10 @@ export async function restore(
     if (isRaftError(error, 'RAFT_VERSION')) throw error
     throw restoreError({ meta, consequence }, textOf(error), error)
   } finally {
-    patience.end()
+    slowWarning.end()
   }
   const hadFailed = watched.failure !== null
-  await watched.readOn()
+  await watched.readToEnd()
   if (watched.failure === null) return snapshot
   // The state machine may have accepted a partial or corrupt snapshot, so no entry can safely be applied to it.
   const what = hadFailed
@@ -81,7 +81,7 @@ class WatchedChunks {
   }
 
   /** Reads whatever the state machine left unread, because a snapshot's integrity is verified only at its end. */
-  async readOn(): Promise<void> {
+  async readToEnd(): Promise<void> {
     while ((await this.#next()) !== null);
   }
 

@@ -96,7 +96,7 @@ export class SnapshotStreams {
 export const WINDOW_CHUNKS = 4
 
 /** Maximum number of unanswered offset probes tracked. */
-const MAX_QUESTIONS = 16
+const MAX_PROBES = 16
 
 const NOTHING = new Uint8Array(0)
 
@@ -130,16 +130,16 @@ class SnapshotStream {
   readonly #roundTrip = new RoundTrip()
   readonly #pace = new ChunkPace()
   /** Offset to seek to before the next read; null to continue sequentially. */
-  #goTo: number | null = null
+  #seekTo: number | null = null
   /** Offset of the last rewind. Stale responses may repeat it. */
-  #wentTo = -1
+  #rewoundTo = -1
   /**
    * Set while waiting for the peer to report its offset: initially, and while it is installing. No chunk is sent in the
    * meantime.
    */
   #isWaiting = true
   /** For each unanswered probe, the number of bytes that had been sent before it. */
-  #asked: number[] = []
+  #probes: number[] = []
   /** Number of probes sent since the peer's last response. */
   #unansweredCount = 0
   #isEnded = false
@@ -171,8 +171,8 @@ class SnapshotStream {
       if (snapshot === null) throw new RaftError('RAFT_CORRUPTION', 'the snapshot store holds no snapshot')
       this.#open(snapshot)
       reader = new ChunkReader(snapshot)
-      this.#ask()
-      while (await this.#mayGoOn()) await this.#sendNext(reader)
+      this.#probe()
+      while (await this.#waitForWindow()) await this.#sendNext(reader)
     } catch (error) {
       if (!this.#isEnded) this.#context.onFailed(storeError(error))
     } finally {
@@ -187,18 +187,18 @@ class SnapshotStream {
     this.#unansweredCount = 0
     if (outcome === 'busy') {
       this.#isWaiting = true
-      this.#asked = []
+      this.#probes = []
       return
     }
     const nowMs = this.#runtime.clock.now()
     this.#roundTrip.answered(offset, nowMs)
     this.#pace.answered(offset, nowMs)
-    if (this.#isWaiting || offset > this.#sent) this.#goBack(offset)
+    if (this.#isWaiting || offset > this.#sent) this.#rewind(offset)
     else if (offset > this.#acknowledged) this.#acknowledged = offset
-    else if (this.#isLost(offset)) this.#goBack(offset)
+    else if (this.#isLost(offset)) this.#rewind(offset)
     else return
     this.#isWaiting = false
-    this.#listen()
+    this.#armProbeTimer()
     this.#wake?.()
   }
 
@@ -229,8 +229,8 @@ class SnapshotStream {
   }
 
   /** Waits until a chunk may be sent. Returns false if the stream is over. */
-  async #mayGoOn(): Promise<boolean> {
-    while (!this.#isEnded && !this.#hasRoom()) {
+  async #waitForWindow(): Promise<boolean> {
+    while (!this.#isEnded && !this.#hasCapacity()) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve
       })
@@ -239,21 +239,21 @@ class SnapshotStream {
     return this.isCurrent
   }
 
-  #hasRoom(): boolean {
+  #hasCapacity(): boolean {
     if (this.#isWaiting) return false
-    if (this.#goTo !== null) return true
+    if (this.#seekTo !== null) return true
     const window = Math.min(WINDOW_CHUNKS, this.#roundTrip.window(this.#runtime.clock.now()))
-    return this.#sent < (this.#head?.sizeBytes ?? 0) && this.#pace.underWayCount < window
+    return this.#sent < (this.#head?.sizeBytes ?? 0) && this.#pace.inflightCount < window
   }
 
   async #sendNext(reader: ChunkReader): Promise<void> {
-    const goTo = this.#goTo
-    this.#goTo = null
+    const goTo = this.#seekTo
+    this.#seekTo = null
     if (goTo !== null) await reader.seek(goTo)
     const chunk = await reader.next(this.#chunkBytes)
     // During the read, this node may have lost or changed its leader term (H98), or the peer may have requested another
     // offset.
-    if (this.#goTo !== null || this.#isWaiting || !this.isCurrent) return
+    if (this.#seekTo !== null || this.#isWaiting || !this.isCurrent) return
     if (chunk.length > 0) {
       const nowMs = this.#runtime.clock.now()
       this.#roundTrip.sent(reader.offset, { nowMs, isAlone: this.#sent === this.#acknowledged })
@@ -269,35 +269,35 @@ class SnapshotStream {
    */
   #isLost(offset: number): boolean {
     if (offset === this.#sent) return false
-    const sentBefore = this.#asked.shift()
+    const sentBefore = this.#probes.shift()
     if (sentBefore !== undefined) return offset < sentBefore
-    return offset === this.#acknowledged && offset !== this.#wentTo
+    return offset === this.#acknowledged && offset !== this.#rewoundTo
   }
 
-  #goBack(offset: number): void {
-    this.#asked = []
-    this.#roundTrip.forget()
-    this.#pace.forget()
+  #rewind(offset: number): void {
+    this.#probes = []
+    this.#roundTrip.cancelTiming()
+    this.#pace.reset()
     this.#acknowledged = offset
     this.#sent = offset
-    this.#goTo = offset
-    this.#wentTo = offset
+    this.#seekTo = offset
+    this.#rewoundTo = offset
   }
 
   #send(offset: number, chunk: Uint8Array): void {
     if (this.#head !== null) {
       this.#context.peers.sendSnapshot(this.asked.to, { ...this.#head, offset, chunk, chunkCrc: portableCrc32(chunk) })
     }
-    this.#listen()
+    this.#armProbeTimer()
   }
 
-  #ask(): void {
-    if (this.#asked.length < MAX_QUESTIONS) this.#asked.push(this.#sent)
+  #probe(): void {
+    if (this.#probes.length < MAX_PROBES) this.#probes.push(this.#sent)
     this.#send(this.#acknowledged, NOTHING)
   }
 
   /** Restarts the timer that probes a silent peer. It backs off, so that probes don't pile up behind a slow chunk. */
-  #listen(): void {
+  #armProbeTimer(): void {
     const { clock, settings } = this.#runtime
     this.#timer?.cancel()
     if (this.#isEnded) return
@@ -306,7 +306,7 @@ class SnapshotStream {
     this.#timer = clock.schedule(clock.now() + waitMs, () => {
       if (!this.isCurrent) return
       this.#unansweredCount += 1
-      this.#ask()
+      this.#probe()
     })
   }
 }

@@ -93,19 +93,19 @@ export class SnapshotWriting {
       sink = await this.#ofStore(() => this.#plan.store.create(this.#plan.meta))
       const open = sink
       let chunk = await this.#ofMachine(this.#first)
-      const breaks = new Throttle(this.#plan)
+      const throttle = new Throttle(this.#plan)
       while (chunk.done !== true) {
         const { value } = chunk
         if (!isBytes(value)) throw new Error(`it gave ${kindOf(value)} where a Uint8Array belongs`)
         await this.#ofStore(() => open.write(value))
-        await breaks.afterChunk(value.length)
+        await throttle.afterChunk(value.length)
         this.#abort.signal.throwIfAborted()
         chunk = await this.#ofMachine(this.#next())
       }
       this.#iterator = null
       return (await this.#ofStore(() => commitNewest(this.#plan.store, open))).sizeBytes
     } catch (error) {
-      await this.#letGo(sink)
+      await this.#release(sink)
       throw machineError(error)
     }
   }
@@ -143,7 +143,7 @@ export class SnapshotWriting {
   }
 
   /** Releases the iterator and the sink. Doesn't wait for the state machine, which may be hung. */
-  async #letGo(sink: SnapshotSink | null): Promise<void> {
+  async #release(sink: SnapshotSink | null): Promise<void> {
     this.#abort.abort()
     const returned = async () => await this.#iterator?.return?.()
     returned().catch(ignore)
@@ -172,13 +172,13 @@ class Throttle {
     this.#writtenBytes += bytes
     const now = this.#clock.now()
     const restMs = this.#pace.restMs(now, this.#writtenBytes)
-    if (restMs > 0) return this.#break((goOn) => void this.#clock.schedule(now + restMs, goOn))
+    if (restMs > 0) return this.#break((resume) => void this.#clock.schedule(now + restMs, resume))
     // Yield once per time slice, or a state machine and a store that always resolve immediately would starve other
     // work.
     return now >= this.#sliceEndsAt ? this.#break(this.#nextTurn) : null
   }
 
-  async #break(until: (goOn: () => void) => void): Promise<void> {
+  async #break(until: (resume: () => void) => void): Promise<void> {
     await new Promise<void>(until)
     const now = this.#clock.now()
     this.#pace.rested(now)

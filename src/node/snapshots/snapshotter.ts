@@ -11,7 +11,7 @@ import type { NodeLog } from '../log/node-log.js'
 import { jitterSeed } from '../options/seed.js'
 import type { ResolvedCallOptions } from '../options/call-options.js'
 import type { PendingCalls } from '../calls/pending-call.js'
-import { isDueAtOnce, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
+import { isDueImmediately, isDueBySize, type ResolvedSnapshotPolicy } from '../options/snapshot-policy.js'
 import { SnapshotCalls } from './snapshot-calls.js'
 import { SnapshotWriting } from './snapshot-writing.js'
 import { NO_PARENT } from '../options/spans.js'
@@ -29,10 +29,10 @@ export const MAX_SNAPSHOT_RETRY_MS = 300_000
  * How long the state machine may take for one chunk before the snapshot is abandoned, in ms. The limit doubles after
  * each timeout, up to the maximum, so that a slow state machine eventually succeeds.
  */
-export const CHUNK_PATIENCE_MS = 20_000
-const MAX_CHUNK_PATIENCE_MS = 3_600_000
+export const CHUNK_TIMEOUT_MS = 20_000
+const MAX_CHUNK_TIMEOUT_MS = 3_600_000
 /** While entries keep coming, the default policy is checked only once per this many entries, because each check reads the clock. */
-const DEFAULTS_ASKED_EVERY = 16
+const DEFAULTS_CHECKED_EVERY = 16
 
 /** The snapshot restored at startup, and its size; null and 0 if there was none. */
 export interface LatestSnapshot {
@@ -67,13 +67,13 @@ export class Snapshotter {
   #writing: SnapshotWriting | null = null
   #idle: Promise<void> = Promise.resolve()
   #failures = 0
-  #patienceMs = CHUNK_PATIENCE_MS
+  #chunkTimeoutMs = CHUNK_TIMEOUT_MS
   /** Earliest clock time at which the policy may trigger another snapshot. */
   #notBefore = Number.NEGATIVE_INFINITY
   /** Whether the policy's `everyMs` interval has elapsed. */
   #isIntervalOver = false
   /** The applied index at the last policy check. */
-  #lookedAt: LogIndex = 0
+  #checkedIndex: LogIndex = 0
   #interval: Timer | null = null
   #retry: Timer | null = null
   /** Set while a snapshot from the leader is being installed. No local snapshot is taken in the meantime. */
@@ -138,9 +138,9 @@ export class Snapshotter {
   giveUpIfHung(): void {
     if (this.#writing === null) return
     const waitedMs = this.#writing.waitedMs(this.#runtime.settings.electionTimeoutMs)
-    if (!this.#runtime.rules.isSnapshotHung(waitedMs, this.#patienceMs)) return
-    this.#patienceMs = Math.min(2 * this.#patienceMs, MAX_CHUNK_PATIENCE_MS)
-    this.#writing.giveUp(hungError(waitedMs, this.#patienceMs))
+    if (!this.#runtime.rules.isSnapshotHung(waitedMs, this.#chunkTimeoutMs)) return
+    this.#chunkTimeoutMs = Math.min(2 * this.#chunkTimeoutMs, MAX_CHUNK_TIMEOUT_MS)
+    this.#writing.giveUp(hungError(waitedMs, this.#chunkTimeoutMs))
   }
 
   /** Abandons the snapshot in progress, and begins no other until `resume` or `installed`. Never rejects. */
@@ -216,10 +216,10 @@ export class Snapshotter {
     if (!this.#isIntervalOver && entries < everyEntries && bytes < everyBytes) return false
     // Explicit thresholds apply immediately. The defaults cost more to check, and under load most entries reach this
     // line, so they are sampled. A new turn always checks, because a retry may be due with no further entry coming.
-    const isNewTurn = applied === this.#lookedAt
-    this.#lookedAt = applied
-    const isExact = this.#isIntervalOver || isDueAtOnce(settings.snapshot, { entries, bytes })
-    if (!isExact && !isNewTurn && entries % DEFAULTS_ASKED_EVERY !== 0) return false
+    const isNewTurn = applied === this.#checkedIndex
+    this.#checkedIndex = applied
+    const isExact = this.#isIntervalOver || isDueImmediately(settings.snapshot, { entries, bytes })
+    if (!isExact && !isNewTurn && entries % DEFAULTS_CHECKED_EVERY !== 0) return false
     const now = clock.now()
     const since = { entries, bytes, snapshotBytes: this.#latestBytes, ms: now - this.#beganAt }
     return (this.#isIntervalOver || isDueBySize(settings.snapshot, since)) && now >= this.#notBefore
@@ -237,7 +237,7 @@ export class Snapshotter {
     this.#idle = writing.run().then(
       (sizeBytes) => {
         span?.end()
-        this.#patienceMs = Math.min(Math.max(CHUNK_PATIENCE_MS, 2 * writing.longestWaitMs), MAX_CHUNK_PATIENCE_MS)
+        this.#chunkTimeoutMs = Math.min(Math.max(CHUNK_TIMEOUT_MS, 2 * writing.longestWaitMs), MAX_CHUNK_TIMEOUT_MS)
         this.#onTaken(meta, { sizeBytes, bytes, beganAt, forgettable })
       },
       (error: RaftError) => {

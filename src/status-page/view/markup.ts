@@ -2,7 +2,7 @@
 import { oneLine } from '../../values.js'
 
 /** Longer strings are cut off, because another node can send anything. */
-const MOST_CHARACTERS = 1_000
+const MAX_CHARACTERS = 1_000
 
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
@@ -36,7 +36,7 @@ function textOf(part: Part): string {
 }
 
 function escape(given: string): string {
-  const isLong = given.length > MOST_CHARACTERS
-  const text = oneLine(isLong ? `${given.slice(0, MOST_CHARACTERS)}…` : given)
+  const isLong = given.length > MAX_CHARACTERS
+  const text = oneLine(isLong ? `${given.slice(0, MAX_CHARACTERS)}…` : given)
   return text.replace(/[&<>"']/g, (character) => ENTITIES[character] ?? '')
 }

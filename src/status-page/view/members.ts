@@ -1,6 +1,6 @@
 // The tables of members: their states, their logs and their metadata. On a phone each row is a card.
 import { isRunning } from '../../node/diagnosis/evidence.js'
-import { voteWords } from '../../node/diagnosis/votes.js'
+import { voteLabels } from '../../node/diagnosis/votes.js'
 import { tagsOf, withoutTags } from '../../node/rules/member-tags.js'
 import type { MemberView, Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
@@ -61,7 +61,7 @@ function voteOf({ member, standing }: MemberView): readonly Markup[] {
   if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
   // Show the `voters` setting only for the leader, because only its value takes effect.
   const wanted = standing.kind === 'leader' ? marks?.voters : undefined
-  const words = [...voteWords(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
+  const words = [...voteLabels(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
   return words.map((word) => html`<small class="vote">${word}</small>`)
 }
 

@@ -33,11 +33,11 @@ class DescriptorReserve {
 
   release(): void {
     this.#holderCount -= 1
-    if (this.#holderCount === 0) this.giveUp()
+    if (this.#holderCount === 0) this.freeAll()
   }
 
   /**
-   * Frees a spare descriptor and runs `open`, or returns null if the reserve is empty. Call `takeBack` in the same
+   * Frees a spare descriptor and runs `open`, or returns null if the reserve is empty. Call `reclaim` in the same
    * event loop turn that closes the file.
    */
   lend<T>(open: () => T): T | null {
@@ -48,12 +48,12 @@ class DescriptorReserve {
     try {
       return open()
     } catch (error) {
-      this.takeBack()
+      this.reclaim()
       throw error
     }
   }
 
-  takeBack(): void {
+  reclaim(): void {
     this.#lentCount -= 1
     if (this.#missingCount > 0) this.#spares.push(...openSpares(1))
     this.#refillLater()
@@ -63,7 +63,7 @@ class DescriptorReserve {
    * Frees all spare descriptors for whichever code opens a file next. Needed for LevelDB, which opens its files on
    * other threads and so can't use `lend`.
    */
-  giveUp(): void {
+  freeAll(): void {
     for (const spare of this.#spares.splice(0)) closeSync(spare)
     this.#refillLater()
   }

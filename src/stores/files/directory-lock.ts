@@ -14,12 +14,12 @@ import type { StorePlace } from '../../interfaces/log-store.js'
 import { hasCode } from '../../values.js'
 import { DESCRIPTOR_RESERVE } from './descriptor-reserve.js'
 import { warningsAbout } from './file-system.js'
-import { type Machine, MachineNote, THIS_MACHINE } from './machine.js'
-import { idsAmong, OwnerFiles, SERVES, SIGN, SOCKET, STARTS } from './owner-files.js'
+import { type Machine, MachineMarker, THIS_MACHINE } from './machine.js'
+import { idsAmong, OwnerFiles, STATE_OWNER, HEARTBEAT_PREFIX, SOCKET_PREFIX, STATE_STARTING } from './owner-files.js'
 import { OwnerSocket } from './owner-socket.js'
 
 /** Interval between renewals of the heartbeat file. */
-export const BEAT_MS = 1_000
+export const HEARTBEAT_MS = 1_000
 /** Time without a change to its heartbeat file after which an owner is presumed dead. */
 export const SILENCE_MS = 4_000
 /**
@@ -31,19 +31,19 @@ const FRESH_MS = 2_500
  * Time after a renewal during which no other process can have taken the directory. The margin up to SILENCE_MS allows
  * for clock drift.
  */
-const ALONE_MS = 3_500
+const EXCLUSIVE_MS = 3_500
 /**
  * Interval between polls of another process's heartbeat file. The first intervals are shorter, because a race between
  * two starting processes resolves quickly.
  */
-const GLANCE_MS = 250
-const FIRST_GLANCE_MS = 10
+const POLL_MS = 250
+const FIRST_POLL_MS = 10
 /**
  * Maximum silence credited to a single poll. When the file server stalls, a live owner is silent too, and this cap
  * gives it several polls to recover.
  */
-const PROVEN_MS = 500
-const SIGN_LOST = 'the file by which this process shows that it lives was removed or changed'
+const MAX_SILENCE_PER_POLL_MS = 500
+const HEARTBEAT_FILE_LOST = 'the file by which this process shows that it lives was removed or changed'
 
 const owners = new WeakMap<object, string>()
 
@@ -76,7 +76,7 @@ export class DirectoryLock implements StorePlace {
     const claim = new Claim(directory, `${process.pid}-${randomUUID().slice(0, 8)}`, {
       files: new OwnerFiles(directory),
       socket: new OwnerSocket(directory),
-      note: await MachineNote.about(directory),
+      marker: await MachineMarker.forDirectory(directory),
       machine: THIS_MACHINE,
     })
     if (this.#claim === null) DESCRIPTOR_RESERVE.hold()
@@ -109,12 +109,12 @@ export class DirectoryLock implements StorePlace {
 export interface LockEnvironment {
   readonly files: Pick<OwnerFiles, keyof OwnerFiles>
   readonly socket: Pick<OwnerSocket, keyof OwnerSocket>
-  readonly note: Pick<MachineNote, keyof MachineNote>
+  readonly marker: Pick<MachineMarker, keyof MachineMarker>
   readonly machine: Machine
 }
 
 /** The latest observation of another process. */
-interface Sight {
+interface Observation {
   /** Content of the process's heartbeat file. */
   readonly text: string
   readonly seenAt: number
@@ -136,14 +136,14 @@ const NEVER: Moment = { now: Number.NEGATIVE_INFINITY, wallTime: 0 }
  * directory.
  */
 export class Claim {
-  #tellLost: (error: Error) => void = () => undefined
+  #resolveLost: (error: Error) => void = () => undefined
   /** Resolves when the owner detects that it lost the directory, even without a write. */
   readonly lost: Promise<Error> = new Promise((resolve) => {
-    this.#tellLost = resolve
+    this.#resolveLost = resolve
   })
   readonly #directory: string
   readonly #id: string
-  readonly #around: LockEnvironment
+  readonly #environment: LockEnvironment
   readonly #host = hostname()
   /** Possible contents of the heartbeat file: the last renewal, and a renewal whose write failed or is in progress. */
   #texts: readonly string[] = []
@@ -152,34 +152,34 @@ export class Claim {
   #renewedAt: Moment = NEVER
   /** Start time of the last renewal that is known to exclude all other processes. */
   #safeFrom: Moment = NEVER
-  #looking: Promise<void> | null = null
+  #checking: Promise<void> | null = null
   /** The error that rejects all further writes, once the lock is lost or released. */
   #end: Error | null = null
-  #stopBeat: (() => void) | null = null
+  #stopHeartbeat: (() => void) | null = null
 
   /** `id` starts with the process id and is never reused. */
-  constructor(directory: string, id: string, around: LockEnvironment) {
+  constructor(directory: string, id: string, environment: LockEnvironment) {
     this.#directory = directory
     this.#id = id
-    this.#around = around
+    this.#environment = environment
   }
 
   /** Acquires the directory once no other process owns it. Rejects with RAFT_LOCKED, or with the system's error. */
   async take(): Promise<void> {
-    const { files, socket, machine } = this.#around
+    const { files, socket, machine } = this.#environment
     const text = this.#nextText()
     this.#texts = [text]
-    await files.create(SIGN + this.#id, text)
-    const hasSocketFile = await socket.listen(SOCKET + this.#id)
-    await this.#giveWayToOlderReleases()
+    await files.create(HEARTBEAT_PREFIX + this.#id, text)
+    const hasSocketFile = await socket.listen(SOCKET_PREFIX + this.#id)
+    await this.#yieldToOlderReleases()
     await this.#confirm()
     this.#isOwner = true
     // Publish the owner state, so that processes starting now see that the directory is taken.
-    await this.#look()
+    await this.#check()
     // If a renewal fails, the next write retries it and reports the error.
-    this.#stopBeat = machine.every(BEAT_MS, () => void this.#look().catch(() => undefined))
+    this.#stopHeartbeat = machine.every(HEARTBEAT_MS, () => void this.#check().catch(() => undefined))
     // A process of an older release that connected before we were listening may have removed our socket as abandoned.
-    if (hasSocketFile && !(await files.names()).includes(SOCKET + this.#id)) throw inUse(this.#directory)
+    if (hasSocketFile && !(await files.names()).includes(SOCKET_PREFIX + this.#id)) throw inUse(this.#directory)
   }
 
   /**
@@ -189,76 +189,77 @@ export class Claim {
   async guard<T>(write: () => Promise<T>): Promise<T> {
     if (!this.#isSafeFor(FRESH_MS)) await this.#confirm()
     const result = await write()
-    if (!this.#isSafeFor(ALONE_MS)) await this.#confirm()
+    if (!this.#isSafeFor(EXCLUSIVE_MS)) await this.#confirm()
     return result
   }
 
   /** Releases the claim. Call it once, even if `take` failed. */
   async release(): Promise<void> {
-    const { files, socket, note } = this.#around
+    const { files, socket, marker } = this.#environment
     await socket.close()
-    this.#stopBeat?.()
-    const isOwnSign = this.#end === null
+    this.#stopHeartbeat?.()
+    const isOwnFile = this.#end === null
     this.#end ??= noLongerOwned(this.#directory, 'it was given back')
-    await this.#looking?.catch(() => undefined)
+    await this.#checking?.catch(() => undefined)
     // After the lock is lost, the heartbeat file may belong to a copy of this process on a cloned machine, so leave it.
     // A leftover file delays the next owner by a few seconds.
-    if (isOwnSign) await this.#removeFilesOf(this.#id).catch(() => undefined)
+    if (isOwnFile) await this.#removeFilesOf(this.#id).catch(() => undefined)
     files.close()
-    await note.remove()
+    await marker.remove()
   }
 
   /**
    * Rejects if a process of release 0.1 or earlier holds the directory. Those releases have a socket but no heartbeat
    * file.
    */
-  async #giveWayToOlderReleases(): Promise<void> {
-    const { files, socket } = this.#around
+  async #yieldToOlderReleases(): Promise<void> {
+    const { files, socket } = this.#environment
     const names = await files.names()
-    for (const id of idsAmong(names, SOCKET)) {
-      if (id === this.#id || names.includes(SIGN + id)) continue
-      const answer = await socket.ask(SOCKET + id)
-      if (answer === 'lives') throw inUse(this.#directory, described(id))
-      if (answer === 'unknown' && (await files.names()).includes(SOCKET + id)) throw undecided(this.#directory, id)
+    for (const id of idsAmong(names, SOCKET_PREFIX)) {
+      if (id === this.#id || names.includes(HEARTBEAT_PREFIX + id)) continue
+      const answer = await socket.ask(SOCKET_PREFIX + id)
+      if (answer === 'lives') throw inUse(this.#directory, describeProcess(id))
+      if (answer === 'unknown' && (await files.names()).includes(SOCKET_PREFIX + id))
+        throw undecided(this.#directory, id)
       // Socket names are never reused, so no process can listen there again.
-      await files.remove(SOCKET + id).catch(() => undefined)
+      await files.remove(SOCKET_PREFIX + id).catch(() => undefined)
     }
   }
 
   /** Resolves once exclusive ownership is guaranteed for the duration of a write that starts now. */
   async #confirm(): Promise<void> {
-    while (!this.#isSafeFor(FRESH_MS)) await this.#look()
+    while (!this.#isSafeFor(FRESH_MS)) await this.#check()
   }
 
   /** Renews the heartbeat file and confirms ownership. The timer and concurrent writes share a check in progress. */
-  #look(): Promise<void> {
-    this.#looking ??= this.#lookOnce().finally(() => {
-      this.#looking = null
+  #check(): Promise<void> {
+    this.#checking ??= this.#checkOnce().finally(() => {
+      this.#checking = null
     })
-    return this.#looking
+    return this.#checking
   }
 
-  async #lookOnce(): Promise<void> {
+  async #checkOnce(): Promise<void> {
     await this.#renew()
     // After a longer gap, another process may have presumed this one dead before it saw the renewal.
-    if (!this.#isSafeFor(ALONE_MS)) await this.#becomeAlone()
+    if (!this.#isSafeFor(EXCLUSIVE_MS)) await this.#awaitExclusive()
     this.#safeFrom = this.#renewedAt
   }
 
   /** Resolves once this process's heartbeat file, just renewed, is the only one in the directory. */
-  async #becomeAlone(): Promise<void> {
-    const { files, machine } = this.#around
-    const sights = new Map<string, Sight>()
+  async #awaitExclusive(): Promise<void> {
+    const { files, machine } = this.#environment
+    const observations = new Map<string, Observation>()
     /** Ids whose files are known to be gone, because a directory listing may be stale. */
     const gone = new Set<string>()
-    for (let pauseMs = FIRST_GLANCE_MS; ; pauseMs = Math.min(GLANCE_MS, pauseMs * 2)) {
-      const ids = idsAmong(await files.names(), SIGN)
-      if (!ids.includes(this.#id)) throw this.#lose(SIGN_LOST)
+    for (let pauseMs = FIRST_POLL_MS; ; pauseMs = Math.min(POLL_MS, pauseMs * 2)) {
+      const ids = idsAmong(await files.names(), HEARTBEAT_PREFIX)
+      if (!ids.includes(this.#id)) throw this.#lose(HEARTBEAT_FILE_LOST)
       const others = ids.filter((id) => id !== this.#id && !gone.has(id))
       if (others.length === 0) return
       for (const id of others) {
-        const sight = await this.#glanceAt(id, sights.get(id))
-        if (sight !== null && (await this.#waitsFor(id, sight))) sights.set(id, sight)
+        const observation = await this.#observe(id, observations.get(id))
+        if (observation !== null && (await this.#waitsFor(id, observation))) observations.set(id, observation)
         else gone.add(id)
       }
       if (others.some((id) => !gone.has(id))) await machine.sleep(pauseMs)
@@ -267,51 +268,53 @@ export class Claim {
   }
 
   /** Checks whether another process is alive. Resolves to null if its heartbeat file is gone. */
-  async #glanceAt(id: string, before: Sight | undefined): Promise<Sight | null> {
-    const { files, socket, note, machine } = this.#around
+  async #observe(id: string, before: Observation | undefined): Promise<Observation | null> {
+    const { files, socket, marker, machine } = this.#environment
     const askedAt = machine.now()
-    const text = await files.read(SIGN + id)
+    const text = await files.read(HEARTBEAT_PREFIX + id)
     if (text === null) return null
-    const answer = await socket.ask(SOCKET + id)
+    const answer = await socket.ask(SOCKET_PREFIX + id)
     // A process on another machine also has a refusing socket and no local PID. Only the machine's marker file shows
     // that the process ran here.
-    const endedHere = answer === 'refused' && !machine.isRunning(pidOf(id)) && (await note.holds(text))
-    const silentMs = before?.text === text ? before.silentMs + Math.min(PROVEN_MS, askedAt - before.seenAt) : 0
-    const sight = { text, silentMs, seenAt: machine.now() }
-    if (endedHere || silentMs >= SILENCE_MS) return { ...sight, state: 'ended' }
+    const endedHere = answer === 'refused' && !machine.isRunning(pidOf(id)) && (await marker.holds(text))
+    const silentMs =
+      before?.text === text ? before.silentMs + Math.min(MAX_SILENCE_PER_POLL_MS, askedAt - before.seenAt) : 0
+    const observation = { text, silentMs, seenAt: machine.now() }
+    if (endedHere || silentMs >= SILENCE_MS) return { ...observation, state: 'ended' }
     const lives = answer === 'lives' || (before !== undefined && (before.text !== text || before.state === 'lives'))
-    return { ...sight, state: lives ? 'lives' : 'unknown' }
+    return { ...observation, state: lives ? 'lives' : 'unknown' }
   }
 
   /**
    * Resolves a conflict with another process, and returns whether to keep waiting for it. The files of a dead process
    * are removed. Rejects if the other process is a live owner, or is starting concurrently and has a lower id.
    */
-  async #waitsFor(id: string, { text, state }: Sight): Promise<boolean> {
+  async #waitsFor(id: string, { text, state }: Observation): Promise<boolean> {
     // If this process was suspended since the check, the other one may have recovered and own the directory.
     if (state === 'ended' && this.#isRecent(this.#renewedAt, FRESH_MS)) {
       await this.#removeFilesOf(id)
       return false
     }
-    const hasPrecedence = text.includes(SERVES) || (!this.#isOwner && id < this.#id)
-    if (state === 'lives' && hasPrecedence) throw this.#lose('another process has the directory', described(id, text))
+    const hasPrecedence = text.includes(STATE_OWNER) || (!this.#isOwner && id < this.#id)
+    if (state === 'lives' && hasPrecedence)
+      throw this.#lose('another process has the directory', describeProcess(id, text))
     return true
   }
 
   async #removeFilesOf(id: string): Promise<void> {
-    await this.#around.files.remove(SOCKET + id)
-    await this.#around.files.remove(SIGN + id)
+    await this.#environment.files.remove(SOCKET_PREFIX + id)
+    await this.#environment.files.remove(HEARTBEAT_PREFIX + id)
   }
 
   /** Rewrites the heartbeat file. Fails if another process removed or changed it. */
   async #renew(): Promise<void> {
     if (this.#end !== null) throw this.#end
-    const { files, note, machine } = this.#around
+    const { files, marker, machine } = this.#environment
     const text = this.#nextText()
     // Write the marker first, so that it contains whatever text a kill leaves in the heartbeat file.
-    if (this.#isOwner) await note.write([...this.#texts, text].join(''))
+    if (this.#isOwner) await marker.write([...this.#texts, text].join(''))
     let began = NEVER
-    const isOwnSign = await files.renew(SIGN + this.#id, text, (found) => {
+    const isOwnFile = await files.renew(HEARTBEAT_PREFIX + this.#id, text, (found) => {
       if (!this.#texts.includes(found)) return false
       // The renewal starts here, because no process can see the new text earlier. If the time to get here counted, a
       // busy machine would never be fresh.
@@ -319,14 +322,14 @@ export class Claim {
       this.#texts = [found, text]
       return true
     })
-    if (!isOwnSign) throw this.#lose(SIGN_LOST)
+    if (!isOwnFile) throw this.#lose(HEARTBEAT_FILE_LOST)
     this.#texts = [text]
     this.#renewedAt = began
   }
 
   #nextText(): string {
     const rest = JSON.stringify({ pid: pidOf(this.#id), host: this.#host, beat: randomUUID() })
-    return `{${this.#isOwner ? SERVES : STARTS},${rest.slice(1)}\n`
+    return `{${this.#isOwner ? STATE_OWNER : STATE_STARTING},${rest.slice(1)}\n`
   }
 
   /** Returns the error for a process that failed to acquire the directory, or for an owner that lost it. */
@@ -334,7 +337,7 @@ export class Claim {
     if (!this.#isOwner) return inUse(this.#directory, winner)
     if (this.#end === null) {
       this.#end = noLongerOwned(this.#directory, reason)
-      this.#tellLost(this.#end)
+      this.#resolveLost(this.#end)
     }
     return this.#end
   }
@@ -345,7 +348,7 @@ export class Claim {
 
   /** Returns whether a moment is within `limitMs` by both clocks, because each clock misses some kinds of pause. */
   #isRecent({ now, wallTime }: Moment, limitMs: number): boolean {
-    const { machine } = this.#around
+    const { machine } = this.#environment
     return machine.now() - now < limitMs && Math.abs(machine.wallTime() - wallTime) < limitMs
   }
 }
@@ -355,7 +358,7 @@ function pidOf(id: string): number {
 }
 
 /** Describes a process for an error message, including its host if the heartbeat file names a different one. */
-function described(id: string, text = ''): string {
+function describeProcess(id: string, text = ''): string {
   const host = /"host":"([^"\\]*)"/.exec(text)?.[1] ?? ''
   return `process ${pidOf(id)}${host === '' || host === hostname() ? '' : ` on the machine '${host}'`}`
 }
@@ -368,7 +371,7 @@ function inUse(directory: string, owner = 'another process'): RaftError {
 }
 
 function undecided(directory: string, id: string): RaftError {
-  const text = `Can't tell whether ${described(id)} still uses the directory '${directory}': '${join(directory, SOCKET + id)}' belongs to another user`
+  const text = `Can't tell whether ${describeProcess(id)} still uses the directory '${directory}': '${join(directory, SOCKET_PREFIX + id)}' belongs to another user`
   return new RaftError('RAFT_LOCKED', `${text}. Stop that process if it runs. If it doesn't, remove that file.`)
 }
 

@@ -5,11 +5,11 @@ import { dirname, join, resolve } from 'node:path'
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { hasCode } from '../../values.js'
 import { namesIn, openFile } from './open-file.js'
-import { shortageAdvice } from './exhaustion.js'
+import { exhaustionAdvice } from './exhaustion.js'
 
 const OWNER_ONLY = 0o700
 /** Error codes from systems that don't support syncing a directory. A failing disk gives EIO instead. */
-const NO_SUCH_SYNC = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EBADF'] as const
+const SYNC_UNSUPPORTED_CODES = ['EINVAL', 'ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EISDIR', 'EBADF'] as const
 
 /** Runs writes only while this process still owns the directory. */
 export interface DirectoryGuard {
@@ -88,7 +88,7 @@ export async function syncDirectory(directory: string): Promise<boolean> {
     await handle.sync().finally(() => handle.close())
     return true
   } catch (error) {
-    if (hasCode(error, ...NO_SUCH_SYNC)) return false
+    if (hasCode(error, ...SYNC_UNSUPPORTED_CODES)) return false
     throw error
   }
 }
@@ -97,7 +97,7 @@ export async function syncDirectory(directory: string): Promise<boolean> {
 export function fileFailure(what: string, error: unknown): RaftError {
   if (isRaftError(error)) return error
   const reason = textOf(error)
-  const advice = shortageAdvice(error) ?? 'Check the disk, its free space and its permissions'
+  const advice = exhaustionAdvice(error) ?? 'Check the disk, its free space and its permissions'
   return new RaftError('RAFT_STORAGE', `${what}: ${reason}. ${advice}, then start the node again.`, {
     cause: error,
     outcome: 'unknown',

@@ -12,7 +12,7 @@ const RETRY_MS = 20
  * Maximum time that an open waits for a descriptor. A leader that is blocked this long transfers leadership in the
  * meantime.
  */
-const PATIENCE_MS = 10_000
+const RETRY_TIMEOUT_MS = 10_000
 /**
  * Inodes count as exhausted if fewer than FEW_INODES are free while at least SOME_BYTES are. The threshold is above
  * zero because a failed startup has already removed its first files.
@@ -32,7 +32,7 @@ export function isExhaustion(error: unknown): boolean {
  * Returns advice that names the exhausted resource, or null if the system's error doesn't identify one or is already
  * clear.
  */
-export function shortageAdvice(error: unknown): string | null {
+export function exhaustionAdvice(error: unknown): string | null {
   if (hasCode(error, 'EMFILE')) return RAISE_LIMIT
   if (hasCode(error, 'ENFILE'))
     return 'The whole machine has too many open files: raise its limit (sysctl fs.file-max) or find out what holds them'
@@ -65,14 +65,14 @@ export async function retryOnExhaustion<T>(
   work: () => Promise<T>,
   isLacking: (error: unknown) => boolean = lacksDescriptors,
 ): Promise<T> {
-  const endsAt = performance.now() + PATIENCE_MS
+  const endsAt = performance.now() + RETRY_TIMEOUT_MS
   for (;;) {
     try {
       return await work()
     } catch (error) {
       if (!isLacking(error) || performance.now() >= endsAt) throw error
     }
-    DESCRIPTOR_RESERVE.giveUp()
+    DESCRIPTOR_RESERVE.freeAll()
     await new Promise((resolve) => setTimeout(resolve, RETRY_MS))
   }
 }

@@ -2,12 +2,12 @@
 import { RaftError } from '../../errors.js'
 
 /** Advice after corruption: a node that lost a vote or an entry must not rejoin with that store. */
-export const LEAVE_OFF =
+export const CORRUPTION_ADVICE =
   'Leave this node off: the majority continues without it. To bring it back, remove the member, and add it again with an empty directory'
 
 /** Builds the error for a record that fails validation. `place` is a directory, and `record` names the record. */
 export function damaged(place: string, record: string, reason: string): RaftError {
-  return new RaftError('RAFT_CORRUPTION', `${record} in ${place} is damaged: ${reason}. ${LEAVE_OFF}.`)
+  return new RaftError('RAFT_CORRUPTION', `${record} in ${place} is damaged: ${reason}. ${CORRUPTION_ADVICE}.`)
 }
 
 /** Builds the error that rejects every call after a failure. */

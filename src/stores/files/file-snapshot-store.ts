@@ -9,7 +9,7 @@ import type { LogIndex } from '../../core/types.js'
 import { isRaftError, RaftError } from '../../errors.js'
 import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
-import { checkMeta, checkSource, hex, openSink, type SnapshotSource } from '../snapshot-rules.js'
+import { checkMeta, checkSource, hex, sinkOpenError, type SnapshotSource } from '../snapshot-rules.js'
 import { type DirectoryGuard, directoryOption, ensureDirectory, fileFailure } from './directory.js'
 import {
   parseSnapshotFileName,
@@ -34,7 +34,7 @@ const LOCAL = /^local-[0-9a-f-]+\.tmp$/
 const RECEIVED = /^received-[0-9a-f]+\.partial$/
 
 /** State of the store from its first use until `close`. */
-interface Period {
+interface OpenState {
   closed: boolean
   readonly files: Map<string, SnapshotFile>
   readonly sinks: Map<'local' | 'received', FileSink | null>
@@ -48,7 +48,7 @@ interface Period {
 export class FileSnapshotStore implements SnapshotStore {
   readonly #directory: string
   readonly #guard: DirectoryGuard
-  #period: Promise<Period> | null = null
+  #openState: Promise<OpenState> | null = null
 
   /**
    * Does no I/O. Throws RAFT_INVALID_OPTION without a directory.
@@ -67,11 +67,11 @@ export class FileSnapshotStore implements SnapshotStore {
   async create(meta: SnapshotMeta, source?: SnapshotSource): Promise<SnapshotSink> {
     checkMeta(meta)
     if (source !== undefined) checkSource(source)
-    const period = await this.#begin()
+    const openState = await this.#begin()
     const kind = source === undefined ? 'local' : 'received'
-    if (period.sinks.has(kind)) throw openSink(kind)
+    if (openState.sinks.has(kind)) throw sinkOpenError(kind)
     // Reserve the slot before the next await, so that two calls can't both find it free.
-    period.sinks.set(kind, null)
+    openState.sinks.set(kind, null)
     let position: SnapshotPosition = { index: meta.lastIncludedIndex, sequence: 0 }
     const name = source === undefined ? `local-${randomUUID()}.tmp` : `received-${hex(source.digest)}.partial`
     try {
@@ -82,17 +82,17 @@ export class FileSnapshotStore implements SnapshotStore {
         meta,
         source: source === undefined ? undefined : { ...source, digest: new Uint8Array(source.digest) },
         finalName: () => {
-          position = { ...position, sequence: period.sequence++ }
+          position = { ...position, sequence: openState.sequence++ }
           return snapshotFileName(position)
         },
         guard: this.#guard,
-        committed: () => this.#commit(period, position),
-        ended: () => period.sinks.delete(kind),
+        committed: () => this.#commit(openState, position),
+        ended: () => openState.sinks.delete(kind),
       })
-      period.sinks.set(kind, sink)
+      openState.sinks.set(kind, sink)
       return sink
     } catch (error) {
-      period.sinks.delete(kind)
+      openState.sinks.delete(kind)
       throw error
     }
   }
@@ -102,8 +102,8 @@ export class FileSnapshotStore implements SnapshotStore {
    * falls back to an older one.
    */
   async latest(): Promise<StoredSnapshot | null> {
-    const period = await this.#begin()
-    const newest = newestOf(period)
+    const openState = await this.#begin()
+    const newest = newestOf(openState)
     return newest === null ? null : await newest.snapshot()
   }
 
@@ -112,58 +112,58 @@ export class FileSnapshotStore implements SnapshotStore {
    * be used again afterwards, as after a restart.
    */
   async close(): Promise<void> {
-    const begun = this.#period
+    const begun = this.#openState
     if (begun === null) return
-    this.#period = null
-    const period = await begun.catch(() => null)
-    if (period === null) return
-    period.closed = true
-    for (const sink of [...period.sinks.values()]) await sink?.suspend()
+    this.#openState = null
+    const openState = await begun.catch(() => null)
+    if (openState === null) return
+    openState.closed = true
+    for (const sink of [...openState.sinks.values()]) await sink?.suspend()
   }
 
-  #begin(): Promise<Period> {
-    if (this.#period !== null) return this.#period
+  #begin(): Promise<OpenState> {
+    if (this.#openState !== null) return this.#openState
     const begun = this.#load()
-    this.#period = begun
+    this.#openState = begun
     begun.catch(() => {
-      if (this.#period === begun) this.#period = null
+      if (this.#openState === begun) this.#openState = null
     })
     return begun
   }
 
-  async #load(): Promise<Period> {
+  async #load(): Promise<OpenState> {
     await ensureDirectory(this.#directory)
-    const period: Period = { closed: false, files: new Map(), sinks: new Map(), sequence: 1 }
+    const openState: OpenState = { closed: false, files: new Map(), sinks: new Map(), sequence: 1 }
     // Remove local snapshots that a crash left unfinished. They can't be resumed.
     const names = await this.#removeAll((name) => LOCAL.test(name))
     for (const name of names) {
       const position = parseSnapshotFileName(name)
       if (position === null) continue
-      period.files.set(name, new SnapshotFile(this.#directory, position, () => period.closed))
-      period.sequence = Math.max(period.sequence, position.sequence + 1)
+      openState.files.set(name, new SnapshotFile(this.#directory, position, () => openState.closed))
+      openState.sequence = Math.max(openState.sequence, position.sequence + 1)
     }
-    await this.#removeSpent(names, newestOf(period)?.position.index ?? 0)
-    return period
+    await this.#removeObsoletePartials(names, newestOf(openState)?.position.index ?? 0)
+    return openState
   }
 
   /**
    * Removes partial snapshots that no transfer will resume. Otherwise they would take up space until the next transfer,
    * possibly forever.
    */
-  async #removeSpent(names: readonly string[], newestIndex: LogIndex): Promise<void> {
+  async #removeObsoletePartials(names: readonly string[], newestIndex: LogIndex): Promise<void> {
     const spent = new Set<string>()
     for (const name of names.filter((each) => RECEIVED.test(each))) {
-      if (await isSpentPartial(join(this.#directory, name), newestIndex)) spent.add(name)
+      if (await isObsoletePartial(join(this.#directory, name), newestIndex)) spent.add(name)
     }
     if (spent.size > 0) await this.#removeAll((name) => spent.has(name))
   }
 
-  async #commit(period: Period, position: SnapshotPosition): Promise<StoredSnapshot> {
-    const file = new SnapshotFile(this.#directory, position, () => period.closed)
+  async #commit(openState: OpenState, position: SnapshotPosition): Promise<StoredSnapshot> {
+    const file = new SnapshotFile(this.#directory, position, () => openState.closed)
     const stored = await file.snapshot()
-    period.files.set(snapshotFileName(position), file)
-    const newest = newestOf(period)
-    for (const [name, older] of [...period.files]) {
+    openState.files.set(snapshotFileName(position), file)
+    const newest = newestOf(openState)
+    for (const [name, older] of [...openState.files]) {
       if (older === newest) continue
       // The commit is done. If a file can't be removed now, the next commit tries again.
       const retired = await this.#guard
@@ -172,7 +172,7 @@ export class FileSnapshotStore implements SnapshotStore {
           () => true,
           () => false,
         )
-      if (retired) period.files.delete(name)
+      if (retired) openState.files.delete(name)
     }
     return stored
   }
@@ -196,7 +196,7 @@ export class FileSnapshotStore implements SnapshotStore {
  * no leader will send it, or its header is torn. A partial that a newer release wrote, or that is currently unreadable,
  * is kept.
  */
-async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<boolean> {
+async function isObsoletePartial(path: string, newestIndex: LogIndex): Promise<boolean> {
   const damage = (reason: string) => new RaftError('RAFT_CORRUPTION', `The partial '${path}' is torn: ${reason}`)
   try {
     const handle = await openFile(path, 'r')
@@ -208,9 +208,9 @@ async function isSpentPartial(path: string, newestIndex: LogIndex): Promise<bool
 }
 
 /** Returns the snapshot with the highest index. Ties go to the one committed last. */
-function newestOf(period: Period): SnapshotFile | null {
+function newestOf(openState: OpenState): SnapshotFile | null {
   let newest: SnapshotFile | null = null
-  for (const file of period.files.values()) {
+  for (const file of openState.files.values()) {
     const above = newest === null ? 1 : file.position.index - newest.position.index
     if (newest === null || above > 0 || (above === 0 && file.position.sequence > newest.position.sequence))
       newest = file

@@ -8,7 +8,7 @@ import { hasCode } from '../../values.js'
 import { TMPFS } from './file-system.js'
 
 const SHARED_MEMORY = '/dev/shm'
-const MOST_BYTES = 4096
+const MAX_MARKER_BYTES = 4096
 /**
  * Flags for reading a marker file. Any user could put a symlink under its name, or a FIFO, whose `open` would block
  * forever.
@@ -57,7 +57,7 @@ export const THIS_MACHINE: Machine = {
  * exited. A host name or boot id would not work, because a cloned machine has the same ones. A clone has the marker
  * too, but its copy stops changing while the original owner keeps running.
  */
-export class MachineNote {
+export class MachineMarker {
   /** Path of the marker file; null if there is no machine-local directory for it. */
   readonly #path: string | null
   #handle: FileHandle | null = null
@@ -67,13 +67,13 @@ export class MachineNote {
   }
 
   /** Returns the marker for an existing directory. */
-  static async about(directory: string): Promise<MachineNote> {
+  static async forDirectory(directory: string): Promise<MachineMarker> {
     try {
       const { dev, ino } = await stat(directory, { bigint: true })
       const user = process.getuid?.() ?? 'user'
-      return new MachineNote(join(await ownPlace(), `helios-raft-${user}-${dev}-${ino}`))
+      return new MachineMarker(join(await machineLocalDirectory(), `helios-raft-${user}-${dev}-${ino}`))
     } catch {
-      return new MachineNote(null)
+      return new MachineMarker(null)
     }
   }
 
@@ -117,7 +117,7 @@ export class MachineNote {
       try {
         const { uid, size } = await handle.stat()
         const isOwn = process.getuid === undefined || uid === process.getuid()
-        return isOwn && size <= MOST_BYTES ? await handle.readFile('utf8') : ''
+        return isOwn && size <= MAX_MARKER_BYTES ? await handle.readFile('utf8') : ''
       } finally {
         await handle.close()
       }
@@ -128,7 +128,7 @@ export class MachineNote {
 }
 
 /** Returns a directory that no other machine writes to. Rejects if there is none. */
-async function ownPlace(): Promise<string> {
+async function machineLocalDirectory(): Promise<string> {
   if (process.platform !== 'linux') return tmpdir()
   const { type } = await statfs(SHARED_MEMORY)
   if (type !== TMPFS) throw new Error(`${SHARED_MEMORY} is not in memory`)

@@ -52,7 +52,7 @@ export function namesIn(directory: string): Promise<string[]> {
     () => readdir(directory),
     () => {
       const names = readdirSync(directory)
-      DESCRIPTOR_RESERVE.takeBack()
+      DESCRIPTOR_RESERVE.reclaim()
       return names
     },
   )
@@ -77,7 +77,7 @@ function lent(fd: number): Descriptor {
       try {
         closeSync(fd)
       } finally {
-        DESCRIPTOR_RESERVE.takeBack()
+        DESCRIPTOR_RESERVE.reclaim()
       }
     },
   }

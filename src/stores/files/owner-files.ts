@@ -11,16 +11,16 @@ import { lacksDescriptors } from './descriptor-reserve.js'
 import { isExhaustion, retryOnExhaustion } from './exhaustion.js'
 
 /** Name prefix of a heartbeat file, followed by the claim's id. */
-export const SIGN = 'owner-'
+export const HEARTBEAT_PREFIX = 'owner-'
 /** Name prefix of a lock socket, followed by the claim's id. */
-export const SOCKET = 'lock-'
+export const SOCKET_PREFIX = 'lock-'
 /** State field in the heartbeat file of a process that is acquiring the directory. */
-export const STARTS = '"state":"starts"'
+export const STATE_STARTING = '"state":"starts"'
 /**
- * State field in the owner's heartbeat file. It has the same length as `STARTS`, because the file is overwritten in
+ * State field in the owner's heartbeat file. It has the same length as `STATE_STARTING`, because the file is overwritten in
  * place.
  */
-export const SERVES = '"state":"serves"'
+export const STATE_OWNER = '"state":"serves"'
 
 /** Mode of a heartbeat file. Any user of the directory must be able to read who owns it. */
 const ALL_READ = 0o644
@@ -28,10 +28,10 @@ const ALL_READ = 0o644
  * Upper bits of an mtime, in seconds, that encodes a heartbeat: dates from 1987 and from 1991 onwards. No real clock
  * shows these, not even after a reset, which starts at 1970, 1980, 2000 or 2010.
  */
-const TIMES = { [STARTS]: 0x4, [SERVES]: 0x5 } as const
+const TIMES = { [STATE_STARTING]: 0x4, [STATE_OWNER]: 0x5 } as const
 const STATE_SHIFT = 27
 /** Upper bound for the size of a heartbeat file. */
-const MOST_BYTES = 1024
+const MAX_HEARTBEAT_BYTES = 1024
 /**
  * Mask for the checksum bits of such an mtime. The lowest bit is unused, because some file systems store only even
  * seconds.
@@ -39,7 +39,7 @@ const MOST_BYTES = 1024
 const EVEN_BITS = 0x07fffffe
 
 /** The part of a FileHandle that is needed for a heartbeat file. */
-interface SignFile {
+interface HeartbeatFile {
   stat(): Promise<{ readonly mtimeMs: number }>
   read(buffer: Buffer, offset: number, length: number, position: number): Promise<{ readonly bytesRead: number }>
   write(text: string, position: number): Promise<unknown>
@@ -48,7 +48,10 @@ interface SignFile {
 }
 
 /** Returns the claim ids of all heartbeat files, or of all sockets, among `names`. */
-export function idsAmong(names: readonly string[], kind: typeof SIGN | typeof SOCKET): readonly string[] {
+export function idsAmong(
+  names: readonly string[],
+  kind: typeof HEARTBEAT_PREFIX | typeof SOCKET_PREFIX,
+): readonly string[] {
   return names.filter((name) => name.startsWith(kind)).map((name) => name.slice(kind.length))
 }
 
@@ -61,7 +64,7 @@ export class OwnerFiles {
    */
   #spare: number | null = null
   /** Set if the last heartbeat `text` didn't fit on the disk. `seems` is what the file reads as instead. */
-  #untold: { readonly seems: string; readonly text: string } | null = null
+  #unwritten: { readonly seems: string; readonly text: string } | null = null
 
   constructor(directory: string) {
     this.#directory = directory
@@ -76,7 +79,7 @@ export class OwnerFiles {
 
   async create(name: string, text: string): Promise<void> {
     const file = await retryOnExhaustion(() => open(join(this.#directory, name), 'wx+', ALL_READ))
-    await this.#tell(file, text).finally(() => file.close())
+    await this.#writeHeartbeat(file, text).finally(() => file.close())
     this.#keepSpare()
   }
 
@@ -92,8 +95,8 @@ export class OwnerFiles {
   async renew(name: string, text: string, isOwn: (found: string) => boolean): Promise<boolean> {
     const isRenewed = await this.#with(name, 'r+', async (file) => {
       const found = await contentOf(file)
-      if (!isOwn(found === this.#untold?.seems ? this.#untold.text : found)) return false
-      await this.#tell(file, text)
+      if (!isOwn(found === this.#unwritten?.seems ? this.#unwritten.text : found)) return false
+      await this.#writeHeartbeat(file, text)
       return true
     })
     return isRenewed ?? false
@@ -114,22 +117,22 @@ export class OwnerFiles {
    * Writes the heartbeat text. On a full disk, encodes the state and a checksum of the text in the file's mtime
    * instead.
    */
-  async #tell(file: SignFile, text: string): Promise<void> {
+  async #writeHeartbeat(file: HeartbeatFile, text: string): Promise<void> {
     try {
       await file.write(text, 0)
-      this.#untold = null
+      this.#unwritten = null
     } catch (error) {
       if (!isExhaustion(error)) throw error
-      const state = text.includes(SERVES) ? SERVES : STARTS
+      const state = text.includes(STATE_OWNER) ? STATE_OWNER : STATE_STARTING
       const seconds = TIMES[state] * 2 ** STATE_SHIFT + (crc32(Buffer.from(text)) & EVEN_BITS)
       await file.utimes(seconds, seconds)
-      this.#untold = { seems: await contentOf(file), text }
+      this.#unwritten = { seems: await contentOf(file), text }
     }
   }
 
-  async #with<T>(name: string, flags: string, work: (file: SignFile) => Promise<T>): Promise<T | null> {
+  async #with<T>(name: string, flags: string, work: (file: HeartbeatFile) => Promise<T>): Promise<T | null> {
     const path = join(this.#directory, name)
-    const file = await this.#orWithSpare<SignFile>(
+    const file = await this.#orWithSpare<HeartbeatFile>(
       () => open(path, flags),
       () => fileAt(openSync(path, flags), () => this.#keepSpare()),
     ).catch(nullIfMissing)
@@ -172,7 +175,7 @@ export class OwnerFiles {
 }
 
 /** Wraps a descriptor with synchronous calls. `onClosed` runs in the same event loop turn that frees the descriptor. */
-function fileAt(descriptor: number, onClosed: () => void): SignFile {
+function fileAt(descriptor: number, onClosed: () => void): HeartbeatFile {
   return {
     stat: async () => fstatSync(descriptor),
     read: async (...where) => ({ bytesRead: readSync(descriptor, ...where) }),
@@ -185,12 +188,12 @@ function fileAt(descriptor: number, onClosed: () => void): SignFile {
   }
 }
 
-async function contentOf(file: SignFile): Promise<string> {
-  const buffer = Buffer.alloc(MOST_BYTES)
+async function contentOf(file: HeartbeatFile): Promise<string> {
+  const buffer = Buffer.alloc(MAX_HEARTBEAT_BYTES)
   // Read from an explicit position, because the file may have been read before.
-  const [{ mtimeMs }, { bytesRead }] = await Promise.all([file.stat(), file.read(buffer, 0, MOST_BYTES, 0)])
+  const [{ mtimeMs }, { bytesRead }] = await Promise.all([file.stat(), file.read(buffer, 0, MAX_HEARTBEAT_BYTES, 0)])
   const seconds = Math.floor(mtimeMs / 1_000)
-  const state = ([STARTS, SERVES] as const).find((each) => TIMES[each] === seconds >> STATE_SHIFT)
+  const state = ([STATE_STARTING, STATE_OWNER] as const).find((each) => TIMES[each] === seconds >> STATE_SHIFT)
   const text = buffer.toString('utf8', 0, bytesRead)
   return state === undefined ? text : `${text}{${state},"beat":${seconds}}\n`
 }

@@ -59,7 +59,7 @@ export class OwnerSocket {
   async ask(name: string): Promise<Answer> {
     // This process holds the named pipe, so no other local process can own the directory.
     if (process.platform === 'win32') return 'refused'
-    return await retryOnExhaustion(() => answerOf(`${this.#root}/${name}`))
+    return await retryOnExhaustion(() => probeSocket(`${this.#root}/${name}`))
   }
 
   /** Stops listening. Idempotent. */
@@ -109,7 +109,7 @@ function listen(path: string): Promise<Server> {
  * Probes a socket. The kernel accepts connections for a busy or suspended process, and returns a different error when
  * the backlog is full. Only a refused connection therefore means that no process is listening.
  */
-function answerOf(path: string): Promise<Answer> {
+function probeSocket(path: string): Promise<Answer> {
   return new Promise((resolve, reject) => {
     const socket = connect(path)
     socket.once('connect', () => {

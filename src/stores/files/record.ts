@@ -15,7 +15,7 @@ const ENCODER = new TextEncoder()
 const DECODER = new TextDecoder('utf-8', { ignoreBOM: true })
 
 /** Builds the error for a record that fails validation. Supplied by the store, which knows the record's location. */
-export type RecordDamage = (reason: string) => Error
+export type RecordErrorFactory = (reason: string) => Error
 
 export function writeHardState(writer: RecordWriter, { currentTerm, votedFor }: HardState): RecordWriter {
   return writer.count(currentTerm).optionalText(votedFor)
@@ -114,10 +114,10 @@ export class RecordWriter {
 export class RecordReader {
   readonly #body: Uint8Array
   readonly #view: DataView
-  readonly #damage: RecordDamage
+  readonly #damage: RecordErrorFactory
   #offset = 1
 
-  constructor(key: Uint8Array, record: Uint8Array, damage: RecordDamage) {
+  constructor(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory) {
     this.#damage = damage
     if (record.byteLength < 1 + CRC_BYTES) throw damage(`it has only ${record.byteLength} bytes`)
     this.#body = record.subarray(0, record.byteLength - CRC_BYTES)

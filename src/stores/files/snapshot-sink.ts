@@ -8,11 +8,11 @@ import type { SnapshotSink, StoredSnapshot } from '../../interfaces/snapshot-sto
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import {
   DIGEST_BYTES,
-  damagedSource,
+  sourceMismatchError,
   equalBytes,
-  excessBytes,
+  excessBytesError,
   type SnapshotSource,
-  spentSink,
+  sinkEndedError,
 } from '../snapshot-rules.js'
 import { type DirectoryGuard, fileFailure, syncDirectory } from './directory.js'
 import { type OpenFile, openFile } from './open-file.js'
@@ -71,7 +71,7 @@ export class FileSink implements SnapshotSink {
       complete: false,
     })
     try {
-      const handle = await openOrMake(path, plan.source !== undefined)
+      const handle = await openOrCreate(path, plan.source !== undefined)
       try {
         return new FileSink(plan, handle, await begin(handle, header, plan.source))
       } catch (error) {
@@ -92,10 +92,10 @@ export class FileSink implements SnapshotSink {
    * size, and with RAFT_STORAGE if a disk write failed, possibly for an earlier chunk.
    */
   async write(chunk: Uint8Array): Promise<void> {
-    if (this.#ended) throw spentSink('write')
+    if (this.#ended) throw sinkEndedError('write')
     const { source } = this.#plan
     const sizeBytes = this.#writtenBytes + chunk.byteLength
-    if (source !== undefined && sizeBytes > source.sizeBytes) throw excessBytes(sizeBytes, source)
+    if (source !== undefined && sizeBytes > source.sizeBytes) throw excessBytesError(sizeBytes, source)
     this.#writtenBytes = sizeBytes
     this.#hash.update(chunk)
     try {
@@ -111,12 +111,12 @@ export class FileSink implements SnapshotSink {
    * or digest differs from what the source announced.
    */
   async commit(): Promise<StoredSnapshot> {
-    if (this.#ended) throw spentSink('commit')
+    if (this.#ended) throw sinkEndedError('commit')
     this.#ended = true
     const { directory, meta, source, guard } = this.#plan
     try {
       const content = { sizeBytes: this.#writtenBytes, digest: this.#hash.digest() }
-      const damage = source === undefined ? null : damagedSource(content, source)
+      const damage = source === undefined ? null : sourceMismatchError(content, source)
       if (damage !== null) throw damage
       await this.#content.flush()
       await writeExactly(this.#handle, encodeHeader({ meta, ...content, complete: true }), 0)
@@ -170,7 +170,7 @@ interface SinkStart {
   readonly writtenBytes: number
 }
 
-async function openOrMake(path: string, reuse: boolean): Promise<OpenFile> {
+async function openOrCreate(path: string, reuse: boolean): Promise<OpenFile> {
   if (reuse) {
     try {
       return await openFile(path, 'r+')

@@ -7,12 +7,12 @@ import { join } from 'node:path'
 import { RaftError } from '../../errors.js'
 import { countIn } from './counted-batch.js'
 import { fileFailure } from '../files/directory.js'
-import { LEAVE_OFF } from '../files/failures.js'
+import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { journalName, journalsAmong, tableNames } from './file-names.js'
 import { TABLE } from './keys.js'
 import { scanJournal } from './journal.js'
 import { type Manifest, readManifest } from './manifest.js'
-import { REACHED, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
+import { HIGH_WATER_MARK_FILE, type HighWaterMark, readHighWaterMark } from './high-water-mark.js'
 import { readingProblem, Scratch, sizeProblem, tableProblem } from './table.js'
 import { isRangeError } from '../../values.js'
 
@@ -20,9 +20,9 @@ const ROOT = 'CURRENT'
 /** Content of CURRENT until the first open completes. A journal is created before that. */
 const FIRST_ROOT = 'MANIFEST-000001\n'
 /** Matches files that exist only once the database has been used: tables, journals, and the high-water mark. */
-const CONTENT: RegExp = new RegExp(`\\.(ldb|sst|log)$|^${REACHED}$`)
+const CONTENT: RegExp = new RegExp(`\\.(ldb|sst|log)$|^${HIGH_WATER_MARK_FILE}$`)
 /** Number of tables that are checked concurrently. */
-const TABLES_AT_ONCE = 2
+const TABLE_CHECK_CONCURRENCY = 2
 /**
  * Total size of the tables that are fully verified at each start. This takes a new process 0.1 s, most of it to compile
  * this code.
@@ -57,26 +57,26 @@ export async function hasDatabase(folder: string): Promise<boolean> {
  * random, so that damage that makes LevelDB crash the process is found within a few restarts.
  * @throws RaftError RAFT_CORRUPTION naming file and position, RAFT_STORAGE naming a file that can't be read
  */
-export async function refuseDamage(folder: string, verifiedBytes: number = VERIFIED_BYTES): Promise<void> {
+export async function verifyDatabase(folder: string, verifiedBytes: number = VERIFIED_BYTES): Promise<void> {
   const names = new Set(await readdir(folder))
   const manifest = await checkedManifest(folder, names)
-  const reached = await readHighWaterMark(folder)
+  const highWaterMark = await readHighWaterMark(folder)
   // The mark is obsolete if LevelDB has since flushed that journal to tables, whichever release opened it.
-  const isNeeded = reached !== null && reached.journal >= manifest.logNumber
-  await checkJournals(folder, journalsOf(names, manifest), isNeeded ? reached : null)
+  const isNeeded = highWaterMark !== null && highWaterMark.journal >= manifest.logNumber
+  await checkJournals(folder, journalsOf(names, manifest), isNeeded ? highWaterMark : null)
   await checkTables(folder, names, { ...manifest, verifiedBytes })
 }
 
 async function checkedManifest(folder: string, names: ReadonlySet<string>): Promise<Manifest> {
   const root = join(folder, ROOT)
-  const name = await namingFile(root, readFile(root, 'latin1'))
+  const name = await withPathInError(root, readFile(root, 'latin1'))
   if (!/^MANIFEST-\d+\n$/.test(name) || !names.has(name.trimEnd())) {
     throw damaged(root, `it names ${JSON.stringify(name)}, which is not an existing manifest`)
   }
   const path = join(folder, name.trimEnd())
-  const { records, damagedAt, behind } = scanJournal(await namingFile(path, readFile(path)))
+  const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
   if (behind.length > 0) throw damaged(path, unreadable(damagedAt))
-  const manifest = understood(path, () => readManifest(records))
+  const manifest = parseOrThrow(path, () => readManifest(records))
   // A journal is created before the manifest refers to it. If it is missing, either it was lost, or the manifest edit
   // that flushed it to tables was.
   const journal = journalName(manifest.logNumber)
@@ -99,33 +99,33 @@ function journalsOf(names: ReadonlySet<string>, { logNumber }: Manifest): readon
 async function checkJournals(
   folder: string,
   journals: readonly string[],
-  reached: HighWaterMark | null,
+  highWaterMark: HighWaterMark | null,
 ): Promise<void> {
-  const known = reached?.write ?? 0
+  const known = highWaterMark?.write ?? 0
   let count: number | null = null
   let damage: RaftError | null = null
-  let isSpared = false
+  let hasWriteAfterDamage = false
   for (const name of journals) {
     const path = join(folder, name)
-    const { records, damagedAt, behind } = scanJournal(await namingFile(path, readFile(path)))
+    const { records, damagedAt, behind } = scanJournal(await withPathInError(path, readFile(path)))
     for (const [at, record] of [...records, ...behind].entries()) {
       const next = countIn(record)
       if (next === null) continue
-      const isBehind = at >= records.length
-      if (isBehind) damage ??= damaged(path, unreadable(damagedAt))
+      const isAfterDamage = at >= records.length
+      if (isAfterDamage) damage ??= damaged(path, unreadable(damagedAt))
       // Writes before the first one found have been flushed to tables, unless damage precedes it.
       const isNext = count === null ? damage === null || next === 1 : next === count + 1
       // A durable write also syncs everything before it in the journal.
-      if (!isNext || isSpared || (isBehind && next <= known))
+      if (!isNext || hasWriteAfterDamage || (isAfterDamage && next <= known))
         throw damage ?? damaged(path, `write ${next} follows write ${count}`)
-      isSpared = isBehind
+      hasWriteAfterDamage = isAfterDamage
       count = next
     }
     if (damagedAt !== null) damage ??= damaged(path, unreadable(damagedAt))
   }
-  if (reached === null || (count ?? 0) >= known) return
+  if (highWaterMark === null || (count ?? 0) >= known) return
   const reason = `its end is lost: the log had come to write ${known}, and the last one there is write ${count ?? 0}`
-  throw damaged(join(folder, journalName(reached.journal)), reason)
+  throw damaged(join(folder, journalName(highWaterMark.journal)), reason)
 }
 
 async function checkTables(
@@ -133,7 +133,7 @@ async function checkTables(
   names: ReadonlySet<string>,
   { tables, verifiedBytes }: Manifest & { readonly verifiedBytes: number },
 ): Promise<void> {
-  const left = inAnyOrder([...tables])
+  const left = shuffled([...tables])
   const [verified, read] = [new Budget(verifiedBytes), new Budget(READ_BYTES)]
   const checkSome = async (): Promise<void> => {
     const scratch = new Scratch()
@@ -152,11 +152,11 @@ async function checkTables(
         : isRead
           ? readingProblem(path, sizeBytes, scratch)
           : sizeProblem(path, sizeBytes)
-      const problem = await namingFile(path, check)
+      const problem = await withPathInError(path, check)
       if (problem !== null) throw damaged(path, problem)
     }
   }
-  await Promise.all(Array.from({ length: TABLES_AT_ONCE }, checkSome))
+  await Promise.all(Array.from({ length: TABLE_CHECK_CONCURRENCY }, checkSome))
 }
 
 /** A remaining allowance of bytes. */
@@ -175,20 +175,20 @@ class Budget {
 }
 
 /** Adds the path to a read error, because the system's error doesn't include it. */
-async function namingFile<T>(path: string, reading: Promise<T>): Promise<T> {
+async function withPathInError<T>(path: string, reading: Promise<T>): Promise<T> {
   return await reading.catch((error: unknown) => {
     throw fileFailure(`The file '${path}' can't be read`, error)
   })
 }
 
-function inAnyOrder<T>(list: readonly T[]): T[] {
+function shuffled<T>(list: readonly T[]): T[] {
   return list
     .map((item) => ({ item, place: Math.random() }))
     .sort((a, b) => a.place - b.place)
     .map(({ item }) => item)
 }
 
-function understood<T>(path: string, read: () => T): T {
+function parseOrThrow<T>(path: string, read: () => T): T {
   try {
     return read()
   } catch (error) {
@@ -202,5 +202,5 @@ function unreadable(damagedAt: number | null): string {
 }
 
 function damaged(path: string, reason: string): RaftError {
-  return new RaftError('RAFT_CORRUPTION', `The log is damaged in '${path}': ${reason}. ${LEAVE_OFF}.`)
+  return new RaftError('RAFT_CORRUPTION', `The log is damaged in '${path}': ${reason}. ${CORRUPTION_ADVICE}.`)
 }

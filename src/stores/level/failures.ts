@@ -2,9 +2,9 @@
 // are kept distinct (H88).
 import { dirname } from 'node:path'
 import { isRaftError, RaftError } from '../../errors.js'
-import { LEAVE_OFF } from '../files/failures.js'
+import { CORRUPTION_ADVICE } from '../files/failures.js'
 import { lacksDescriptors } from '../files/descriptor-reserve.js'
-import { inodeAdvice, RAISE_LIMIT, shortageAdvice } from '../files/exhaustion.js'
+import { inodeAdvice, RAISE_LIMIT, exhaustionAdvice } from '../files/exhaustion.js'
 import { hasCode, isError } from '../../values.js'
 
 /** Wraps the error of a failed database call. Such failures are never retried (H78). */
@@ -17,19 +17,20 @@ export function databaseFailure(place: string, doing: string, error: unknown): R
   }
   const text = `${doing} failed in ${place}: ${innermost(error)}`
   if (codes.includes('LEVEL_CORRUPTION')) {
-    return new RaftError('RAFT_CORRUPTION', `${text}. ${LEAVE_OFF}.`, { cause: error })
+    return new RaftError('RAFT_CORRUPTION', `${text}. ${CORRUPTION_ADVICE}.`, { cause: error })
   }
-  const advice = whatIsShort(error) ?? 'Nothing more is stored. Check the disk, its free space and its permissions'
+  const advice =
+    exhaustionAdviceOf(error) ?? 'Nothing more is stored. Check the disk, its free space and its permissions'
   return new RaftError('RAFT_STORAGE', `${text}. ${advice}, then start the node again.`, {
     cause: error,
     outcome: 'unknown',
   })
 }
 
-function whatIsShort(error: unknown): string | null {
+function exhaustionAdviceOf(error: unknown): string | null {
   const path = NO_SPACE.exec(innermost(error))?.[1]
   if (path !== undefined) return inodeAdvice(dirname(path))
-  return shortageAdvice(causesOf(error).at(-1)) ?? (lacksFiles(error) ? RAISE_LIMIT : null)
+  return exhaustionAdvice(causesOf(error).at(-1)) ?? (lacksFiles(error) ? RAISE_LIMIT : null)
 }
 
 /**
@@ -38,8 +39,8 @@ function whatIsShort(error: unknown): string | null {
  */
 export function lacksFiles(error: unknown): boolean {
   return causesOf(error).some((cause) => {
-    const isTold = hasCode(cause, 'LEVEL_IO_ERROR') && LACKING.test(cause.message)
-    return isTold || lacksDescriptors(cause)
+    const isReported = hasCode(cause, 'LEVEL_IO_ERROR') && LACKING.test(cause.message)
+    return isReported || lacksDescriptors(cause)
   })
 }
 

@@ -22,8 +22,8 @@ export interface HighWaterMark {
 }
 
 /** Name of the high-water mark file. */
-export const REACHED = 'reached'
-const KEY: Uint8Array = new TextEncoder().encode(REACHED)
+export const HIGH_WATER_MARK_FILE = 'reached'
+const KEY: Uint8Array = new TextEncoder().encode(HIGH_WATER_MARK_FILE)
 const OWNER_ONLY = 0o600
 
 /**
@@ -32,7 +32,7 @@ const OWNER_ONLY = 0o600
  */
 export async function readHighWaterMark(folder: string): Promise<HighWaterMark | null> {
   try {
-    return decode(await retryOnExhaustion(() => readFile(join(folder, REACHED))))
+    return decode(await retryOnExhaustion(() => readFile(join(folder, HIGH_WATER_MARK_FILE))))
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return null
     throw error
@@ -49,11 +49,11 @@ export class HighWaterMarkFile {
   }
 
   /** Writes the mark and resolves once it is durable. Calls must not overlap. */
-  async note({ journal, write }: HighWaterMark): Promise<void> {
+  async update({ journal, write }: HighWaterMark): Promise<void> {
     const isFirst = this.#file === null
     // Never truncate first: a crash must leave either the old mark or the new one.
     this.#file ??= await retryOnExhaustion(() =>
-      open(join(this.#folder, REACHED), constants.O_RDWR | constants.O_CREAT, OWNER_ONLY),
+      open(join(this.#folder, HIGH_WATER_MARK_FILE), constants.O_RDWR | constants.O_CREAT, OWNER_ONLY),
     )
     await writeExactly(this.#file, new RecordWriter().count(journal).count(write).seal(KEY), 0)
     await this.#file.sync()

@@ -15,7 +15,7 @@ import { type HighWaterMark, HighWaterMarkFile } from './high-water-mark.js'
  * Minimum interval between high-water mark updates, in ms. After a crash, only the loss of writes from this window can
  * go undetected.
  */
-const NOTE_MS = 1_000
+const MARK_INTERVAL_MS = 1_000
 
 export interface JournalWriterOptions {
   /** The platform to assume. @defaultValue that of this process */
@@ -33,7 +33,7 @@ export class JournalWriter {
   readonly #syncsItself: boolean
   readonly #syncFile: (path: string) => Promise<void>
   readonly #serial = new Serial()
-  readonly #reached: HighWaterMarkFile
+  readonly #markFile: HighWaterMarkFile
   /** Number of the last durable write. */
   #write = 0
   /** Number of the journal that contains the last durable write, or that was the newest before it. */
@@ -42,10 +42,10 @@ export class JournalWriter {
   #isLast = false
   /** Number of `compact` calls in progress. */
   #compactions = 0
-  #notedWrite = 0
+  #markedWrite = 0
   #syncedJournal = 0
   #timer: NodeJS.Timeout | null = null
-  #noting: Promise<void> = Promise.resolve()
+  #marking: Promise<void> = Promise.resolve()
   #isClosed = false
 
   /** Creates a writer for a database that was just opened, whose newest journal is `journal`. */
@@ -57,7 +57,7 @@ export class JournalWriter {
     this.#lock = lock
     this.#folder = folder
     this.#journal = journal
-    this.#reached = new HighWaterMarkFile(folder)
+    this.#markFile = new HighWaterMarkFile(folder)
     // On macOS, LevelDB calls `fsync`, which leaves the data in the drive's cache. Node's sync flushes that cache, but
     // possibly not for a file that `fsync` has already written.
     this.#syncsItself = platform === 'darwin'
@@ -75,8 +75,8 @@ export class JournalWriter {
     })
     this.#timer ??= setTimeout(() => {
       this.#timer = null
-      this.#noting = this.#note()
-    }, NOTE_MS).unref()
+      this.#marking = this.#updateMark()
+    }, MARK_INTERVAL_MS).unref()
   }
 
   /** Runs a write in order and under the lock, without making it durable. */
@@ -105,28 +105,28 @@ export class JournalWriter {
     if (this.#isClosed) return
     this.#isClosed = true
     if (this.#timer !== null) clearTimeout(this.#timer)
-    await this.#noting
-    await this.#note()
-    await this.#reached.close().catch(() => undefined)
+    await this.#marking
+    await this.#updateMark()
+    await this.#markFile.close().catch(() => undefined)
   }
 
   /**
    * Updates the high-water mark, best effort. The log works without it on a full disk, and the next write reports any
    * other disk problem.
    */
-  async #note(): Promise<void> {
+  async #updateMark(): Promise<void> {
     try {
-      const reached = await this.#serial.run(() => this.#reachedNow())
-      if (reached.write === this.#notedWrite) return
+      const mark = await this.#serial.run(() => this.#currentMark())
+      if (mark.write === this.#markedWrite) return
       // Record each write only once, because from now on `#journal` may be newer than that write.
-      this.#notedWrite = reached.write
-      await this.#lock.guard(() => this.#reached.note(reached))
+      this.#markedWrite = mark.write
+      await this.#lock.guard(() => this.#markFile.update(mark))
     } catch {
       // The previous mark is still valid.
     }
   }
 
-  async #reachedNow(): Promise<HighWaterMark> {
+  async #currentMark(): Promise<HighWaterMark> {
     // Don't retry on descriptor exhaustion, because that would block writes too.
     const newest = newestOf(await readdir(this.#folder))
     const journal = this.#isLast ? newest : this.#journal

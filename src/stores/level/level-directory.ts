@@ -8,7 +8,7 @@ import { ensureDirectory, fileFailure, sizeOfFiles, syncDirectory } from '../fil
 import { logFolder, refuseOtherLog } from '../files/log-kind.js'
 import { CountedBatch } from './counted-batch.js'
 import type { BytesOptions, LevelBatch, LevelDatabase, LevelIterator, LevelRange } from './database.js'
-import { hasDatabase, refuseDamage } from './directory-guard.js'
+import { hasDatabase, verifyDatabase } from './directory-guard.js'
 import { JournalWriter, type JournalWriterOptions, newestJournal } from './journal-writer.js'
 import { ReopeningLevel, type OpenedLevel } from './reopening-level.js'
 import { hasCode } from '../../values.js'
@@ -57,7 +57,7 @@ export class LevelDirectory implements LevelDatabase {
   async #openDatabase(folder: string): Promise<OpenedLevel> {
     if (!(await syncDirectory(folder))) throw needsSync(folder)
     if (await hasDatabase(folder)) {
-      await refuseDamage(folder).catch(async (error: unknown) => {
+      await verifyDatabase(folder).catch(async (error: unknown) => {
         await refuseIfLocked(folder)
         throw fileFailure(`The log in '${folder}' can't be read`, error)
       })
@@ -66,7 +66,7 @@ export class LevelDirectory implements LevelDatabase {
     const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
     await level.open()
     try {
-      // LevelDB doesn't sync the directory after creating a journal, and `refuseDamage` treats a missing journal as
+      // LevelDB doesn't sync the directory after creating a journal, and `verifyDatabase` treats a missing journal as
       // corruption.
       await syncDirectory(folder)
       const journal = new JournalWriter(folder, await newestJournal(folder), { lock: this.#lock, ...this.#options })

@@ -40,7 +40,7 @@ const inUse: WeakSet<LevelDatabase> = processWide('databases-in-use', () => new 
 /** A durable log over LevelDB or any other abstract-level database. */
 export class LevelLogStore implements LogStore {
   readonly #database: LevelDatabase
-  readonly #place: string
+  readonly #location: string
   readonly #serial: Serial = new Serial()
   #opened = false
   #failure: RaftError | null = null
@@ -70,7 +70,7 @@ export class LevelLogStore implements LogStore {
       throw new RaftError('RAFT_INVALID_OPTION', text)
     }
     this.#database = database
-    this.#place = typeof database.location === 'string' ? `'${database.location}'` : 'the database'
+    this.#location = typeof database.location === 'string' ? `'${database.location}'` : 'the database'
   }
 
   /** Size in bytes at startup or after the last compaction, plus the bytes written since. */
@@ -89,13 +89,13 @@ export class LevelLogStore implements LogStore {
    */
   async open(): Promise<RestoredLog> {
     if (this.#opened || inUse.has(this.#database)) {
-      throw new RaftError('RAFT_LOCKED', `${this.#place} is open already. Give each node a log store of its own.`)
+      throw new RaftError('RAFT_LOCKED', `${this.#location} is open already. Give each node a log store of its own.`)
     }
     this.#opened = true
     inUse.add(this.#database)
     try {
       await this.#database.open()
-      const { log, shape } = await restore(this.#database, this.#place)
+      const { log, shape } = await restore(this.#database, this.#location)
       this.#failure = null
       this.#shape = shape
       this.#trimmedIndex = 0
@@ -103,7 +103,7 @@ export class LevelLogStore implements LogStore {
       this.#unreclaimedBytes = this.#measuredBytes ?? 0
       return log
     } catch (error) {
-      const failure = databaseFailure(this.#place, 'Opening the log', error)
+      const failure = databaseFailure(this.#location, 'Opening the log', error)
       // Report the original failure, not a follow-up error from closing.
       await this.#database.close().catch(() => undefined)
       this.#release()
@@ -125,7 +125,7 @@ export class LevelLogStore implements LogStore {
       this.#replacedFrom = batch.resetTo === undefined ? (batch.entries?.[0]?.index ?? Number.POSITIVE_INFINITY) : 0
       try {
         if (batch.resetTo !== undefined)
-          await retryOnExhaustion(() => this.#deleteBehind(operations, shape.baseIndex), lacksFiles)
+          await retryOnExhaustion(() => this.#deleteAfter(operations, shape.baseIndex), lacksFiles)
         this.#fill(operations, batch, shape)
         filled = true
         await operations.write({ sync: true })
@@ -133,7 +133,7 @@ export class LevelLogStore implements LogStore {
         if (!filled) await operations.close().catch(() => undefined)
         // An invalid value is rejected before anything reaches the database, so the store stays usable.
         if (isRaftError(error, 'RAFT_INVARIANT', 'RAFT_TOO_LARGE')) throw error
-        throw this.#fail(databaseFailure(this.#place, 'A write', error))
+        throw this.#fail(databaseFailure(this.#location, 'A write', error))
       } finally {
         this.#replacedFrom = Number.POSITIVE_INFINITY
       }
@@ -158,7 +158,7 @@ export class LevelLogStore implements LogStore {
       const entries = await retryOnExhaustion(() => this.#scan(first, last, maxBytes), lacksFiles)
       if (entries === null) {
         const record = `An entry of ${first}..${Math.min(last, this.#shape.lastIndex)}`
-        throw damaged(this.#place, record, 'it is missing, or an overwritten entry is in its place')
+        throw damaged(this.#location, record, 'it is missing, or an overwritten entry is in its place')
       }
       return entries
     })
@@ -206,7 +206,7 @@ export class LevelLogStore implements LogStore {
         if (this.#failure === null) await this.#database.seal?.().catch(() => undefined)
         await this.#database.close()
       } catch (error) {
-        throw databaseFailure(this.#place, 'Closing the log', error)
+        throw databaseFailure(this.#location, 'Closing the log', error)
       }
       this.#release()
     })
@@ -239,10 +239,10 @@ export class LevelLogStore implements LogStore {
 
   #requireUsable(call: string): void {
     if (!this.#opened) {
-      const text = `${call} was called on a log store that is not open (${this.#place}). Call open() first.`
+      const text = `${call} was called on a log store that is not open (${this.#location}). Call open() first.`
       throw new RaftError('RAFT_STOPPED', text)
     }
-    if (this.#failure !== null) throw refused(this.#place, this.#failure)
+    if (this.#failure !== null) throw refused(this.#location, this.#failure)
   }
 
   #fail(failure: RaftError): RaftError {
@@ -254,7 +254,7 @@ export class LevelLogStore implements LogStore {
     try {
       await operations.write(options)
     } catch (error) {
-      throw this.#fail(databaseFailure(this.#place, doing, error))
+      throw this.#fail(databaseFailure(this.#location, doing, error))
     }
   }
 
@@ -305,7 +305,7 @@ export class LevelLogStore implements LogStore {
    * Adds a deletion of every entry after `index` to the batch: the rest of the replaced log, and compacted entries that
    * are not yet deleted. Iterates over existing keys, because the jump to `index` may be arbitrarily large.
    */
-  async #deleteBehind(operations: LevelBatch, index: LogIndex): Promise<void> {
+  async #deleteAfter(operations: LevelBatch, index: LogIndex): Promise<void> {
     const range = { ...BYTES, gt: keyOf(TABLE.entry, index), lt: endOf(TABLE.entry) }
     const iterator = this.#database.iterator(range)
     try {
@@ -334,7 +334,7 @@ export class LevelLogStore implements LogStore {
       this.#trimmedIndex = last
       return last < baseIndex
     } catch (error) {
-      throw this.#fail(databaseFailure(this.#place, 'Compaction', error))
+      throw this.#fail(databaseFailure(this.#location, 'Compaction', error))
     }
   }
 
@@ -357,7 +357,7 @@ export class LevelLogStore implements LogStore {
     const found: LogEntry[] = []
     let bytes = 0
     let expected = first
-    const damage = (reason: string, index: LogIndex) => damaged(this.#place, `The entry of index ${index}`, reason)
+    const damage = (reason: string, index: LogIndex) => damaged(this.#location, `The entry of index ${index}`, reason)
     try {
       const range = { gte: keyOf(TABLE.entry, first), lt: keyOf(TABLE.entry, end + 1) }
       const iterator = this.#database.iterator({ ...BYTES, ...range, highWaterMarkBytes: PAGE_BYTES })
@@ -381,7 +381,7 @@ export class LevelLogStore implements LogStore {
         await iterator.close()
       }
     } catch (error) {
-      throw databaseFailure(this.#place, `Reading the entries ${first}..${end}`, error)
+      throw databaseFailure(this.#location, `Reading the entries ${first}..${end}`, error)
     }
     return found
   }

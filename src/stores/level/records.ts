@@ -4,7 +4,7 @@
 import type { HardState, LogIndex, Term } from '../../core/types.js'
 import type { LogPosition, StoreIdentity } from '../../interfaces/log-store.js'
 import {
-  type RecordDamage,
+  type RecordErrorFactory,
   readHardState,
   readIdentity,
   RecordReader,
@@ -28,7 +28,7 @@ export function encodeSchema(key: Uint8Array): Uint8Array {
   return new RecordWriter().count(SCHEMA_VERSION).seal(key)
 }
 
-export function decodeSchema(key: Uint8Array, record: Uint8Array, damage: RecordDamage): number {
+export function decodeSchema(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): number {
   return new RecordReader(key, record, damage).finish((reader) => reader.count())
 }
 
@@ -36,7 +36,7 @@ export function encodeHardState(key: Uint8Array, hardState: HardState): Uint8Arr
   return writeHardState(new RecordWriter(), hardState).seal(key)
 }
 
-export function decodeHardState(key: Uint8Array, record: Uint8Array, damage: RecordDamage): HardState {
+export function decodeHardState(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): HardState {
   return new RecordReader(key, record, damage).finish(readHardState)
 }
 
@@ -44,7 +44,7 @@ export function encodeIdentity(key: Uint8Array, identity: StoreIdentity | null):
   return writeIdentity(new RecordWriter(), identity).seal(key)
 }
 
-export function decodeIdentity(key: Uint8Array, record: Uint8Array, damage: RecordDamage): StoreIdentity | null {
+export function decodeIdentity(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): StoreIdentity | null {
   return new RecordReader(key, record, damage).finish(readIdentity)
 }
 
@@ -52,7 +52,7 @@ export function encodeBounds(key: Uint8Array, bounds: Bounds): Uint8Array {
   return new RecordWriter().count(bounds.baseIndex).count(bounds.baseTerm).count(bounds.lastIndex).seal(key)
 }
 
-export function decodeBounds(key: Uint8Array, record: Uint8Array, damage: RecordDamage): Bounds {
+export function decodeBounds(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): Bounds {
   return new RecordReader(key, record, damage).finish((reader) => ({
     baseIndex: reader.count(),
     baseTerm: reader.count(),
@@ -79,7 +79,7 @@ export function encodeTermRun(key: Uint8Array, term: Term): Uint8Array {
   return new RecordWriter().count(term).seal(key)
 }
 
-export function decodeTermRun(key: Uint8Array, record: Uint8Array, damage: RecordDamage): Term {
+export function decodeTermRun(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): Term {
   return new RecordReader(key, record, damage).finish((reader) => reader.count())
 }
 
@@ -88,6 +88,6 @@ export function encodeMark(key: Uint8Array): Uint8Array {
   return new RecordWriter().seal(key)
 }
 
-export function checkMark(key: Uint8Array, record: Uint8Array, damage: RecordDamage): void {
+export function checkMark(key: Uint8Array, record: Uint8Array, damage: RecordErrorFactory): void {
   new RecordReader(key, record, damage).finish(() => undefined)
 }

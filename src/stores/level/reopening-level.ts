@@ -30,7 +30,7 @@ export class ReopeningLevel {
   /** Blocks reads from the first attempt to reopen the database until the write settles; otherwise null. */
   #gate: Gate | null = null
   #iterators = 0
-  #onceUnread: (() => void) | null = null
+  #onIteratorsClosed: (() => void) | null = null
 
   private constructor(folder: string, open: () => Promise<OpenedLevel>, opened: OpenedLevel) {
     this.#folder = folder
@@ -50,7 +50,7 @@ export class ReopeningLevel {
   async write(write: (opened: OpenedLevel) => Promise<void>): Promise<void> {
     try {
       await retryOnExhaustion(async () => {
-        if (this.#isRefusing) await this.#openAnew()
+        if (this.#isRefusing) await this.#reopen()
         await write(this.#opened).catch((error: unknown) => {
           this.#isRefusing = lacksFiles(error)
           throw error
@@ -95,14 +95,14 @@ export class ReopeningLevel {
     }
   }
 
-  async #openAnew(): Promise<void> {
+  async #reopen(): Promise<void> {
     // Check before closing anything, because an open that fails halfway wastes time and leaves files behind.
     await needDescriptors(this.#folder, OPENING_FILES)
     this.#gate ??= closedGate()
     // Wait for open iterators, which closing would abort. Each reads only a few pages.
     if (this.#iterators > 0) {
       await new Promise<void>((resolve) => {
-        this.#onceUnread = resolve
+        this.#onIteratorsClosed = resolve
       })
     }
     await this.close()
@@ -125,7 +125,7 @@ export class ReopeningLevel {
 
   #end(): void {
     this.#iterators -= 1
-    if (this.#iterators === 0) this.#onceUnread?.()
+    if (this.#iterators === 0) this.#onIteratorsClosed?.()
   }
 }
 

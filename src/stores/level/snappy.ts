@@ -8,13 +8,13 @@ const MAX_BYTES = 64 * 1024 * 1024
  * Maximum expansion ratio: a 64-byte copy is encoded in three bytes. A block that claims more is rejected before
  * allocation (H91).
  */
-const MOST_GROWTH = 22
+const MAX_EXPANSION = 22
 
 /** Decompresses a Snappy block. Throws a RangeError for invalid input. */
 export function unpackSnappy(packed: Uint8Array): Uint8Array {
   const reader = new LevelReader(packed)
   const length = reader.varint()
-  if (length > Math.min(MAX_BYTES, MOST_GROWTH * packed.length)) throw new RangeError(`a block has ${length} bytes`)
+  if (length > Math.min(MAX_BYTES, MAX_EXPANSION * packed.length)) throw new RangeError(`a block has ${length} bytes`)
   const output = new Uint8Array(length)
   let at = 0
   while (!reader.isAtEnd) {

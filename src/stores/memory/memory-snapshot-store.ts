@@ -9,11 +9,11 @@ import {
   checkMeta,
   checkOffset,
   checkSource,
-  damagedSource,
+  sourceMismatchError,
   equalBytes,
-  excessBytes,
-  openSink,
-  spentSink,
+  excessBytesError,
+  sinkOpenError,
+  sinkEndedError,
 } from '../snapshot-rules.js'
 
 interface Content {
@@ -41,7 +41,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     checkMeta(meta)
     if (source !== undefined) checkSource(source)
     const kind = source === undefined ? 'local' : 'received'
-    if (this.#openSinks.has(kind)) throw openSink(kind)
+    if (this.#openSinks.has(kind)) throw sinkOpenError(kind)
     const ownMeta = structuredClone(meta)
     const content = source === undefined ? { chunks: [], sizeBytes: 0 } : this.#resume(ownMeta, source)
     const sink = new MemorySink(content, source, {
@@ -115,22 +115,23 @@ class MemorySink implements SnapshotSink {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    if (this.#ended) throw spentSink('write')
+    if (this.#ended) throw sinkEndedError('write')
     const sizeBytes = this.#content.sizeBytes + chunk.byteLength
-    if (this.#source !== undefined && sizeBytes > this.#source.sizeBytes) throw excessBytes(sizeBytes, this.#source)
+    if (this.#source !== undefined && sizeBytes > this.#source.sizeBytes)
+      throw excessBytesError(sizeBytes, this.#source)
     this.#content.chunks.push(new Uint8Array(chunk))
     this.#content.sizeBytes = sizeBytes
     this.#hash.update(chunk)
   }
 
   async commit(): Promise<StoredSnapshot> {
-    if (this.#ended) throw spentSink('commit')
+    if (this.#ended) throw sinkEndedError('commit')
     this.#ended = true
     this.#owner.ended(false)
     const digest = this.#hash.digest()
     const { sizeBytes } = this.#content
     if (this.#source !== undefined) {
-      const damage = damagedSource({ sizeBytes, digest }, this.#source)
+      const damage = sourceMismatchError({ sizeBytes, digest }, this.#source)
       if (damage !== null) throw damage
     }
     return this.#owner.committed(digest)

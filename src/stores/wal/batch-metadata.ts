@@ -7,7 +7,7 @@ import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import {
   readHardState,
   readIdentity,
-  type RecordDamage,
+  type RecordErrorFactory,
   RecordReader,
   RecordWriter,
   writeHardState,
@@ -30,14 +30,14 @@ export interface BatchMetadata extends Omit<Change, 'entries'> {
 /** Size of a pair of 8-byte numbers. */
 const PAIR_BYTES = 16
 /** Minimum size of a stored entry: its length prefix and its header. */
-const LEAST_ENTRY_BYTES: number = 4 + entryOverheadBytes
+const MIN_ENTRY_BYTES: number = 4 + entryOverheadBytes
 const NOTHING = new Uint8Array()
 
 /** Encodes batch metadata. Empty metadata, the usual case, takes no bytes. */
-export function encodeNote(note: BatchMetadata): Uint8Array {
-  const { checkpoint, hardState, identity, resetTo, compactTo, isSealed = false } = note
-  const says = [checkpoint, hardState, identity, resetTo, compactTo].some((part) => part !== undefined)
-  if (!says && !isSealed) return NOTHING
+export function encodeMetadata(metadata: BatchMetadata): Uint8Array {
+  const { checkpoint, hardState, identity, resetTo, compactTo, isSealed = false } = metadata
+  const hasFields = [checkpoint, hardState, identity, resetTo, compactTo].some((part) => part !== undefined)
+  if (!hasFields && !isSealed) return NOTHING
   const writer = new RecordWriter().flag(isSealed)
   writeOptional(writer, checkpoint, (state) => writeState(writer, state))
   writeOptional(writer, hardState, (state) => writeHardState(writer, state))
@@ -47,7 +47,7 @@ export function encodeNote(note: BatchMetadata): Uint8Array {
   return writer.seal(NOTHING)
 }
 
-export function decodeNote(bytes: Uint8Array, damage: RecordDamage): BatchMetadata {
+export function decodeMetadata(bytes: Uint8Array, damage: RecordErrorFactory): BatchMetadata {
   if (bytes.byteLength === 0) return {}
   return new RecordReader(NOTHING, bytes, damage).finish((reader) => {
     const isSealed = reader.flag()
@@ -83,11 +83,11 @@ function writeState(writer: RecordWriter, { shape, hardState, identity, configur
   writeIdentity(writer, identity)
 }
 
-function readState(reader: RecordReader, damage: RecordDamage): LogState {
+function readState(reader: RecordReader, damage: RecordErrorFactory): LogState {
   const bounds = { baseIndex: reader.count(), baseTerm: reader.count(), lastIndex: reader.count() }
   const runs = readPairs(reader).map(([first, term]) => ({ first, term }))
   const pieces = readPairs(reader).map(([first, segment]) => ({ first, segment }))
-  const configurations = readItems(reader, LEAST_ENTRY_BYTES, () =>
+  const configurations = readItems(reader, MIN_ENTRY_BYTES, () =>
     readEntry(new ByteReader(reader.bytes(), 'A configuration')),
   )
   const shape = { ...bounds, runs, configurations: configurations.map(({ index }) => index) }

@@ -12,7 +12,7 @@ import { RaftError } from '../../errors.js'
  * (4).
  */
 export const BATCH_HEADER_BYTES = 24
-const NOTE_SIZE_OFFSET = 16
+const METADATA_SIZE_OFFSET = 16
 const CRC_OFFSET = 20
 const HALF = 0x1_0000_0000
 /** Maximum size of the metadata and entries in one batch. Node can read or write less than 2 GiB per call. */
@@ -24,7 +24,7 @@ const KEPT_BUFFER_BYTES = 4 * 1024 * 1024
 export interface Batch {
   readonly number: number
   /** The encoded metadata, as a view into the read buffer. */
-  readonly note: Uint8Array
+  readonly metadata: Uint8Array
   /** The encoded entries, as a view into the read buffer. */
   readonly entries: Uint8Array
   /** Offset of the batch in the segment. */
@@ -34,17 +34,17 @@ export interface Batch {
 
 /** A batch before it is encoded. */
 export interface Draft {
-  readonly note: Uint8Array
+  readonly metadata: Uint8Array
   readonly entries: readonly LogEntry[]
   /** Exact size of the encoded batch. */
   readonly sizeBytes: number
 }
 
 /** Creates a draft batch. Throws RAFT_TOO_LARGE if it would be too large to read back at startup. */
-export function draftOf(note: Uint8Array, entries: readonly LogEntry[]): Draft {
-  let contentBytes = note.byteLength
+export function draftOf(metadata: Uint8Array, entries: readonly LogEntry[]): Draft {
+  let contentBytes = metadata.byteLength
   for (const { data } of entries) contentBytes += entryOverheadBytes + data.length
-  if (contentBytes <= MAX_CONTENT_BYTES) return { note, entries, sizeBytes: BATCH_HEADER_BYTES + contentBytes }
+  if (contentBytes <= MAX_CONTENT_BYTES) return { metadata, entries, sizeBytes: BATCH_HEADER_BYTES + contentBytes }
   const text = `A write of ${contentBytes} bytes was refused and nothing was stored`
   throw new RaftError('RAFT_TOO_LARGE', `${text}: write at most ${MAX_CONTENT_BYTES} at once.`)
 }
@@ -54,21 +54,21 @@ export class BatchEncoder {
   #buffer = new Uint8Array(1024)
 
   /**
-   * Encodes a batch, except for the fields that `placeBatch` fills in. The result is valid until the next call. Throws
+   * Encodes a batch, except for the fields that `stampBatch` fills in. The result is valid until the next call. Throws
    * RAFT_INVARIANT for an invalid value.
    */
-  encode({ note, entries, sizeBytes }: Draft): Uint8Array<ArrayBuffer> {
-    const writer = new ByteWriter(this.#room(sizeBytes), 4)
+  encode({ metadata, entries, sizeBytes }: Draft): Uint8Array<ArrayBuffer> {
+    const writer = new ByteWriter(this.#bufferFor(sizeBytes), 4)
     writer.uint32(sizeBytes - BATCH_HEADER_BYTES)
-    writer.offset = NOTE_SIZE_OFFSET
-    writer.uint32(note.byteLength)
+    writer.offset = METADATA_SIZE_OFFSET
+    writer.uint32(metadata.byteLength)
     writer.offset = BATCH_HEADER_BYTES
-    writer.raw(note)
+    writer.raw(metadata)
     for (const entry of entries) writeEntry(writer, entry)
     return writer.bytes.subarray(0, writer.offset)
   }
 
-  #room(sizeBytes: number): Uint8Array<ArrayBuffer> {
+  #bufferFor(sizeBytes: number): Uint8Array<ArrayBuffer> {
     if (sizeBytes <= this.#buffer.byteLength) return this.#buffer
     const buffer = new Uint8Array(Math.max(sizeBytes, Math.min(2 * this.#buffer.byteLength, KEPT_BUFFER_BYTES)))
     if (buffer.byteLength <= KEPT_BUFFER_BYTES) this.#buffer = buffer
@@ -77,7 +77,7 @@ export class BatchEncoder {
 }
 
 /** Fills in the segment mark, batch number and CRC of an encoded batch. */
-export function placeBatch(batch: Uint8Array<ArrayBuffer>, { mark, number }: { mark: number; number: number }): void {
+export function stampBatch(batch: Uint8Array<ArrayBuffer>, { mark, number }: { mark: number; number: number }): void {
   const writer = new ByteWriter(batch, 0)
   writer.uint32(mark)
   writer.offset = 8
@@ -112,10 +112,10 @@ export function readBatch(
   if (view.getUint32(CRC_OFFSET) !== batchCrc(batch, mark)) return null
   const number = view.getUint32(8) * HALF + view.getUint32(12)
   if (!Number.isSafeInteger(number)) return null
-  const entriesAt = BATCH_HEADER_BYTES + view.getUint32(NOTE_SIZE_OFFSET)
+  const entriesAt = BATCH_HEADER_BYTES + view.getUint32(METADATA_SIZE_OFFSET)
   return {
     number,
-    note: batch.subarray(BATCH_HEADER_BYTES, entriesAt),
+    metadata: batch.subarray(BATCH_HEADER_BYTES, entriesAt),
     entries: batch.subarray(entriesAt),
     offset: offset + at,
     endOffset: offset + at + sizeBytes,

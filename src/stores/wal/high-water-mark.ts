@@ -56,7 +56,7 @@ function numbersIn(key: Uint8Array, record: Uint8Array): readonly [number, numbe
 export class HighWaterMarkFile {
   readonly #files: LogFiles
   #file: LogFile | null = null
-  #noted: HighWaterMark | null = null
+  #recorded: HighWaterMark | null = null
   /** Whether writing the file failed for lack of resources. The log then runs without it until it is reopened. */
   #isMissing = false
 
@@ -65,13 +65,13 @@ export class HighWaterMarkFile {
   }
 
   /** Writes the mark and resolves once it is durable. The batch must already be durable. */
-  async note(reached: HighWaterMark): Promise<void> {
-    const isNoted = reached.batchNumber === this.#noted?.batchNumber && reached.committed === this.#noted.committed
+  async update(mark: HighWaterMark): Promise<void> {
+    const isNoted = mark.batchNumber === this.#recorded?.batchNumber && mark.committed === this.#recorded.committed
     if (this.#isMissing || isNoted) return
     try {
       this.#file ??= await this.#open()
-      await this.#file.write(0, encode(reached))
-      this.#noted = reached
+      await this.#file.write(0, encode(mark))
+      this.#recorded = mark
     } catch (error) {
       if (!isExhaustion(error)) throw error
       this.#isMissing = true

@@ -4,24 +4,24 @@
 import type { LogEntry, LogIndex } from '../../core/types.js'
 import type { LogPosition } from '../../interfaces/log-store.js'
 import { isExhaustion } from '../files/exhaustion.js'
-import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, placeBatch } from './batch.js'
+import { BATCH_HEADER_BYTES, BatchEncoder, type Draft, draftOf, stampBatch } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
 import type { Piece } from './log-state.js'
-import { encodeNote } from './batch-metadata.js'
+import { encodeMetadata } from './batch-metadata.js'
 import { HighWaterMarkFile } from './high-water-mark.js'
-import { Found, Segment } from './segment.js'
+import { EntryCollector, Segment } from './segment.js'
 import { makeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.js'
 
 /** Temporary name of a segment being preallocated. Recovery removes a file left under this name. */
 export const UNFINISHED = 'unfinished'
-const SEAL_NOTE = encodeNote({ isSealed: true })
+const SEAL_METADATA = encodeMetadata({ isSealed: true })
 /** Maximum number of free files kept for recycling, since one compaction may free several. Any others are removed. */
 const MAX_SPARES = 8
 
 /** Returns whether a batch is a seal, which only marks that the log continues in the next segment. */
 export function isSeal(batch: Uint8Array): boolean {
   const note = batch.subarray(BATCH_HEADER_BYTES)
-  return note.byteLength === SEAL_NOTE.byteLength && note.every((byte, at) => byte === SEAL_NOTE[at])
+  return note.byteLength === SEAL_METADATA.byteLength && note.every((byte, at) => byte === SEAL_METADATA[at])
 }
 
 /** Returns the file name of a segment. */
@@ -68,7 +68,7 @@ interface Ready {
 }
 
 /** Where a batch was written. */
-interface Place {
+interface BatchPosition {
   readonly segment: Segment
   readonly offset: number
 }
@@ -76,12 +76,12 @@ interface Place {
 export class Journal {
   readonly #options: JournalOptions
   readonly #encoder = new BatchEncoder()
-  readonly #reached: HighWaterMarkFile
+  readonly #markFile: HighWaterMarkFile
   /**
    * The seal batch, which ends every segment but the newest and marks that the log continues in the next one. Every
    * segment reserves space for it.
    */
-  readonly #seal = new BatchEncoder().encode(draftOf(SEAL_NOTE, []))
+  readonly #seal = new BatchEncoder().encode(draftOf(SEAL_METADATA, []))
   #spares: readonly Spare[]
   #end: JournalEnd | null
   #file: LogFile | null = null
@@ -89,7 +89,7 @@ export class Journal {
 
   constructor(options: JournalOptions) {
     this.#options = options
-    this.#reached = new HighWaterMarkFile(options.files)
+    this.#markFile = new HighWaterMarkFile(options.files)
     this.#end = options.end
     this.#spares = options.spares
   }
@@ -116,7 +116,7 @@ export class Journal {
   }
 
   /** Returns whether a batch of `sizeBytes` fits in the current segment. */
-  hasRoom(sizeBytes: number): boolean {
+  fits(sizeBytes: number): boolean {
     if (this.#end === null || this.#end.isSealed) return false
     return this.#end.offset + sizeBytes + this.#seal.byteLength <= this.#end.segment.sizeBytes
   }
@@ -137,13 +137,13 @@ export class Journal {
   }
 
   /** Appends one batch and resolves once it is durable. */
-  async append(batch: Uint8Array<ArrayBuffer>): Promise<Place> {
+  async append(batch: Uint8Array<ArrayBuffer>): Promise<BatchPosition> {
     const end = this.#end
     if (end === null) throw new Error('a new log has no segment yet')
     const { segment, offset } = end
     this.#file ??= await this.#options.files.open(segment.name)
     const number = end.batchNumber + 1
-    placeBatch(batch, { mark: segment.header.mark, number })
+    stampBatch(batch, { mark: segment.header.mark, number })
     await this.#file.write(offset, batch)
     this.#end = { segment, offset: offset + batch.byteLength, batchNumber: number, isSealed: batch === this.#seal }
     // When this batch seals the segment, the next segment exists already.
@@ -152,10 +152,10 @@ export class Journal {
   }
 
   /** Records the high-water mark outside the segments, so that startup can detect a lost tail. */
-  async noteEnd(committed?: LogPosition): Promise<void> {
+  async recordHighWaterMark(committed?: LogPosition): Promise<void> {
     if (this.#end === null) return
     const { segment, batchNumber } = this.#end
-    await this.#reached.note({ seed: this.#options.seed, segment: segment.header.segment, batchNumber, committed })
+    await this.#markFile.update({ seed: this.#options.seed, segment: segment.header.segment, batchNumber, committed })
   }
 
   /** Reads the entries `first..last` from `pieces`, up to `maxBytes` of payload. */
@@ -165,7 +165,7 @@ export class Journal {
     maxBytes: number,
   ): Promise<LogEntry[]> {
     const { files, segments } = this.#options
-    const found = new Found(maxBytes)
+    const found = new EntryCollector(maxBytes)
     const readings = pieces.flatMap((piece, at) => {
       const first = Math.max(range.first, piece.first)
       const last = Math.min(range.last, (pieces[at + 1]?.first ?? Number.POSITIVE_INFINITY) - 1)
@@ -187,7 +187,7 @@ export class Journal {
     for (const [number, segment] of segments) {
       if (used.has(number)) continue
       segments.delete(number)
-      segment.whenUnread(() => {
+      segment.whenIdle(() => {
         this.#spares = [...this.#spares, segment]
       })
     }
@@ -219,7 +219,7 @@ export class Journal {
     await next?.file.close()
     await this.#file?.close()
     this.#file = null
-    await this.#reached.close()
+    await this.#markFile.close()
   }
 
   /**
@@ -227,7 +227,7 @@ export class Journal {
    * can close it.
    */
   async #takeNext(sizeBytes: number): Promise<Ready> {
-    const next = await this.#next?.catch(unlessShort)
+    const next = await this.#next?.catch(ignoreExhaustion)
     if (next !== null && next !== undefined) {
       if (next.segment.sizeBytes >= sizeBytes) return next
       this.#next = null
@@ -265,7 +265,7 @@ export class Journal {
  * Ignores a preallocation that failed for lack of descriptors, memory or space; the segment is then created when it is
  * needed. No other failure is retried (H78, H86).
  */
-function unlessShort(error: unknown): null {
+function ignoreExhaustion(error: unknown): null {
   if (isExhaustion(error)) return null
   throw error
 }

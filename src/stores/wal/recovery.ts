@@ -48,15 +48,15 @@ export async function recover(files: LogFiles, segmentBytes: number): Promise<Re
   const numbers = names.map(segmentNumber).filter((number) => number !== null)
   const finding = await find(files, numbers)
   const { segments, spares, found } = finding
-  const reached = await readHighWaterMark(files, names)
-  const problem = problemOf(finding, numbers, files.place) ?? lostEnd(finding, reached, files.place)
+  const highWaterMark = await readHighWaterMark(files, names)
+  const problem = problemOf(finding, numbers, files.place) ?? lostEnd(finding, highWaterMark, files.place)
   if (problem !== null) throw problem
   const seed = found?.end.segment.header.seed ?? files.newSeed()
   const state = found?.state ?? NEW_STATE
   const journal = new Journal({ files, segmentBytes, seed, segments, end: found?.end ?? null, spares })
-  if (found !== null) await renew(files, found)
+  if (found !== null) await rewriteLastBatch(files, found)
   journal.retire(state.pieces)
-  return { journal, state, isNew: found === null, committed: reached?.committed }
+  return { journal, state, isNew: found === null, committed: highWaterMark?.committed }
 }
 
 async function find(files: LogFiles, numbers: readonly number[]): Promise<Finding> {
@@ -87,8 +87,8 @@ function problemOf(
   const last = found?.end.segment.header.segment ?? 0
   const piece = found?.state.pieces.find(({ segment }) => !segments.has(segment))
   // A sealed segment always has a successor, and that successor has one of its own only if it was written to.
-  const goesOn = found?.end.isSealed === true || numbers.some((number) => number > last + 1)
-  const isCut = goesOn && !(blank.has(last + 1) && numbers.every((number) => number <= last + 1))
+  const continues = found?.end.isSealed === true || numbers.some((number) => number > last + 1)
+  const isCut = continues && !(blank.has(last + 1) && numbers.every((number) => number <= last + 1))
   // A corrupt file that nothing refers to can be recycled. But if no log was found, that file may have been the whole
   // log.
   if (piece === undefined && !isCut) return found === null ? (damage[0] ?? null) : null
@@ -96,20 +96,20 @@ function problemOf(
 }
 
 /** Returns the error for a log that ends before its high-water mark, or null. */
-function lostEnd({ found, damage }: Finding, reached: HighWaterMark | null, place: string): RaftError | null {
-  if (reached === null) return null
-  if (found === null) return missing(place, segmentName(reached.segment))
+function lostEnd({ found, damage }: Finding, highWaterMark: HighWaterMark | null, place: string): RaftError | null {
+  if (highWaterMark === null) return null
+  if (found === null) return missing(place, segmentName(highWaterMark.segment))
   const { segment, offset, batchNumber } = found.end
   const { seed } = segment.header
-  if (reached.seed !== seed) {
+  if (highWaterMark.seed !== seed) {
     return damaged(place, `The segment '${segment.name}'`, 'it is of another log than was here before, at byte 0')
   }
-  if (batchNumber >= reached.batchNumber) return null
-  const count = reached.batchNumber - batchNumber
+  if (batchNumber >= highWaterMark.batchNumber) return null
+  const count = highWaterMark.batchNumber - batchNumber
   const what = count === 1 ? 'one write is missing' : `${count} writes are missing`
   const whole = `the log is whole up to entry ${found.state.shape.lastIndex}`
-  const isOlder = segment.header.segment < reached.segment
-  const [name, at] = isOlder ? [segmentName(reached.segment), SEGMENT_HEADER_BYTES] : [segment.name, offset]
+  const isOlder = segment.header.segment < highWaterMark.segment
+  const [name, at] = isOlder ? [segmentName(highWaterMark.segment), SEGMENT_HEADER_BYTES] : [segment.name, offset]
   return damage[0] ?? damaged(place, `The segment '${name}'`, `from byte ${at} on ${what}; ${whole}`)
 }
 
@@ -117,7 +117,7 @@ function lostEnd({ found, damage }: Finding, reached: HighWaterMark | null, plac
  * Rewrites the last batch to make it durable before it is reported (H78). After a kill or a failed write, it may be
  * readable but not durable, and a power cut would then undo it.
  */
-async function renew(files: LogFiles, { end, lastBatch }: End): Promise<void> {
+async function rewriteLastBatch(files: LogFiles, { end, lastBatch }: End): Promise<void> {
   const { offset, endOffset } = lastBatch
   const file = await files.open(end.segment.name)
   try {
@@ -169,7 +169,7 @@ async function findEnd(file: LogFile, segment: Segment, place: string): Promise<
   const { mark } = segment.header
   let end: End | null = null
   await eachBatch(file, mark, (batch) => {
-    const { state, isSealed } = stateBehind(batch, end?.state ?? null, segment, place)
+    const { state, isSealed } = stateAfterBatch(batch, end?.state ?? null, segment, place)
     const { offset, endOffset, number: batchNumber } = batch
     end = { end: { segment, offset: endOffset, batchNumber, isSealed }, state, lastBatch: { offset, endOffset } }
   })
@@ -183,18 +183,18 @@ async function findEnd(file: LogFile, segment: Segment, place: string): Promise<
   throw segment.damage(place, reason)
 }
 
-function stateBehind(
+function stateAfterBatch(
   batch: Batch,
   state: LogState | null,
   segment: Segment,
   place: string,
 ): { readonly state: LogState; readonly isSealed: boolean } {
   const damage = (reason: string) => segment.damage(place, `the batch at byte ${batch.offset}: ${reason}`)
-  const note = segment.noteOf(batch, place)
+  const note = segment.metadataOf(batch, place)
   const before = note.checkpoint ?? state
   if (before === null) throw damage('it begins the segment and does not say what came before')
   try {
-    const change = { ...note, entries: segment.noteBatch(batch, place) }
+    const change = { ...note, entries: segment.indexBatch(batch, place) }
     const accepted = { shape: checkedShape(before, change), segment: segment.header.segment }
     return { state: stateAfter(before, change, accepted), isSealed: note.isSealed ?? false }
   } catch (error) {

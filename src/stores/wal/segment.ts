@@ -5,7 +5,7 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import { damaged } from '../files/failures.js'
 import { type Batch, entriesOf, indexesOf } from './batch.js'
 import type { LogFile, LogFiles } from './log-files.js'
-import { decodeNote, type BatchMetadata } from './batch-metadata.js'
+import { decodeMetadata, type BatchMetadata } from './batch-metadata.js'
 import { BatchWindow, eachBatch } from './segment-scan.js'
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.js'
 
@@ -22,7 +22,7 @@ interface Point {
 const POINT_BYTES = 64 * 1024
 
 /** Collects the entries of a read, up to its byte limit. */
-export class Found {
+export class EntryCollector {
   readonly entries: LogEntry[] = []
   readonly #maxBytes: number
   #bytes = 0
@@ -33,7 +33,7 @@ export class Found {
   }
 
   /** Remaining payload capacity, in bytes. */
-  get roomBytes(): number {
+  get remainingBytes(): number {
     return this.#maxBytes - this.#bytes
   }
 
@@ -54,7 +54,7 @@ export class Segment {
   #points: readonly Point[] | null
   #lastIndex: LogIndex = 0
   #readers = 0
-  #whenUnread: (() => void) | null = null
+  #onIdle: (() => void) | null = null
 
   /** `isNew` is true for an empty segment. */
   constructor(header: SegmentHeader, file: { readonly name: string; readonly sizeBytes: number }, isNew: boolean) {
@@ -65,7 +65,15 @@ export class Segment {
   }
 
   /** Adds a batch to the sparse index. The batch either continues the log or overwrites it from `first` onwards. */
-  note({ first, last, offset }: { readonly first: LogIndex; readonly last: LogIndex; readonly offset: number }): void {
+  addToIndex({
+    first,
+    last,
+    offset,
+  }: {
+    readonly first: LogIndex
+    readonly last: LogIndex
+    readonly offset: number
+  }): void {
     const points = this.#points ?? []
     const continues = first === this.#lastIndex + 1
     this.#lastIndex = last
@@ -75,16 +83,20 @@ export class Segment {
   }
 
   /** Calls `callback` once no read is in progress, immediately if there is none. */
-  whenUnread(callback: () => void): void {
+  whenIdle(callback: () => void): void {
     if (this.#readers === 0) callback()
-    else this.#whenUnread = callback
+    else this.#onIdle = callback
   }
 
   /**
    * Starts a read of `first..last`, which this segment must currently hold. Later writes to the segment don't affect
    * it.
    */
-  reading(files: LogFiles, first: LogIndex, last: LogIndex): { into(found: Found): Promise<void>; end(): void } {
+  reading(
+    files: LogFiles,
+    first: LogIndex,
+    last: LogIndex,
+  ): { into(found: EntryCollector): Promise<void>; end(): void } {
     this.#readers += 1
     const points = this.#points
     return {
@@ -99,7 +111,7 @@ export class Segment {
       },
       end: () => {
         this.#readers -= 1
-        if (this.#readers === 0) this.#whenUnread?.()
+        if (this.#readers === 0) this.#onIdle?.()
       },
     }
   }
@@ -109,11 +121,11 @@ export class Segment {
     let last: Batch | undefined
     await eachBatch(file, this.header.mark, (batch) => {
       const indexes = indexesOf(batch)
-      if (indexes !== null) scanned.note({ ...indexes, offset: batch.offset })
+      if (indexes !== null) scanned.addToIndex({ ...indexes, offset: batch.offset })
       last = batch
     })
     // Fail unless the scan reached the seal, because entries after the damage may have overwritten entries before it.
-    if (last === undefined || !this.noteOf(last, files.place).isSealed) {
+    if (last === undefined || !this.metadataOf(last, files.place).isSealed) {
       throw this.damage(files.place, `the batch at byte ${last?.endOffset ?? SEGMENT_HEADER_BYTES} is not valid`)
     }
     this.#points ??= scanned.#points
@@ -121,16 +133,18 @@ export class Segment {
   }
 
   /** Decodes the metadata of a batch. */
-  noteOf(batch: Batch, place: string): BatchMetadata {
-    return decodeNote(batch.note, (reason) => this.damage(place, `the batch at byte ${batch.offset}: ${reason}`))
+  metadataOf(batch: Batch, place: string): BatchMetadata {
+    return decodeMetadata(batch.metadata, (reason) =>
+      this.damage(place, `the batch at byte ${batch.offset}: ${reason}`),
+    )
   }
 
   /** Decodes a batch that was read from the file, adds it to the sparse index, and returns its entries. */
-  noteBatch(batch: Batch, place: string): readonly LogEntry[] {
+  indexBatch(batch: Batch, place: string): readonly LogEntry[] {
     const entries = this.#decode(batch, place)
     const [first] = entries
     if (first !== undefined)
-      this.note({ first: first.index, last: first.index + entries.length - 1, offset: batch.offset })
+      this.addToIndex({ first: first.index, last: first.index + entries.length - 1, offset: batch.offset })
     return entries
   }
 
@@ -140,7 +154,7 @@ export class Segment {
       readonly known: readonly Point[]
       readonly first: LogIndex
       readonly last: LogIndex
-      readonly found: Found
+      readonly found: EntryCollector
       readonly place: string
     },
   ): Promise<void> {
@@ -160,7 +174,7 @@ export class Segment {
         if (batch === null)
           throw this.damage(place, `entry ${next} should be in the batch at byte ${offset}, which is not valid`)
         offset = batch.endOffset
-        const wanted = { first: next, last: end, maxBytes: found.roomBytes }
+        const wanted = { first: next, last: end, maxBytes: found.remainingBytes }
         for (const entry of this.#decode(batch, place, wanted)) {
           if (entry.index > next) throw this.damage(place, `entry ${next} is missing before byte ${offset}`)
           found.take(entry)

@@ -13,13 +13,13 @@ import { DirectoryFiles } from './directory-files.js'
 import type { Journal } from './journal.js'
 import type { LogFiles } from './log-files.js'
 import { type Change, checkedShape, type LogState, NEW_STATE, restoredLog, stateAfter } from './log-state.js'
-import { encodeNote } from './batch-metadata.js'
+import { encodeMetadata } from './batch-metadata.js'
 import { recover } from './recovery.js'
 
 /** Default for `segmentBytes`. A segment file is preallocated once and then recycled. */
 const SEGMENT_BYTES: number = 16 * 1024 * 1024
-const LEAST_SEGMENT_BYTES = 4096
-const MOST_SEGMENT_BYTES = 1024 * 1024 * 1024
+const MIN_SEGMENT_BYTES = 4096
+const MAX_SEGMENT_BYTES = 1024 * 1024 * 1024
 
 /** Options of `WalLogStore`. */
 export interface WalLogStoreOptions {
@@ -45,14 +45,14 @@ export class WalLogStore implements LogStore {
   #committed: LogPosition | undefined
   #failure: RaftError | null = null
   /** Whether a high-water mark update is already scheduled. */
-  #willNoteEnd = false
+  #isMarkScheduled = false
 
   /** Does no I/O. Throws RAFT_INVALID_OPTION. */
   constructor({ directory, segmentBytes = SEGMENT_BYTES, files }: WalLogStoreOptions) {
     const location = directoryOption(directory)
     const isSize = Number.isInteger(segmentBytes)
-    if (!isSize || segmentBytes < LEAST_SEGMENT_BYTES || segmentBytes > MOST_SEGMENT_BYTES) {
-      const range = `a whole number from ${LEAST_SEGMENT_BYTES} to ${MOST_SEGMENT_BYTES}`
+    if (!isSize || segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {
+      const range = `a whole number from ${MIN_SEGMENT_BYTES} to ${MAX_SEGMENT_BYTES}`
       throw new RaftError('RAFT_INVALID_OPTION', `segmentBytes is ${segmentBytes}: it must be ${range}`)
     }
     this.#files = files ?? new DirectoryFiles(location)
@@ -85,7 +85,7 @@ export class WalLogStore implements LogStore {
         this.#failure = null
         // Write a first, empty batch, so that from now on a log without batches indicates data loss (H88).
         if (isNew) await this.#commit({})
-        await journal.noteEnd(committed)
+        await journal.recordHighWaterMark(committed)
         return { ...restoredLog(this.#state), ...(committed === undefined ? {} : { committed: { ...committed } }) }
       } catch (error) {
         await this.#journal?.close().catch(() => undefined)
@@ -140,7 +140,7 @@ export class WalLogStore implements LogStore {
   async noteCommitted({ index, term }: LogPosition): Promise<void> {
     this.#usable('noteCommitted')
     this.#committed = { index, term }
-    this.#noteEndSoon()
+    this.#scheduleHighWaterMark()
   }
 
   /**
@@ -151,7 +151,7 @@ export class WalLogStore implements LogStore {
       const journal = this.#journal
       if (journal === null) return
       try {
-        if (this.#failure === null) await this.#noteEnd()
+        if (this.#failure === null) await this.#recordHighWaterMark()
         // Adds a valid batch after the last entry, so that damage to that entry can't be mistaken for a torn write,
         // even by an older release.
         if (this.#failure === null) await this.#commit({})
@@ -176,10 +176,10 @@ export class WalLogStore implements LogStore {
     const { entries = [] } = change
     const shape = checkedShape(this.#state, change)
 
-    let draft = draftOf(encodeNote(change), entries)
-    const beginsSegment = !journal.hasRoom(draft.sizeBytes)
+    let draft = draftOf(encodeMetadata(change), entries)
+    const beginsSegment = !journal.fits(draft.sizeBytes)
     const segment = beginsSegment ? journal.segment + 1 : journal.segment
-    if (beginsSegment) draft = draftOf(encodeNote({ ...change, checkpoint: this.#state }), entries)
+    if (beginsSegment) draft = draftOf(encodeMetadata({ ...change, checkpoint: this.#state }), entries)
 
     const batch = journal.encode(draft)
     const next = stateAfter(this.#state, change, { shape, segment })
@@ -192,29 +192,29 @@ export class WalLogStore implements LogStore {
     // Update all state synchronously, so that a read sees the log either before or after the write.
     const [first] = entries
     if (first !== undefined) {
-      place.segment.note({ first: first.index, last: first.index + entries.length - 1, offset: place.offset })
+      place.segment.addToIndex({ first: first.index, last: first.index + entries.length - 1, offset: place.offset })
     }
     if (beginsSegment || next.pieces !== this.#state.pieces) journal.retire(next.pieces)
     this.#state = next
-    this.#noteEndSoon()
+    this.#scheduleHighWaterMark()
   }
 
   /**
    * Schedules a high-water mark update, so that after a crash recovery knows how far the log had got, except for the
    * last moments.
    */
-  #noteEndSoon(): void {
-    if (this.#willNoteEnd || this.#files.inAWhile === undefined) return
-    this.#willNoteEnd = true
+  #scheduleHighWaterMark(): void {
+    if (this.#isMarkScheduled || this.#files.inAWhile === undefined) return
+    this.#isMarkScheduled = true
     this.#files.inAWhile(() => {
-      this.#willNoteEnd = false
+      this.#isMarkScheduled = false
       // The next call reports any failure.
-      if (this.#failure === null) this.#serial.run(() => this.#noteEnd()).catch(() => undefined)
+      if (this.#failure === null) this.#serial.run(() => this.#recordHighWaterMark()).catch(() => undefined)
     })
   }
 
-  async #noteEnd(): Promise<void> {
-    await this.#fatal('A write', async () => await this.#journal?.noteEnd(this.#committed))
+  async #recordHighWaterMark(): Promise<void> {
+    await this.#fatal('A write', async () => await this.#journal?.recordHighWaterMark(this.#committed))
   }
 
   /**

@@ -13,7 +13,7 @@ export const DEFAULT_NODES: readonly NodeId[] = Object.freeze(['n1', 'n2', 'n3']
 /** Upper limit for any integer option of an arbitrary. */
 const MAX_NUMBER = 1_000_000_000
 
-export function checkWhole(
+export function checkIntegerOption(
   name: string,
   value: number,
   range: { readonly min: number; readonly max?: number },
@@ -30,8 +30,8 @@ export function checkRange(
   bounds: { readonly min: number; readonly max: number },
 ): { readonly min: number; readonly max: number } {
   const [min, max] = checkArray(name, range, '[min, max]') as readonly [number, number]
-  checkWhole(`${name}[0]`, min, bounds)
-  checkWhole(`${name}[1]`, max, { min, max: bounds.max })
+  checkIntegerOption(`${name}[0]`, min, bounds)
+  checkIntegerOption(`${name}[1]`, max, { min, max: bounds.max })
   return { min, max }
 }
 

@@ -1,6 +1,6 @@
 // A single shrinking pass, which tries removing each chunk of a list in turn. All shrinking is built from these passes.
 
-interface LeaveOut<Item> {
+interface ShrinkPassOptions<Item> {
   readonly items: readonly Item[]
   /** Number of chunks to split the list into. Removal of each chunk is tried once. */
   readonly divisor: number
@@ -9,7 +9,11 @@ interface LeaveOut<Item> {
 }
 
 /** Returns the remaining items. Tries the last chunk first, because late items are the least likely to matter. */
-export async function leaveOut<Item>({ items, divisor, failsWith }: LeaveOut<Item>): Promise<readonly Item[]> {
+export async function shrinkPass<Item>({
+  items,
+  divisor,
+  failsWith,
+}: ShrinkPassOptions<Item>): Promise<readonly Item[]> {
   const size = Math.max(1, Math.ceil(items.length / divisor))
   let kept = items.map((item, at) => ({ item, at }))
   for (let end = items.length; end > 0; end -= size) {

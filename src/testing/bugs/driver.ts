@@ -79,7 +79,7 @@ export const DRIVER_BUGS: BugTable = {
     internals: {},
     wrappers: {
       stateMachine: (machine, { clock }) => {
-        return changed(machine, (command, at) => machine.apply(command, { ...at, timestamp: clock.wallTime() }))
+        return withApply(machine, (command, at) => machine.apply(command, { ...at, timestamp: clock.wallTime() }))
       },
     },
   },
@@ -111,7 +111,7 @@ export const DRIVER_BUGS: BugTable = {
 }
 
 /** Returns the state machine with `apply` replaced. */
-export function changed(machine: Machine, apply: Machine['apply']): Machine {
+export function withApply(machine: Machine, apply: Machine['apply']): Machine {
   return {
     apply,
     version: machine.version,
@@ -122,7 +122,7 @@ export function changed(machine: Machine, apply: Machine['apply']): Machine {
 
 function skipsFirst(machine: Machine): Machine {
   let isFirst = true
-  return changed(machine, (command, context) => {
+  return withApply(machine, (command, context) => {
     const skips = isFirst
     isFirst = false
     return skips ? undefined : machine.apply(command, context)
@@ -131,7 +131,7 @@ function skipsFirst(machine: Machine): Machine {
 
 function repeatsAtNewTerm(machine: Machine): Machine {
   let last: { command: unknown; context: ApplyContext } | null = null
-  return changed(machine, async (command, context) => {
+  return withApply(machine, async (command, context) => {
     const previous = last
     last = { command, context }
     if (previous !== null && previous.context.term < context.term)

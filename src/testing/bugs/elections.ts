@@ -5,14 +5,21 @@ import type { Output } from '../../core/output.js'
 import type { Quorum } from '../../core/quorum.js'
 import type { LogIndex, NodeId, Term } from '../../core/types.js'
 import type { BugTable } from './seeded-bug.js'
-import { alterMessages, hurry, received, tampered, type Victim, withMessage } from './tampered-core.js'
+import {
+  alterMessages,
+  sendBeforePersist,
+  received,
+  tampered,
+  type TamperTarget,
+  withMessage,
+} from './tampered-core.js'
 
 export const ELECTION_BUGS: BugTable = {
   'vote-before-durable': {
     description: 'a voter grants its vote before the vote is durable',
     hazard: 'H1',
     internals: tampered(() => ({
-      after: (output) => hurry(output, ({ type }) => type === 'requestVoteResponse'),
+      after: (output) => sendBeforePersist(output, ({ type }) => type === 'requestVoteResponse'),
     })),
   },
   'candidacy-before-durable': {
@@ -24,7 +31,7 @@ export const ELECTION_BUGS: BugTable = {
         state.persistedHardState = output.hardState
         state.votes.add(options.id)
         state.grants.add(options.id)
-        hurry(output, ({ type }) => type === 'requestVote')
+        sendBeforePersist(output, ({ type }) => type === 'requestVote')
       },
     })),
   },
@@ -207,7 +214,7 @@ function votesIn({ incoming }: Quorum, votes: ReadonlySet<NodeId>): number {
 }
 
 /** Feeds the node granted pre-vote responses, as if every peer had agreed. */
-function winPreVote({ state, also }: Pick<Victim, 'state' | 'also'>, output: Output, event: CoreEvent): void {
+function winPreVote({ state, also }: Pick<TamperTarget, 'state' | 'also'>, output: Output, event: CoreEvent): void {
   alterMessages(output, ({ message }) => (message.type === 'preVote' ? null : message))
   const [term, round] = [state.currentTerm + 1, state.preVoteRound]
   for (const from of state.quorum.incoming) {

@@ -8,11 +8,11 @@ import { LEASE_BUGS } from './leases.js'
 import { LOG_FILE_BUGS } from './log-files.js'
 import { LOG_TIME_BUGS } from './log-time.js'
 import { MEMBERSHIP_BUGS } from './membership.js'
-import { OLD_DISK_BUGS } from './old-disks.js'
+import { DISK_ROLLBACK_BUGS } from './old-disks.js'
 import { QUEUE_BUGS } from './queues.js'
 import { READ_BUGS } from './reads.js'
 import { REPLICATION_BUGS } from './replication.js'
-import { RETURN_BUGS } from './returns.js'
+import { RESTART_BUGS } from './returns.js'
 import { SESSION_BUGS } from './sessions.js'
 import { SNAPSHOT_BUGS } from './snapshots.js'
 import { STORAGE_BUGS } from './storage.js'
@@ -36,10 +36,10 @@ export const BUGS: BugTable = Object.freeze({
   ...SNAPSHOT_BUGS,
   ...MEMBERSHIP_BUGS,
   ...IDENTITY_BUGS,
-  ...OLD_DISK_BUGS,
+  ...DISK_ROLLBACK_BUGS,
   ...SESSION_BUGS,
   ...LEASE_BUGS,
-  ...RETURN_BUGS,
+  ...RESTART_BUGS,
   ...VERSION_BUGS,
   ...TRANSPORT_BUGS,
   ...CLUSTER_LAYER_BUGS,

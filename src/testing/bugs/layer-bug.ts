@@ -6,7 +6,7 @@ import type { Members } from '../../cluster/members/members.js'
 import type { ClusterRules } from '../../cluster/rules.js'
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
 
-export interface LayerBug {
+export interface ClusterLayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
   /** Breaks the replicated state of each incarnation of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined

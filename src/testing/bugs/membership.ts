@@ -7,7 +7,7 @@ import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type { Rules } from '../../core/rules.js'
 import { hasQuorum, quorumValue } from '../../core/quorum.js'
 import type { BugTable, SeededBug } from './seeded-bug.js'
-import { received, type Tampering, tampered, type Victim, withMessage } from './tampered-core.js'
+import { received, type TamperHooks, tampered, type TamperTarget, withMessage } from './tampered-core.js'
 
 export const MEMBERSHIP_BUGS: BugTable = {
   'change-before-own-commit': ruleBug(
@@ -114,7 +114,7 @@ function ruleBug(hazard: string, description: string, rules: Partial<Rules>): Se
   return { description, hazard, profile: 'membership', internals: { rules } }
 }
 
-function coreBug(hazard: string, description: string, begin: (victim: Victim) => Tampering): SeededBug {
+function coreBug(hazard: string, description: string, begin: (victim: TamperTarget) => TamperHooks): SeededBug {
   return { description, hazard, profile: 'membership', internals: tampered(begin) }
 }
 

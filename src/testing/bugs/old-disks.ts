@@ -2,7 +2,7 @@
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered, withMessage } from './tampered-core.js'
 
-export const OLD_DISK_BUGS: BugTable = {
+export const DISK_ROLLBACK_BUGS: BugTable = {
   'leader-without-known-commit': {
     description: 'a node is elected although it or its voter was told that more is committed than it holds',
     hazard: 'H131',

@@ -11,7 +11,7 @@ function bug(description: string, breakQueues: (queues: Queues) => void): BugTab
 }
 
 /** Rewrites each command with `change` before it is applied. */
-const misread =
+const rewriteCommands =
   (change: (command: QueueCommand, queues: Queues) => QueueCommand) =>
   (queues: Queues): void => {
     const apply = queues.apply.bind(queues)
@@ -28,7 +28,7 @@ const endedAs =
 export const QUEUE_BUGS: BugTable = {
   'finish-without-token': bug(
     'the end of an earlier run, which comes late, ends the run that has the job now',
-    misread((command, queues) => {
+    rewriteCommands((command, queues) => {
       if (command.type !== 'finish') return command
       return { ...command, token: queues.table(command.queue)?.jobs.get(command.id)?.run?.token ?? 0 }
     }),
@@ -65,11 +65,11 @@ export const QUEUE_BUGS: BugTable = {
   }),
   'room-not-reduced': bug(
     'a worker is given jobs although its room is used up',
-    misread((command) => (command.type === 'room' ? { ...command, room: command.room * 100 } : command)),
+    rewriteCommands((command) => (command.type === 'room' ? { ...command, room: command.room * 100 } : command)),
   ),
   'group-without-limit': bug(
     'the jobs of a group run side by side whatever atOncePerGroup says',
-    misread((command) => (command.type === 'room' ? { ...command, atOncePerGroup: undefined } : command)),
+    rewriteCommands((command) => (command.type === 'room' ? { ...command, atOncePerGroup: undefined } : command)),
   ),
   'id-counts-twice': bug('a job is added in place of the one of its id that is there', (queues) => {
     const apply = queues.apply.bind(queues)
@@ -81,11 +81,13 @@ export const QUEUE_BUGS: BugTable = {
   }),
   'delay-ignored': bug(
     'a job that was added for later begins at once',
-    misread((command) => (command.type === 'add' ? { ...command, inMs: 0 } : command)),
+    rewriteCommands((command) => (command.type === 'add' ? { ...command, inMs: 0 } : command)),
   ),
   'one-attempt-too-many': bug(
     'a job that has used up its attempts is tried once more',
-    misread((command) => (command.type === 'add' ? { ...command, attempts: (command.attempts ?? 5) + 1 } : command)),
+    rewriteCommands((command) =>
+      command.type === 'add' ? { ...command, attempts: (command.attempts ?? 5) + 1 } : command,
+    ),
   ),
   'snapshot-without-places': {
     ...bug('a snapshot lacks the places of jobs in the line', (queues) => {

@@ -3,7 +3,7 @@ import type { Output } from '../../core/output.js'
 import { observeFreshness } from '../../core/read-index.js'
 import type { CoreState } from '../../core/state.js'
 import type { BugTable } from './seeded-bug.js'
-import { received, tampered, type Tampering, type Victim, withFields } from './tampered-core.js'
+import { received, tampered, type TamperHooks, type TamperTarget, withFields } from './tampered-core.js'
 
 export const READ_BUGS: BugTable = {
   'read-without-round': {
@@ -127,7 +127,7 @@ export const READ_BUGS: BugTable = {
 }
 
 /** Reproduces a bug that etcd had when its heartbeats carried the request id instead of a counter. */
-function namesRoundsAfterRequests({ state }: Victim): Tampering {
+function namesRoundsAfterRequests({ state }: TamperTarget): TamperHooks {
   const firstRounds = new Map<string, number>()
   const nameOf = ({ origin, boot, id }: CoreState['reads'][number]): string => `${origin} ${boot} ${id}`
   return {

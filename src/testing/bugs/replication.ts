@@ -5,7 +5,7 @@ import type { CoreState } from '../../core/state.js'
 import type { LogEntry, LogIndex, NodeId } from '../../core/types.js'
 import type { Internals } from '../../node/rules/internals.js'
 import type { BugTable } from './seeded-bug.js'
-import { alterMessages, hurry, received, tampered, withMessage } from './tampered-core.js'
+import { alterMessages, sendBeforePersist, received, tampered, withMessage } from './tampered-core.js'
 
 export const REPLICATION_BUGS: BugTable = {
   'commit-old-term': {
@@ -82,7 +82,7 @@ export const REPLICATION_BUGS: BugTable = {
     description: 'a follower acknowledges entries before they are durable',
     hazard: 'H26',
     internals: tampered(() => ({
-      after: (output) => hurry(output, ({ type }) => type === 'appendEntriesResponse'),
+      after: (output) => sendBeforePersist(output, ({ type }) => type === 'appendEntriesResponse'),
     })),
   },
   'completion-of-overwritten-counts': {

@@ -5,7 +5,7 @@ import type { CoreState } from '../../core/state.js'
 import type { BugTable } from './seeded-bug.js'
 import { tampered } from './tampered-core.js'
 
-export const RETURN_BUGS: BugTable = {
+export const RESTART_BUGS: BugTable = {
   'promise-forgotten-at-restart': {
     description: 'a voter that restarts knows nothing of what it promised its leader',
     hazard: 'H69',

@@ -6,7 +6,7 @@ import type { CoreOptions, CoreState, CoreView } from '../../core/state.js'
 import type { Internals, SteppedCore } from '../../node/rules/internals.js'
 
 /** Hooks that tamper with one incarnation of a node. */
-export interface Tampering {
+export interface TamperHooks {
   /** Called before each event. Returns the event to deliver to the core instead, or null to drop it. */
   readonly before?: ((event: CoreEvent) => CoreEvent | null) | undefined
   /** Called after each step, with an Output that contains only the effects of this event. */
@@ -14,7 +14,7 @@ export interface Tampering {
 }
 
 /** The parts of a core that the hooks can access. */
-export interface Victim {
+export interface TamperTarget {
   readonly state: CoreState
   readonly options: CoreOptions
   /** Steps the core with an extra event, and adds its effects to `output`. */
@@ -22,7 +22,7 @@ export interface Victim {
 }
 
 /** Returns internals that tamper with the core of every incarnation of every node. */
-export function tampered(begin: (victim: Victim) => Tampering): Internals {
+export function tampered(begin: (victim: TamperTarget) => TamperHooks): Internals {
   return {
     wrapCore: (core, options) => {
       const also = (event: CoreEvent, output: Output): void => merge(core.step(event), output)
@@ -46,7 +46,7 @@ export function withMessage(event: CoreEvent, message: Message): ReceiveEvent {
 }
 
 /** Sends matching messages immediately, although they should wait until the write is durable. */
-export function hurry(output: Output, isHurried: (message: OutboundMessage) => boolean): void {
+export function sendBeforePersist(output: Output, isHurried: (message: OutboundMessage) => boolean): void {
   const waiting = output.messagesAfterPersist.splice(0)
   for (const envelope of waiting) {
     output[isHurried(envelope.message) ? 'messages' : 'messagesAfterPersist'].push(envelope)
@@ -65,10 +65,10 @@ export function alterMessages(output: Output, alter: (envelope: Envelope) => Out
 
 class TamperedCore implements SteppedCore {
   readonly #core: SteppedCore
-  readonly #tampering: Tampering
+  readonly #tampering: TamperHooks
   #deadline = 0
 
-  constructor(core: SteppedCore, tampering: Tampering) {
+  constructor(core: SteppedCore, tampering: TamperHooks) {
     this.#core = core
     this.#tampering = tampering
   }

@@ -2,7 +2,7 @@
 // effect, and where it is persisted.
 import { stateVersionOf } from '../../core/state-version.js'
 import type { NodeId } from '../../core/types.js'
-import { changed } from './driver.js'
+import { withApply } from './driver.js'
 import type { BugTable } from './seeded-bug.js'
 import { tampered } from './tampered-core.js'
 
@@ -28,7 +28,7 @@ export const VERSION_BUGS: BugTable = {
     }),
     wrappers: {
       stateMachine: (machine, { id }) => {
-        return changed(machine, (command, at) => machine.apply(command, { ...at, version: appended.get(id) ?? 1 }))
+        return withApply(machine, (command, at) => machine.apply(command, { ...at, version: appended.get(id) ?? 1 }))
       },
     },
   },

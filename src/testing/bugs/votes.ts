@@ -3,11 +3,11 @@
 import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
-import type { LayerBug } from './layer-bug.js'
+import type { ClusterLayerBug } from './layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
 /** Demotes the voters that match `isDropped` whenever the correct rule would change nothing. */
-function dropping(isDropped: (voter: MemberHealth) => boolean): LayerBug {
+function demoteWhen(isDropped: (voter: MemberHealth) => boolean): ClusterLayerBug {
   const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
     const voters = seen.filter(({ votes }) => votes)
     const left = voters.filter((voter) => !isDropped(voter)).map(({ id }) => id)
@@ -17,17 +17,17 @@ function dropping(isDropped: (voter: MemberHealth) => boolean): LayerBug {
 }
 
 /** Runs the correct rule on a falsified view of the members. */
-function seeing(mistake: (member: MemberHealth) => Partial<MemberHealth>): LayerBug {
+function withFalseHealth(mistake: (member: MemberHealth) => Partial<MemberHealth>): ClusterLayerBug {
   const mistaken = (seen: readonly MemberHealth[]): readonly MemberHealth[] =>
     seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
 }
 
 /** Passes wrong information about a process's disk to its node. */
-function healing(wrong: Partial<Healing>): LayerBug {
-  const breakDisk: LayerBug['breakDisk'] = (disk) => {
-    const placeFor = disk.placeFor.bind(disk)
-    disk.placeFor = (usual) => {
+function withFalseHealing(wrong: Partial<Healing>): ClusterLayerBug {
+  const breakDisk: ClusterLayerBug['breakDisk'] = (disk) => {
+    const placeFor = disk.adjustMembership.bind(disk)
+    disk.adjustMembership = (usual) => {
       const place = placeFor(usual)
       return { ...place, [HEALING]: { ...healingOf(place), ...wrong } }
     }
@@ -41,29 +41,29 @@ export const VOTE_BUGS: BugTable = {
   'votes-shrink-at-silence': {
     ...ofVotes,
     description: 'a voter that is gone and not heard loses its vote without a long wait, although no spare takes it',
-    layer: dropping(({ isGone, isLongGone, isAway }) => isGone && isAway && !isLongGone),
+    layer: demoteWhen(({ isGone, isLongGone, isAway }) => isGone && isAway && !isLongGone),
   },
   'goodbye-without-spare-drops-vote': {
     ...ofVotes,
     description: 'a voter that closes loses its vote, although no spare takes it',
-    layer: dropping(({ isGone, isAway }) => isGone && !isAway),
+    layer: demoteWhen(({ isGone, isAway }) => isGone && !isAway),
   },
   'below-three-by-itself': {
     ...ofVotes,
     description: 'a voter on whose return nobody counts loses its vote, however few are left',
-    layer: dropping(({ isLongGone }) => isLongGone),
+    layer: demoteWhen(({ isLongGone }) => isLongGone),
   },
   'spare-not-caught-up-votes': {
     ...ofVotes,
     hazard: 'H46',
     description: 'a spare is chosen for a vote although it does not answer or has not caught up',
-    layer: seeing(({ votes }) => (votes ? {} : { isResponsive: true, isHealthy: true })),
+    layer: withFalseHealth(({ votes }) => (votes ? {} : { isResponsive: true, isHealthy: true })),
   },
   'diskless-gets-vote': {
     ...ofVotes,
     hazard: 'H19',
     description: 'a process without a disk counts as a spare',
-    layer: seeing(({ tags }) => (tags?.votes === 'diskless' ? { tags: { ...tags, votes: 'may' } } : {})),
+    layer: withFalseHealth(({ tags }) => (tags?.votes === 'diskless' ? { tags: { ...tags, votes: 'may' } } : {})),
   },
   'close-does-not-wait-for-spare': {
     ...ofVotes,
@@ -102,7 +102,7 @@ export const VOTE_BUGS: BugTable = {
   'gone-voter-keeps-vote': {
     ...ofVotes,
     description: 'a voter that was killed keeps its vote although there is a spare',
-    layer: seeing(({ isAway }) => (isAway ? { isGone: false, isLongGone: false } : {})),
+    layer: withFalseHealth(({ isAway }) => (isAway ? { isGone: false, isLongGone: false } : {})),
   },
   'every-spare-gets-vote': {
     ...ofVotes,
@@ -158,7 +158,7 @@ export const VOTE_BUGS: BugTable = {
     description: 'a founder that has set its damaged folder aside starts with its list, as if it were new',
     layer: {
       breakDisk: (disk) => {
-        disk.placeFor = (place) => ({ ...place, [HEALING]: { checksLog: true, hasLostData: false } })
+        disk.adjustMembership = (place) => ({ ...place, [HEALING]: { checksLog: true, hasLostData: false } })
       },
     },
   },
@@ -166,13 +166,13 @@ export const VOTE_BUGS: BugTable = {
     ...ofVotes,
     hazard: 'H88, H112',
     description: 'a process that has set its damaged folder aside lets a founder with an empty disk take it for new',
-    layer: healing({ hasLostData: false }),
+    layer: withFalseHealing({ hasLostData: false }),
   },
   'older-damage-unseen': {
     ...ofVotes,
     hazard: 'H88',
     description: 'a start looks only at the end of the log, so damage before that is never set aside',
-    layer: healing({ checksLog: false }),
+    layer: withFalseHealing({ checksLog: false }),
   },
   'damaged-folder-replaced': {
     ...ofVotes,

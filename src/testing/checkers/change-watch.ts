@@ -3,7 +3,7 @@
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
 /** Checks one incarnation of a node. */
-export class ChangeWatch {
+export class ChangeRequestChecker {
   readonly #acted = new Set<string>()
   #before: CoreView['change'] = null
 

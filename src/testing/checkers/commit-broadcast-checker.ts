@@ -2,24 +2,24 @@
 // millisecond later (H30). The next heartbeat would mask a bug here, so no other check would detect it.
 import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
-const LATEST_MS = 1
+const MAX_DELAY_MS = 1
 
 export class CommitBroadcastChecker {
   /** Highest index that each peer can commit, given the messages sent during this leadership. */
-  readonly #told = new Map<NodeId, LogIndex>()
+  readonly #announced = new Map<NodeId, LogIndex>()
 
   /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ role, progress, commitIndex, log, now }: CoreView, output: Output | null): string | null {
-    if (role !== 'leader') this.#told.clear()
+    if (role !== 'leader') this.#announced.clear()
     if (role !== 'leader' || output === null) return null
     for (const { to, message } of output.messages) {
       if (message.type !== 'heartbeat' && message.type !== 'appendRange') continue
       const verified = message.type === 'heartbeat' ? message.prevLogIndex : message.last
-      this.#told.set(to, Math.max(this.#told.get(to) ?? 0, Math.min(message.leaderCommit, verified)))
+      this.#announced.set(to, Math.max(this.#announced.get(to) ?? 0, Math.min(message.leaderCommit, verified)))
     }
-    if (output.deadline <= now + LATEST_MS) return null
+    if (output.deadline <= now + MAX_DELAY_MS) return null
     for (const [peer, { matchIndex }] of progress) {
-      if (matchIndex < log.lastIndex || (this.#told.get(peer) ?? 0) >= commitIndex) continue
+      if (matchIndex < log.lastIndex || (this.#announced.get(peer) ?? 0) >= commitIndex) continue
       return `${peer} holds its whole log, and is not told that ${commitIndex} is committed (H30)`
     }
     return null

@@ -5,7 +5,7 @@ import type { Configuration, LogEntry, LogIndex, Term } from '../../core/types.j
 import type { Check, Violation } from './checks.js'
 
 /** A log entry as tracked by the checkers. */
-export interface JudgedEntry {
+export interface ChainedEntry {
   readonly entry: LogEntry
   /**
    * Hash of this entry and all preceding ones. If two logs have the same hash at an index, they match up to that index.
@@ -13,7 +13,7 @@ export interface JudgedEntry {
   readonly chain: number
 }
 
-interface CommittedEntry extends JudgedEntry {
+interface CommittedEntry extends ChainedEntry {
   /** Term in which a node first considered the entry committed. */
   readonly committedInTerm: Term
   /** Time at which a node first considered the entry committed, in simulated ms. */
@@ -21,20 +21,20 @@ interface CommittedEntry extends JudgedEntry {
 }
 
 /** A configuration and the index of the entry that introduced it; 0 for the bootstrap list. */
-export interface HeldConfiguration {
+export interface IndexedConfiguration {
   readonly index: LogIndex
   readonly configuration: Configuration
 }
 
 /** The context shared by the specialized checkers. */
-export interface JudgeContext {
+export interface CheckerContext {
   readonly committed: CommittedLog
   /** Reports a violation. */
   fail(check: Check, problem: string): void
 }
 
 /** Returns the configuration in an entry, or null if it is not a configuration entry. */
-export function configurationIn({ index, type, data }: LogEntry): HeldConfiguration | null {
+export function configurationIn({ index, type, data }: LogEntry): IndexedConfiguration | null {
   const configuration = type === 'configuration' ? decodeConfiguration(data) : null
   return configuration === null ? null : { index, configuration }
 }
@@ -56,7 +56,7 @@ export function chainOf(previous: number, entry: LogEntry): number {
 /** The global table (index → term, hash). */
 export class CommittedLog {
   readonly #entries: CommittedEntry[] = []
-  readonly #configurations: HeldConfiguration[] = []
+  readonly #configurations: IndexedConfiguration[] = []
   /**
    * Maps (term, index) to the chain hash of every entry ever appended, because log matching also holds for uncommitted
    * entries.
@@ -76,12 +76,12 @@ export class CommittedLog {
   }
 
   /** Returns the newest committed configuration at or below `index`. */
-  configurationAt(index: LogIndex): HeldConfiguration | undefined {
+  configurationAt(index: LogIndex): IndexedConfiguration | undefined {
     return this.#configurations.findLast((held) => held.index <= index)
   }
 
   /** All committed configurations. */
-  get configurations(): readonly HeldConfiguration[] {
+  get configurations(): readonly IndexedConfiguration[] {
     return this.#configurations
   }
 
@@ -105,7 +105,7 @@ export class CommittedLog {
   }
 
   /** Records that a node appended the entry. Returns a description of the violation, or null. */
-  appended({ entry, chain }: JudgedEntry): string | null {
+  appended({ entry, chain }: ChainedEntry): string | null {
     const { index, term } = entry
     const key = term * 0x1_0000_0000 + index
     const held = this.#chains.get(key)
@@ -118,8 +118,8 @@ export class CommittedLog {
    * Records that a node in `currentTerm` considers the entry committed. Returns whether the commit is new, or a
    * violation.
    */
-  committed(judged: JudgedEntry, at: { currentTerm: Term; nowMs: number }): { isNew: boolean } | Violation {
-    const { entry, chain } = judged
+  committed(chained: ChainedEntry, at: { currentTerm: Term; nowMs: number }): { isNew: boolean } | Violation {
+    const { entry, chain } = chained
     const held = this.#entries[entry.index - 1]
     if (held === undefined) {
       if (entry.index !== this.#entries.length + 1)

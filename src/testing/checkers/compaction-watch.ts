@@ -3,7 +3,7 @@
 import type { CoreEvent, CoreView, LogIndex, NodeId } from '../../core/index.js'
 import { heardAt } from '../../core/progress.js'
 
-export class CompactionWatch {
+export class CompactionChecker {
   #electionTimeoutMs: number
   #baseIndex: LogIndex = 0
   /** Peers that already needed a snapshot before the last step. */
@@ -20,20 +20,24 @@ export class CompactionWatch {
   observe(state: CoreView, event: CoreEvent | null): string | null {
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
     const { baseIndex } = state.log
-    const hasForgotten = baseIndex > this.#baseIndex
-    const wronged = hasForgotten
-      ? [...state.progress].find(([id, peer]) => this.#isWronged(state, id, peer))
+    const hasCompacted = baseIndex > this.#baseIndex
+    const stranded = hasCompacted
+      ? [...state.progress].find(([id, peer]) => this.#needsCompactedEntries(state, id, peer))
       : undefined
     this.#baseIndex = baseIndex
     this.#quorumCheckSince = state.quorumCheckSince
     const needing = [...state.progress].filter(([, peer]) => peer.state === 'snapshot')
     this.#needSnapshot = new Set(needing.map(([id]) => id))
-    if (wronged === undefined) return null
-    const [id, { matchIndex }] = wronged
+    if (stranded === undefined) return null
+    const [id, { matchIndex }] = stranded
     return `it leads, forgot up to ${baseIndex}, and hears ${id}, which holds ${matchIndex}`
   }
 
-  #isWronged(state: CoreView, id: NodeId, peer: { readonly matchIndex: LogIndex; contactAt: number | null }): boolean {
+  #needsCompactedEntries(
+    state: CoreView,
+    id: NodeId,
+    peer: { readonly matchIndex: LogIndex; contactAt: number | null },
+  ): boolean {
     const { log, now } = state
     if (this.#needSnapshot.has(id) || peer.matchIndex >= log.baseIndex) return false
     return now - heardAt({ quorumCheckSince: this.#quorumCheckSince }, state.progress.get(id)) < this.#electionTimeoutMs

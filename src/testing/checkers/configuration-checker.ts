@@ -2,16 +2,16 @@
 // configuration a node uses, and which nodes a leader needs. It computes majorities independently of the library.
 import type { CoreView } from '../../core/state.js'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
-import type { HeldConfiguration, JudgeContext } from './committed-log.js'
+import type { IndexedConfiguration, CheckerContext } from './committed-log.js'
 
 /** Checks the configurations of one simulation. */
 export class ConfigurationChecker {
   /** The node that bootstrapped the cluster; null until then. */
-  #founder: NodeId | null = null
-  readonly #context: JudgeContext
+  #bootstrapNode: NodeId | null = null
+  readonly #context: CheckerContext
   #version = 0
 
-  constructor(context: JudgeContext) {
+  constructor(context: CheckerContext) {
     this.#context = context
   }
 
@@ -24,12 +24,12 @@ export class ConfigurationChecker {
   }
 
   /** Returns the configuration in effect at `index` of the committed log. */
-  committedAt(index: LogIndex): HeldConfiguration | null {
+  committedAt(index: LogIndex): IndexedConfiguration | null {
     return this.#context.committed.configurationAt(index) ?? null
   }
 
   /** The newest committed configuration. */
-  get newest(): HeldConfiguration | null {
+  get newest(): IndexedConfiguration | null {
     return this.committedAt(this.#context.committed.lastIndex)
   }
 
@@ -39,11 +39,11 @@ export class ConfigurationChecker {
    */
   appended(
     id: NodeId,
-    held: HeldConfiguration,
-    { before, term }: { before: HeldConfiguration | null; term: Term },
+    held: IndexedConfiguration,
+    { before, term }: { before: IndexedConfiguration | null; term: Term },
   ): void {
     const { committed } = this.#context
-    if (before === null) return this.#foundedBy(id, held, term)
+    if (before === null) return this.#checkBootstrap(id, held, term)
     const at = `${id}: the configuration at ${held.index}`
     const problem = stepProblem(before.configuration, held.configuration)
     if (problem !== null) return this.#fail(`${at} ${problem} (§6)`)
@@ -57,19 +57,19 @@ export class ConfigurationChecker {
    * Checks the first configuration of a log. A single node bootstraps the cluster, with itself as the only member. It
    * may do so again only if the entry was lost before any other node received it.
    */
-  #foundedBy(id: NodeId, { index, configuration }: HeldConfiguration, term: Term): void {
+  #checkBootstrap(id: NodeId, { index, configuration }: IndexedConfiguration, term: Term): void {
     const { committed } = this.#context
     const at = `${id}: a log begins at ${index} in term ${term}`
     const first = committed.at(1)?.entry
     if (first !== undefined && first.term !== term) return this.#fail(`${at}, the committed one in term ${first.term}`)
     const voters = describe(configuration)
-    if (index !== 1 || (this.#founder ?? voters) !== voters || voters.includes(','))
-      return this.#fail(`${at} with the voters ${voters}, founded by ${this.#founder ?? 'nobody'}`)
-    this.#founder = voters
+    if (index !== 1 || (this.#bootstrapNode ?? voters) !== voters || voters.includes(','))
+      return this.#fail(`${at} with the voters ${voters}, founded by ${this.#bootstrapNode ?? 'nobody'}`)
+    this.#bootstrapNode = voters
   }
 
   /** Called after each step of a core, which must use the newest configuration in its log, committed or not (H43). */
-  inForce(id: NodeId, { log, quorum }: CoreView, due: HeldConfiguration | null): void {
+  checkEffective(id: NodeId, { log, quorum }: CoreView, due: IndexedConfiguration | null): void {
     const held = log.configurations.at(-1)
     if (held?.index !== due?.index) {
       const problem = `it holds the configuration of ${held?.index ?? 'nowhere'} in force, the newest is that of ${due?.index ?? 'nowhere'}`

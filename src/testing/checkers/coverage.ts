@@ -67,8 +67,8 @@ export class StepCoverage {
       this.#countChanges(before, state)
       this.#countPoints(before, state, event)
       this.#countConfigurations(before, state)
-      this.#countReturns(before, state, event)
-      if (output !== null) this.#countAnswers(output, state)
+      this.#countRestoredState(before, state, event)
+      if (output !== null) this.#countOutput(output, state)
     }
     const { role, currentTerm, commitIndex, log, epoch, now } = state
     const held = { configurationIndex: configurationIndexOf(state), isJoint: state.quorum.outgoing.length > 0 }
@@ -102,7 +102,7 @@ export class StepCoverage {
   }
 
   /** Counts the cases that depend only on state restored by a restart or a snapshot. */
-  #countReturns(before: Before, state: CoreView, event: CoreEvent): void {
+  #countRestoredState(before: Before, state: CoreView, event: CoreEvent): void {
     if (event.type === 'snapshotInstalled') this.#installedIndex = state.log.baseIndex
     if (state.role === 'leader' && before.role !== 'leader' && before.lastIndex === this.#installedIndex)
       this.#coverage.count('point.leadsBehindInstalled')
@@ -129,7 +129,7 @@ export class StepCoverage {
   }
 
   /** The steps of a batch share an Output, so only its latest items are counted. */
-  #countAnswers({ reads, results, repairs, messagesAfterPersist }: Output, state: CoreView): void {
+  #countOutput({ reads, results, repairs, messagesAfterPersist }: Output, state: CoreView): void {
     const read = reads.at(-1)
     if (read !== undefined) this.#coverage.count(`read.${read.type}`)
     if (read?.type === 'ready' && read.isByOwnLease === true) {

@@ -3,7 +3,7 @@
 // acceptance was lost.
 import type { Message, NodeId } from '../../core/index.js'
 
-export class ForwardWatch {
+export class ForwardChecker {
   readonly #accepted = new Set<string>()
 
   /** Called before each message is sent. Returns a description of the violation, or null. */

@@ -44,14 +44,14 @@ export interface CallRecord extends CallStart {
 }
 
 /** Log position and result of one proposed command. */
-interface Placed {
+interface PositionedResult {
   readonly index: LogIndex
   readonly term: Term
   readonly result: unknown
 }
 
 /** Error codes that no injected fault can explain. */
-const DAMNING_CODES: readonly string[] = [
+const UNEXPECTED_CODES: readonly string[] = [
   'RAFT_INVARIANT',
   'RAFT_CORRUPTION',
   'RAFT_IDENTITY',
@@ -105,7 +105,7 @@ export class History {
   }
 
   /** Records and checks a proposal that was applied on its node. */
-  proposed(record: CallRecord, placed: readonly Placed[], nowMs: number): void {
+  proposed(record: CallRecord, placed: readonly PositionedResult[], nowMs: number): void {
     if (!this.#settle(record, 'ok', nowMs)) return
     record.output = placed.map(({ result }) => result)
     record.term = placed[0]?.term ?? 0
@@ -150,7 +150,7 @@ export class History {
     }
     if (!this.#settle(record, error.outcome, nowMs)) return
     record.errorCode = error.code
-    if (DAMNING_CODES.includes(error.code))
+    if (UNEXPECTED_CODES.includes(error.code))
       this.#fail('call-error', record, `it rejected with ${error.code}: ${error.message}`)
     if (error.retryable && error.outcome === 'unknown')
       this.#fail('call-error', record, 'its outcome is unknown, yet it may be retried')
@@ -171,12 +171,12 @@ export class History {
   checkOutcomes(): void {
     for (const record of this.#records)
       if (record.outcome === 'open') this.#fail('call-settles', record, 'it never settled')
-    this.#checkPlaces()
+    this.#checkPositions()
     this.#checkCounts()
     this.#checkCallOrder()
   }
 
-  #checkPlaces(): void {
+  #checkPositions(): void {
     const { committed } = this.#invariants
     const owners = new Map<LogIndex, number>()
     for (const record of this.#records) {
@@ -270,12 +270,12 @@ function countCommands(committed: CommittedLog): Map<string, number> {
 }
 
 /** Chunk size that is small enough to spread into the arguments of a function call. */
-const PIECE_BYTES = 8_192
+const CHUNK_BYTES = 8_192
 
 function keyOf(data: Uint8Array): string {
   let key = ''
-  for (let from = 0; from < data.length; from += PIECE_BYTES) {
-    key += String.fromCharCode(...data.subarray(from, from + PIECE_BYTES))
+  for (let from = 0; from < data.length; from += CHUNK_BYTES) {
+    key += String.fromCharCode(...data.subarray(from, from + CHUNK_BYTES))
   }
   return key
 }

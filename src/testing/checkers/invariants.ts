@@ -6,9 +6,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Configuration, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { ApplyContext } from '../../interfaces/state-machine.js'
 import type { Check, Violation } from './checks.js'
-import { CommittedLog, type JudgedEntry } from './committed-log.js'
+import { CommittedLog, type ChainedEntry } from './committed-log.js'
 import { ConfigurationChecker, describe, isQuorumOf } from './configuration-checker.js'
-import type { HeldStore } from '../disk/held-store.js'
+import type { DurableStore } from '../disk/held-store.js'
 import { SnapshotChecker } from './snapshot-checker.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
@@ -22,7 +22,7 @@ interface AppliedResult {
 /**
  * The belief of the leader of `currentTerm` that `peer` holds the entry at (`index`, `term`) and all preceding entries.
  */
-interface Counted {
+interface MatchClaim {
   readonly by: NodeId
   readonly currentTerm: Term
   readonly peer: NodeId
@@ -96,7 +96,7 @@ export class Invariants {
   }
 
   /** Checks that a leader was elected by durable votes from a quorum of its configuration (§5.2, H4, H41). */
-  isElected(id: NodeId, term: Term, configuration: Configuration): void {
+  checkElection(id: NodeId, term: Term, configuration: Configuration): void {
     const hasVoted = (voter: NodeId): boolean =>
       this.#storesOf(configuration, voter).some((store) => this.#hasVoted(voter, store, term, id))
     if (isQuorumOf(configuration, hasVoted)) return
@@ -110,7 +110,7 @@ export class Invariants {
   /**
    * Returns whether the voter voted for the candidate in `term` and can no longer vote for another node in that term.
    */
-  #hasVoted(voter: NodeId, store: HeldStore, term: Term, candidate: NodeId): boolean {
+  #hasVoted(voter: NodeId, store: DurableStore, term: Term, candidate: NodeId): boolean {
     const durable = store.voteIn(term)
     // The node voted and then saw a later term before persisting. One write covered both, and no vote in the earlier
     // term can follow it.
@@ -140,11 +140,11 @@ export class Invariants {
    * because every node could crash next.
    * @param configuration - the configuration in effect on that node; if unknown, a majority of all disks is required
    */
-  commits(id: NodeId, judged: JudgedEntry, currentTerm: Term, configuration: Configuration | null = null): void {
-    const verdict = this.committed.committed(judged, { currentTerm, nowMs: this.#timeline.nowMs })
+  commits(id: NodeId, chained: ChainedEntry, currentTerm: Term, configuration: Configuration | null = null): void {
+    const verdict = this.committed.committed(chained, { currentTerm, nowMs: this.#timeline.nowMs })
     if ('problem' in verdict) return this.fail(verdict.check, `${id}: ${verdict.problem}`)
     if (!verdict.isNew) return
-    const { index, term, timestamp } = judged.entry
+    const { index, term, timestamp } = chained.entry
     if (timestamp < (this.committed.at(index - 1)?.entry.timestamp ?? 0))
       this.fail('log-time', `log time falls at entry ${index}`)
     const disks = [...this.#disks].filter(([, disk]) => this.durableTerm(disk, index) === term)
@@ -167,7 +167,7 @@ export class Invariants {
    * Returns the term of the store's durable entry at `index`. A compacted entry was committed, and is covered by a
    * snapshot.
    */
-  durableTerm(store: Pick<HeldStore, 'baseIndex' | 'entryAt'>, index: LogIndex): Term | undefined {
+  durableTerm(store: Pick<DurableStore, 'baseIndex' | 'entryAt'>, index: LogIndex): Term | undefined {
     return (index <= store.baseIndex ? this.committed.at(index)?.entry : store.entryAt(index))?.term
   }
 
@@ -175,7 +175,7 @@ export class Invariants {
    * Returns the versions of the store that the configuration names for the node. Acknowledgements from before the store
    * was lost or rolled back still count (H19, H131).
    */
-  #storesOf(configuration: Configuration, id: NodeId): readonly HeldStore[] {
+  #storesOf(configuration: Configuration, id: NodeId): readonly DurableStore[] {
     return this.#disks.get(id)?.past.storesOf(findMember(configuration, id)?.storeId) ?? []
   }
 
@@ -183,7 +183,7 @@ export class Invariants {
    * Called when a leader discards the acknowledgements from a peer's store `storeId`. Only a rolled-back disk justifies
    * this (H131).
    */
-  startsOver(by: NodeId, peer: NodeId, storeId: string | undefined): void {
+  checkProgressReset(by: NodeId, peer: NodeId, storeId: string | undefined): void {
     if ((this.#disks.get(peer)?.past.storesOf(storeId).length ?? 0) > 1) return
     this.fail('repaired-is-old', `${by} repairs ${peer} in place, whose store was never put back (H19, H131)`)
   }
@@ -192,7 +192,7 @@ export class Invariants {
    * Called when a leader advances a matchIndex. A peer in a later term may have dropped the entry since, and will
    * report that term to the leader.
    */
-  counts({ by, currentTerm, peer, index, term }: Counted): void {
+  counts({ by, currentTerm, peer, index, term }: MatchClaim): void {
     const stores = this.#disks.get(peer)?.past.stores ?? []
     if (stores.some(({ hardState }) => hardState.currentTerm > currentTerm)) return
     const durable = stores.map((store) => this.durableTerm(store, index))

@@ -6,16 +6,16 @@ import {
   type CommittedLog,
   configurationIn,
   EMPTY_CHAIN,
-  type HeldConfiguration,
-  type JudgedEntry,
+  type IndexedConfiguration,
+  type ChainedEntry,
 } from './committed-log.js'
 
 /** The shadow log of one incarnation. */
-export class JudgedLog {
+export class ShadowLog {
   readonly #committed: CommittedLog
   #baseIndex: LogIndex = 0
-  #entries: JudgedEntry[] = []
-  #configurations: HeldConfiguration[] = []
+  #entries: ChainedEntry[] = []
+  #configurations: IndexedConfiguration[] = []
 
   constructor(committed: CommittedLog) {
     this.#committed = committed
@@ -31,36 +31,36 @@ export class JudgedLog {
   }
 
   /** Returns the entry at `index`, even if it was compacted, or undefined past the end of the log. */
-  at(index: LogIndex): JudgedEntry | undefined {
+  at(index: LogIndex): ChainedEntry | undefined {
     return index <= this.#baseIndex ? this.#committed.at(index) : this.#entries[index - this.#baseIndex - 1]
   }
 
   /** The newest configuration in the log; null if none is known. */
-  get configuration(): HeldConfiguration | null {
+  get configuration(): IndexedConfiguration | null {
     return this.#configurations.at(-1) ?? null
   }
 
   /** Returns the newest configuration before `index`. */
-  configurationBefore(index: LogIndex): HeldConfiguration | null {
+  configurationBefore(index: LogIndex): IndexedConfiguration | null {
     return this.#configurations.findLast((held) => held.index < index) ?? null
   }
 
   /** Resets the log to start after the committed entry at `baseIndex`, with the configuration at that index. */
-  reset(baseIndex: LogIndex, configuration: HeldConfiguration | null = null): void {
+  reset(baseIndex: LogIndex, configuration: IndexedConfiguration | null = null): void {
     this.#baseIndex = baseIndex
     this.#entries = []
     this.#configurations = configuration === null ? [] : [configuration]
   }
 
   /** Appends the entry, replacing any entries at or after its index. */
-  append(entry: LogEntry): JudgedEntry {
+  append(entry: LogEntry): ChainedEntry {
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, entry.index - this.#baseIndex - 1))
     // A truncation rolls configurations back (H43).
     while ((this.configuration?.index ?? 0) >= entry.index) this.#configurations.pop()
     const configuration = configurationIn(entry)
     if (configuration !== null) this.#configurations.push(configuration)
-    const judged = { entry, chain: chainOf(this.at(this.lastIndex)?.chain ?? EMPTY_CHAIN, entry) }
-    this.#entries.push(judged)
-    return judged
+    const chained = { entry, chain: chainOf(this.at(this.lastIndex)?.chain ?? EMPTY_CHAIN, entry) }
+    this.#entries.push(chained)
+    return chained
   }
 }

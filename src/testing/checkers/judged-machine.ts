@@ -7,7 +7,7 @@ import { isThenable } from '../../node/platform/promises.js'
 import type { Invariants } from './invariants.js'
 import type { ProcessGate } from '../world/process-gate.js'
 
-interface JudgedMachineOptions<Command, Result> {
+interface CheckedStateMachineOptions<Command, Result> {
   readonly id: NodeId
   readonly inner: StateMachine<Command, Result>
   readonly invariants: Invariants
@@ -17,8 +17,8 @@ interface JudgedMachineOptions<Command, Result> {
 }
 
 /** Wraps the state machine of one incarnation of a node. */
-export class JudgedMachine<Command, Result> implements StateMachine<Command, Result> {
-  readonly #options: JudgedMachineOptions<Command, Result>
+export class CheckedStateMachine<Command, Result> implements StateMachine<Command, Result> {
+  readonly #options: CheckedStateMachineOptions<Command, Result>
   readonly version: number | undefined
   readonly digest?: NonNullable<StateMachine['digest']>
   readonly beforePropose?: NonNullable<StateMachine<Command, Result>['beforePropose']>
@@ -26,7 +26,7 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
   readonly prepared: Command[] = []
   #lastApplied: LogIndex = 0
 
-  constructor(options: JudgedMachineOptions<Command, Result>) {
+  constructor(options: CheckedStateMachineOptions<Command, Result>) {
     this.#options = options
     const { inner } = options
     this.version = inner.version
@@ -62,9 +62,9 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
 
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>> {
     const { id, inner, invariants, gate } = this.#options
-    if (!gate.isDead) invariants.snapshots.asks(id, this.#lastApplied, context)
+    if (!gate.isDead) invariants.snapshots.checkRequest(id, this.#lastApplied, context)
     const onEnd = (digest: Uint8Array): void => {
-      if (!gate.isDead) invariants.snapshots.isState(id, context.index, digest)
+      if (!gate.isDead) invariants.snapshots.checkStateDigest(id, context.index, digest)
     }
     const chunks = inner.snapshot(context)
     return isThenable(chunks) ? chunks.then((given) => digested(given, onEnd)) : digested(chunks, onEnd)
@@ -75,7 +75,7 @@ export class JudgedMachine<Command, Result> implements StateMachine<Command, Res
     const digest = new Sha256()
     await inner.restore(hashed(chunks, digest), meta)
     this.#lastApplied = meta.lastIncludedIndex
-    if (!gate.isDead) invariants.snapshots.isState(id, meta.lastIncludedIndex, digest.digest())
+    if (!gate.isDead) invariants.snapshots.checkStateDigest(id, meta.lastIncludedIndex, digest.digest())
   }
 
   #settle(context: ApplyContext, result: Result): void {

@@ -12,7 +12,7 @@ const ROUNDED_MS = 2
 const JUMPS_AFTER_MS = 300_000
 
 /** Checks one incarnation of a node. */
-export class LogTimeWatch {
+export class LogTimeChecker {
   #term: Term = 0
   #ledSinceMs = 0
   /**
@@ -24,15 +24,15 @@ export class LogTimeWatch {
   /**
    * Whether an entry or snapshot has arrived since startup. Until then, only the wall clock indicates the log's age.
    */
-  #hasNews = false
+  #hasNewEntries = false
   #wallAheadMs = 0
 
   /** Called after each step. Returns a description of the violation, or null. */
   observe({ role, currentTerm }: CoreView, event: CoreEvent | null, output: Output | null): string | null {
     if (event !== null && 'wallTime' in event) this.#wallAheadMs = event.wallTime - event.now
     const entry = output?.append?.entries.at(-1)
-    const isFirst = !this.#hasNews
-    this.#hasNews ||= entry !== undefined || event?.type === 'snapshotInstalled'
+    const isFirst = !this.#hasNewEntries
+    this.#hasNewEntries ||= entry !== undefined || event?.type === 'snapshotInstalled'
     if (role !== 'leader' || event === null || entry?.term !== currentTerm) return null
     const behindMs = event.now + this.#wallAheadMs - entry.timestamp
     if (isFirst && behindMs > ROUNDED_MS)

@@ -15,17 +15,17 @@ import {
   termAt,
 } from '../../core/index.js'
 import type { Check } from './checks.js'
-import { configurationIn, type HeldConfiguration, type JudgedEntry } from './committed-log.js'
+import { configurationIn, type IndexedConfiguration, type ChainedEntry } from './committed-log.js'
 import type { Invariants } from './invariants.js'
-import { CompactionWatch } from './compaction-watch.js'
-import { ForwardWatch } from './forward-watch.js'
-import { JudgedLog } from './judged-log.js'
-import { LogTimeWatch } from './log-time-watch.js'
+import { CompactionChecker } from './compaction-watch.js'
+import { ForwardChecker } from './forward-watch.js'
+import { ShadowLog } from './judged-log.js'
+import { LogTimeChecker } from './log-time-watch.js'
 import { CommitBroadcastChecker } from './commit-broadcast-checker.js'
-import { ChangeWatch } from './change-watch.js'
-import { SessionWatch } from './session-watch.js'
+import { ChangeRequestChecker } from './change-watch.js'
+import { StaleResponseChecker } from './session-watch.js'
 import { LeaderClaims } from './leader-claims.js'
-import { TransferWatch } from './transfer-watch.js'
+import { TransferChecker } from './transfer-watch.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { withArticle } from '../../values.js'
 
@@ -37,16 +37,16 @@ export class NodeObserver {
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
   /** Shadow copy of the node's log, including payloads, built from its Outputs. */
-  readonly #log: JudgedLog
-  readonly #transfers: TransferWatch
-  readonly #compactions: CompactionWatch
-  readonly #sessions = new SessionWatch()
-  readonly #changes = new ChangeWatch()
-  readonly #forwards = new ForwardWatch()
-  readonly #logTime = new LogTimeWatch()
-  readonly #news = new CommitBroadcastChecker()
+  readonly #log: ShadowLog
+  readonly #transfers: TransferChecker
+  readonly #compactions: CompactionChecker
+  readonly #sessions = new StaleResponseChecker()
+  readonly #changes = new ChangeRequestChecker()
+  readonly #forwards = new ForwardChecker()
+  readonly #logTime = new LogTimeChecker()
+  readonly #commitBroadcasts = new CommitBroadcastChecker()
   /** The configuration in effect after the last step. */
-  #configuration: HeldConfiguration | null = null
+  #configuration: IndexedConfiguration | null = null
   #isChanging = false
   /** Configuration entries appended in the current step. */
   readonly #newConfigurations: LogEntry[] = []
@@ -65,12 +65,12 @@ export class NodeObserver {
     disk: VirtualDisk,
     electionTimeoutMs: number = Number.POSITIVE_INFINITY,
   ) {
-    this.#transfers = new TransferWatch(electionTimeoutMs)
-    this.#compactions = new CompactionWatch(electionTimeoutMs)
+    this.#transfers = new TransferChecker(electionTimeoutMs)
+    this.#compactions = new CompactionChecker(electionTimeoutMs)
     this.id = id
     this.#invariants = invariants
     this.#disk = disk
-    this.#log = new JudgedLog(invariants.committed)
+    this.#log = new ShadowLog(invariants.committed)
   }
 
   /** Role, term and indexes after the last step; null before the first. */
@@ -84,7 +84,7 @@ export class NodeObserver {
   }
 
   /** The newest configuration in the node's log; null before the first step, or if none is known. */
-  get configuration(): HeldConfiguration | null {
+  get configuration(): IndexedConfiguration | null {
     return this.#configuration
   }
 
@@ -133,7 +133,7 @@ export class NodeObserver {
     if (repeated !== null) this.#fail('change-acts-once', repeated)
     const pace = this.#logTime.observe(state, event, output)
     if (pace !== null) this.#fail('log-time-pace', pace)
-    const untold = this.#news.observe(state, output)
+    const untold = this.#commitBroadcasts.observe(state, output)
     if (untold !== null) this.#fail('commit-told', untold)
     const forgotten = this.#compactions.observe(state, event)
     if (forgotten !== null) this.#fail('kept-for-others', forgotten)
@@ -164,7 +164,7 @@ export class NodeObserver {
     if (role !== 'leader') return this.#matches.clear()
     for (const [peer, { matchIndex, session, addedAt, storeId }] of progress) {
       if (matchIndex === (this.#matches.get(peer) ?? 0)) continue
-      if (matchIndex === 0 && session !== addedAt) this.#invariants.startsOver(this.id, peer, storeId)
+      if (matchIndex === 0 && session !== addedAt) this.#invariants.checkProgressReset(this.id, peer, storeId)
       this.#matches.set(peer, matchIndex)
       const term = this.#log.at(matchIndex)?.entry.term
       if (term !== undefined) this.#invariants.counts({ by: this.id, currentTerm, peer, index: matchIndex, term })
@@ -184,7 +184,7 @@ export class NodeObserver {
     if (takenBack !== null) this.#fail('forward-stays-accepted', takenBack)
     const { hardState } = this.#disk
     const asksAhead = message.type === 'preVote' || (message.type === 'preVoteResponse' && message.voteGranted)
-    if (!asksAhead && !asksForPlace(this.id, message) && message.term > hardState.currentTerm) {
+    if (!asksAhead && !isJoinRequest(this.id, message) && message.term > hardState.currentTerm) {
       this.#fail(
         'term-is-durable',
         `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,
@@ -318,7 +318,7 @@ export class NodeObserver {
       if (held !== null) configurations.appended(this.id, held, { before, term: entry.term })
     }
     const inForce = this.#log.configuration
-    configurations.inForce(this.id, state, inForce)
+    configurations.checkEffective(this.id, state, inForce)
     if (inForce?.index !== this.#configuration?.index) configurations.changed()
     this.#configuration = inForce
     const isOpen = inForce === null || inForce.index > state.commitIndex || state.change !== null
@@ -333,8 +333,8 @@ export class NodeObserver {
     // A new incarnation relearns commitIndex. Of the entries already known to be committed, only the last is compared.
     const known = Math.min(state.commitIndex, this.#invariants.committed.lastIndex)
     for (let index = Math.max(before + 1, known); index <= state.commitIndex; index++) {
-      const judged = this.#log.at(index) as JudgedEntry
-      this.#invariants.commits(this.id, judged, state.currentTerm, this.#countsBy?.configuration)
+      const judged = this.#log.at(index) as ChainedEntry
+      this.#invariants.commits(this.id, judged, state.currentTerm, this.#quorumConfiguration?.configuration)
     }
     const term = termAt(state.log, state.commitIndex)
     if (term !== this.#log.at(state.commitIndex)?.entry.term)
@@ -345,13 +345,14 @@ export class NodeObserver {
    * The configuration before this step, which governs the step's commits. A configuration appended by the step applies
    * from the next step on.
    */
-  get #countsBy(): HeldConfiguration | null {
+  get #quorumConfiguration(): IndexedConfiguration | null {
     return this.#configuration ?? this.#invariants.configurations.newest
   }
 
   #checkLeader(term: Term): void {
     const { committed } = this.#invariants
-    if (this.#countsBy !== null) this.#invariants.isElected(this.id, term, this.#countsBy.configuration)
+    if (this.#quorumConfiguration !== null)
+      this.#invariants.checkElection(this.id, term, this.#quorumConfiguration.configuration)
     this.#invariants.leads(this.id, term)
     const index = committed.lastIndexBefore(term)
     if (index > 0 && this.#log.at(index)?.chain !== committed.at(index)?.chain) {
@@ -371,7 +372,7 @@ export class NodeObserver {
  * Returns whether the message is a join request. Such a request only echoes a term that the node was sent, and promises
  * nothing.
  */
-function asksForPlace(id: NodeId, message: Message): boolean {
+function isJoinRequest(id: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every((member) => member.id === id)
 }

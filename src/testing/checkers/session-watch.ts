@@ -4,7 +4,7 @@
 import type { CoreEvent, CoreView, LogIndex, NodeId, ReceiveEvent, Term } from '../../core/index.js'
 import { withArticle } from '../../values.js'
 
-interface Known {
+interface PeerProgress {
   readonly session: number
   readonly matchIndex: LogIndex
   readonly contactAt: number | null
@@ -12,8 +12,8 @@ interface Known {
 }
 
 /** Checks one incarnation of a node. */
-export class SessionWatch {
-  readonly #known = new Map<NodeId, Known>()
+export class StaleResponseChecker {
+  readonly #known = new Map<NodeId, PeerProgress>()
 
   /** Called after each step of the core. Returns a description of the violation, or null. */
   observe({ role, progress, currentTerm }: CoreView, event: CoreEvent | null): string | null {
@@ -28,7 +28,7 @@ export class SessionWatch {
     return problem
   }
 
-  #problemOf({ from, message }: ReceiveEvent, now: Known | undefined, currentTerm: Term): string | null {
+  #problemOf({ from, message }: ReceiveEvent, now: PeerProgress | undefined, currentTerm: Term): string | null {
     const before = this.#known.get(from)
     if (before === undefined || now?.session !== before.session) return null
     if (!('addedAt' in message) || (message.addedAt === before.session && message.term === currentTerm)) return null

@@ -8,19 +8,19 @@ import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import type { SnapshotContext, SnapshotMeta } from '../../interfaces/state-machine.js'
 import { hex } from '../../stores/snapshot-rules.js'
 import type { Check } from './checks.js'
-import type { JudgeContext } from './committed-log.js'
+import type { CheckerContext } from './committed-log.js'
 
 /** The digest at each index, and the node that first reported it. */
 type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 
 /** Checks the snapshots of one simulation. */
 export class SnapshotChecker {
-  readonly #context: JudgeContext
+  readonly #context: CheckerContext
   /** Digests of the first snapshot at each index: of the whole snapshot, and of the state machine's part. */
   readonly #contents: Contents = new Map()
   readonly #states: Contents = new Map()
 
-  constructor(context: JudgeContext) {
+  constructor(context: CheckerContext) {
     this.#context = context
   }
 
@@ -28,7 +28,7 @@ export class SnapshotChecker {
    * Called when a state machine is asked for a snapshot. `lastApplied` is the index of the last command it received
    * (H51, H52).
    */
-  asks(id: NodeId, lastApplied: LogIndex, { index, term }: SnapshotContext): void {
+  checkRequest(id: NodeId, lastApplied: LogIndex, { index, term }: SnapshotContext): void {
     const { committed } = this.#context
     if (index < lastApplied)
       return this.#fail(
@@ -51,7 +51,7 @@ export class SnapshotChecker {
   }
 
   /** Called when a state machine has streamed out its whole state, or has been restored from a snapshot. */
-  isState(id: NodeId, index: LogIndex, digest: Uint8Array): void {
+  checkStateDigest(id: NodeId, index: LogIndex, digest: Uint8Array): void {
     this.#compare(this.#states, id, { index, digest })
   }
 
@@ -59,7 +59,7 @@ export class SnapshotChecker {
    * Called when a log discards entries up to `index`. `snapshotIndex` is the index of its newest durable snapshot
    * (H53).
    */
-  forgets(
+  checkCompaction(
     id: NodeId,
     index: LogIndex,
     { snapshotIndex, trailingEntries }: { readonly snapshotIndex: LogIndex; readonly trailingEntries: number },
@@ -78,7 +78,7 @@ export class SnapshotChecker {
    * that the snapshot covers (H86). A leader may retain more for its peers, and a log that is about to be replaced is
    * not compacted, so in those cases only `compactableIndex` is checked.
    */
-  keeps(id: NodeId, state: CoreView, trailingBytes: number): void {
+  checkTrailingBytes(id: NodeId, state: CoreView, trailingBytes: number): void {
     const { role, installing, snapshotIndex, compactableIndex, log } = state
     const baseIndex = role === 'leader' || installing !== null ? compactableIndex : log.baseIndex
     const kept = this.#context.committed.entries.slice(baseIndex, snapshotIndex)

@@ -2,7 +2,7 @@
 // so it must not campaign or step down until its peers have had a full timeout to reach it.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
-export class StallWatch {
+export class StallChecker {
   #electionTimeoutMs: number
   /** Time of the last event, on the node's own clock. */
   #now = Number.NEGATIVE_INFINITY

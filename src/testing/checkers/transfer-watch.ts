@@ -3,13 +3,13 @@
 // detect it.
 import type { CoreEvent, CoreView, LogIndex, Message, NodeId, Term } from '../../core/index.js'
 
-export class TransferWatch {
+export class TransferChecker {
   #electionTimeoutMs: number
   #state: CoreView | null = null
   #lastIndex: LogIndex = 0
-  #wasHandingOver = false
+  #wasTransferring = false
   /** Term of the last TimeoutNow received. */
-  #toldIn: Term = -1
+  #timeoutNowTerm: Term = -1
 
   /** @param electionTimeoutMs - Infinity if unknown, in which case a transfer may take any length of time */
   constructor(electionTimeoutMs: number) {
@@ -19,16 +19,16 @@ export class TransferWatch {
   /** Called after each step of the core. Returns a description of the violation, or null. */
   observe(state: CoreView, event: CoreEvent | null): string | null {
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
-    const isHandingOver = state.transfer !== null
-    const isForNothing = !this.#wasHandingOver && handsToSlower(state)
-    const hasTaken = this.#wasHandingOver && isHandingOver && state.log.lastIndex > this.#lastIndex
+    const isTransferring = state.transfer !== null
+    const isPointless = !this.#wasTransferring && transfersToSlower(state)
+    const hasTaken = this.#wasTransferring && isTransferring && state.log.lastIndex > this.#lastIndex
     const arrived = event?.type === 'receive' ? event.message : null
-    if (arrived?.type === 'timeoutNow') this.#toldIn = arrived.term
+    if (arrived?.type === 'timeoutNow') this.#timeoutNowTerm = arrived.term
     const isProposal = event?.type === 'propose' || arrived?.type === 'proposeRequest'
     this.#state = state
     this.#lastIndex = state.log.lastIndex
-    this.#wasHandingOver = isHandingOver
-    if (isForNothing) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
+    this.#wasTransferring = isTransferring
+    if (isPointless) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
     // A core detects timeouts on ticks, not while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
     if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
@@ -37,7 +37,7 @@ export class TransferWatch {
 
   /** Called before each message is sent. Returns a description of the violation, or null. */
   onSend(to: NodeId, message: Message): string | null {
-    if (message.type === 'requestVote' && message.leadershipTransfer && this.#toldIn !== message.term - 1) {
+    if (message.type === 'requestVote' && message.leadershipTransfer && this.#timeoutNowTerm !== message.term - 1) {
       return `it asked for votes of term ${message.term} in the name of a leader that had not told it to (H20)`
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
@@ -52,7 +52,7 @@ export class TransferWatch {
  * Returns whether the leader is transferring leadership because of its slow disk, with no evidence that the target's
  * disk is faster.
  */
-function handsToSlower({ transfer, storageStall, progress, persistedIndex, now }: CoreView): boolean {
+function transfersToSlower({ transfer, storageStall, progress, persistedIndex, now }: CoreView): boolean {
   if (transfer === null || transfer.id !== 0 || storageStall.handedOverAt !== now) return false
   return (progress.get(transfer.to)?.matchIndex ?? 0) <= persistedIndex
 }

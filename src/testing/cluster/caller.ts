@@ -33,7 +33,7 @@ export type CallerAction<Command, SM> =
     }
 
 /** A call, as recorded in a plan. */
-export interface MadeCall<Command> {
+export interface RecordedCall<Command> {
   readonly client: number
   readonly action: CallerAction<Command, never>
   readonly timeoutMs: number
@@ -52,7 +52,7 @@ interface CallerOptions<Command> {
    */
   readonly lend?: { copy(command: Command): Command; scribble(command: Command): void } | undefined
   /** Notified of each call before it is made. */
-  readonly onCall?: ((on: NodeId, call: MadeCall<Command>) => void) | undefined
+  readonly onCall?: ((on: NodeId, call: RecordedCall<Command>) => void) | undefined
   /**
    * Rate of the slowest clock in the cluster. Needed because staleness and deadlines are measured on drifting clocks.
    */

@@ -1,7 +1,7 @@
 // The initial members of a simulated cluster: their number, their ids, and whether a configuration includes them all.
 import type { MemberSpec } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
-import type { HeldConfiguration } from '../checkers/committed-log.js'
+import type { IndexedConfiguration } from '../checkers/committed-log.js'
 import type { ClusterShape } from './fault-plan.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 
@@ -20,7 +20,7 @@ export function bootstrapOf(shape: ClusterShape): readonly MemberSpec[] {
 }
 
 /** Returns whether all listed nodes are members with their listed suffrage, and the configuration is not joint. */
-export function holdsAll(held: HeldConfiguration | null | undefined, listed: readonly MemberSpec[]): boolean {
+export function hasAllMembers(held: IndexedConfiguration | null | undefined, listed: readonly MemberSpec[]): boolean {
   if (held === null || held === undefined || held.configuration.votersOutgoing.length > 0) return false
   const { members } = held.configuration
   return listed.every(({ id, suffrage = 'voter' }) =>

@@ -1,7 +1,7 @@
 // A read-only view of a simulated cluster: its nodes, their stored state, and the leader.
 import type { NodeId } from '../../core/types.js'
 import type { ConfigurationChecker } from '../checkers/configuration-checker.js'
-import type { DiskPast } from '../disk/disk-past.js'
+import type { DiskHistory } from '../disk/disk-past.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { NodeObserver } from '../checkers/node-observer.js'
 
@@ -9,7 +9,9 @@ export interface ProcessView {
   readonly id: NodeId
   /** Null when the process is down. */
   readonly current: { readonly witness: Pick<NodeObserver, 'configuration'> } | null
-  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'> & { readonly past: Pick<DiskPast, 'forgotten'> }
+  readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'> & {
+    readonly past: Pick<DiskHistory, 'forgotten'>
+  }
 }
 
 export interface ClusterView {
@@ -21,5 +23,5 @@ export interface ClusterView {
   /** Whether the node is in the bootstrap list. */
   isListed(id: NodeId): boolean
   /** Whether these nodes are enough to bootstrap the cluster. */
-  canFound(nodes: readonly NodeId[]): boolean
+  canBootstrap(nodes: readonly NodeId[]): boolean
 }

@@ -6,14 +6,14 @@ import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { Internals } from '../../node/rules/internals.js'
 import type { StoredAs } from '../disk/medium.js'
-import { bootstrapOf, holdsAll } from './cluster-shape.js'
+import { bootstrapOf, hasAllMembers } from './cluster-shape.js'
 import { Coverage, messageBucket } from '../checkers/coverage.js'
 import type { ClusterShape, FaultKind } from './fault-plan.js'
 import { History } from '../checkers/history.js'
 import { Invariants } from '../checkers/invariants.js'
 import { DEFAULTS } from '../../node/options/options.js'
 import { MembershipChanges } from './membership-changes.js'
-import { OldDisks } from './old-disks.js'
+import { DiskRollbacks } from './old-disks.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { Injector } from './inject.js'
 import { checkLeases } from './lease-judge.js'
@@ -25,23 +25,23 @@ import { runTurns, Timeline } from '../world/timeline.js'
 import { WORLD } from '../trace/format.js'
 import { messageFields, Trace } from '../trace/trace.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
-import { CALM_DISK, type DiskSpeed, type VirtualDisk } from '../disk/virtual-disk.js'
+import { HEALTHY_DISK, type DiskSpeed, type VirtualDisk } from '../disk/virtual-disk.js'
 import { SocketNetwork } from '../world/socket-network.js'
-import { hasLostStore, judgeHello } from './wiped-disk.js'
+import { hasLostStore, checkHelloOutcome } from './wiped-disk.js'
 import type { LinkFaults } from '../world/link-faults.js'
 import { VirtualNetwork, type VirtualNetworkOptions } from '../world/virtual-network.js'
 
 /** Number of election timeouts within which a fault-free cluster must bootstrap. */
-const FOUNDING_TIMEOUTS = 10
+const BOOTSTRAP_TIMEOUTS = 10
 
 /**
  * Delay before an `onNext` callback runs, in ms. It ensures that a plan that replays the fault keeps the same event
  * order.
  */
-const TRAP_DELAY_MS = 0.001
+const TRIGGER_DELAY_MS = 0.001
 
 /** A trigger for `onNext`: a node assumes a role, or starts or finishes installing the leader's snapshot. */
-type Moment = Role | 'installing' | 'installed'
+type Trigger = Role | 'installing' | 'installed'
 
 interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Result>> {
   readonly shape: ClusterShape
@@ -77,11 +77,11 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   readonly history: History
   /** Range of clock rates, in clock ms per simulated ms. */
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
-  readonly #traps = new Map<Moment, (id: NodeId) => void>()
+  readonly #triggers = new Map<Trigger, (id: NodeId) => void>()
   readonly coverage: Coverage = new Coverage()
   /** The requested membership changes. */
   readonly changes: MembershipChanges
-  readonly oldDisks: OldDisks = new OldDisks(this)
+  readonly oldDisks: DiskRollbacks = new DiskRollbacks(this)
   /** Called just before each message is delivered. */
   onArrival: ((from: NodeId, to: NodeId, message: Message) => void) | null = null
   readonly #injector: Injector<Command, Result, SM>
@@ -91,7 +91,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   /** Maximum number of entries in one AppendEntries range. */
   readonly appendEntries: number
   readonly #createProcess: (id: NodeId, isListed: boolean) => SimulatedProcess<Command, Result, SM>
-  #diskSpeed: DiskSpeed = CALM_DISK
+  #diskSpeed: DiskSpeed = HEALTHY_DISK
 
   constructor(settings: ClusterSettings<Command, Result, SM>) {
     const { shape, random } = settings
@@ -112,11 +112,11 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       coverage,
       onRole: (id, role) => this.#onRole(id, role),
       onStep: (id, event, state) => {
-        if (event.type === 'snapshotReceived' && state.installing !== null) this.#spring('installing', id)
-        if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#spring('installed', id)
+        if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
+        if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#fireTrigger('installed', id)
         const trailingBytes = shape.options?.snapshot?.trailingBytes
         if (event.type === 'snapshotTaken' && trailingBytes !== undefined)
-          invariants.snapshots.keeps(id, state, trailingBytes)
+          invariants.snapshots.checkTrailingBytes(id, state, trailingBytes)
       },
     }
     const bootstrap = bootstrapOf(shape)
@@ -149,9 +149,9 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#processes = bootstrap.map(({ id }) => this.#createProcess(id, true))
     this.#electionTimeoutMs = electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     this.appendEntries = limits?.appendEntries ?? DEFAULTS.limits.appendEntries
-    const judges = { timeline, invariants, coverage, slowestRate: this.clockRates.slowest }
+    const checkers = { timeline, invariants, coverage, slowestRate: this.clockRates.slowest }
     const wasWiped = (id: NodeId): boolean => disks.get(id)?.wasWiped ?? false
-    this.changes = new MembershipChanges({ ...judges, electionTimeoutMs: this.#electionTimeoutMs, wasWiped })
+    this.changes = new MembershipChanges({ ...checkers, electionTimeoutMs: this.#electionTimeoutMs, wasWiped })
   }
 
   /** Called with each injected fault. */
@@ -177,7 +177,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   /**
    * Returns whether `nodes` includes every node in the bootstrap list. All of them are needed to bootstrap the cluster.
    */
-  canFound(nodes: readonly NodeId[]): boolean {
+  canBootstrap(nodes: readonly NodeId[]): boolean {
     return this.#listed.every(({ id }) => nodes.includes(id))
   }
 
@@ -215,25 +215,26 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /** Whether any committed configuration has included all nodes of the bootstrap list. */
-  get wasFounded(): boolean {
-    return this.invariants.committed.configurations.some((held) => holdsAll(held, this.#listed))
+  get wasBootstrapped(): boolean {
+    return this.invariants.committed.configurations.some((held) => hasAllMembers(held, this.#listed))
   }
 
   /**
    * Runs until all nodes of the bootstrap list are members. Without faults, this must happen quickly.
    * @param staggerMs - time within which all processes start
    */
-  async untilFounded(staggerMs = 0): Promise<void> {
-    const withinMs = staggerMs + FOUNDING_TIMEOUTS * this.#electionTimeoutMs
-    const isFounded = (): boolean => {
+  async untilBootstrapped(staggerMs = 0): Promise<void> {
+    const withinMs = staggerMs + BOOTSTRAP_TIMEOUTS * this.#electionTimeoutMs
+    const isBootstrapped = (): boolean => {
       const all = [
         this.invariants.configurations.newest,
         ...this.processes.map(({ current }) => current?.witness.configuration),
       ]
-      return all.every((held) => holdsAll(held, this.#listed))
+      return all.every((held) => hasAllMembers(held, this.#listed))
     }
-    await this.run(this.nowMs + withinMs, isFounded)
-    if (!isFounded()) this.invariants.fail('liveness', `no liveness: the cluster is not founded within ${withinMs} ms`)
+    await this.run(this.nowMs + withinMs, isBootstrapped)
+    if (!isBootstrapped())
+      this.invariants.fail('liveness', `no liveness: the cluster is not founded within ${withinMs} ms`)
   }
 
   /** Injects a fault now. A no-op if the targeted leader or running process does not exist. */
@@ -266,8 +267,8 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /** Calls `act` once, right after the next node reaches `moment`. */
-  onNext(moment: Moment, act: (id: NodeId) => void): void {
-    this.#traps.set(moment, act)
+  onNext(moment: Trigger, act: (id: NodeId) => void): void {
+    this.#triggers.set(moment, act)
   }
 
   /** Starts a node that is not in the bootstrap list and waits to be added. A no-op if the node already exists. */
@@ -284,14 +285,14 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     const isPausedLeader = ({ isPaused, current }: SimulatedProcess<Command, Result, SM>): boolean =>
       isPaused && current?.witness.state?.role === 'leader'
     if (role === 'leader' && this.processes.some(isPausedLeader)) this.coverage.count('point.replacedWhilePaused')
-    this.#spring(role, id)
+    this.#fireTrigger(role, id)
   }
 
-  #spring(moment: Moment, id: NodeId): void {
-    const act = this.#traps.get(moment)
+  #fireTrigger(moment: Trigger, id: NodeId): void {
+    const act = this.#triggers.get(moment)
     if (act === undefined) return
-    this.#traps.delete(moment)
-    this.timeline.after(TRAP_DELAY_MS, () => act(id))
+    this.#triggers.delete(moment)
+    this.timeline.after(TRIGGER_DELAY_MS, () => act(id))
   }
 
   #createNetwork(
@@ -322,7 +323,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
           this.trace.record(this.nowMs, at.id, 'peerStatus', { peer, status })
         },
         onHello: (by, other, error) => {
-          const problem = judgeHello(this, { by, other, error })
+          const problem = checkHelloOutcome(this, { by, other, error })
           if (problem !== null) this.invariants.fail('hello', problem)
         },
         onFault: (name) => this.coverage.count(`fault.message.${name}`),

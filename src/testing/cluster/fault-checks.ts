@@ -63,7 +63,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   wallClock: { node: checkTarget, aheadMs: checkDifference },
   clog: { from: checkNode, to: checkNode, forMs: checkMs },
   slowLine: { node: checkNode, kbitPerSecond: (name, value) => checkCount(name, value, 1), forMs: checkMs },
-  address: { node: checkNode, is: checkTrouble, forMs: checkMs },
+  address: { node: checkNode, is: checkAddressFault, forMs: checkMs },
   stranger: { node: checkTarget },
 }
 
@@ -114,7 +114,7 @@ function checkSuffrage(name: string, value: unknown): void {
   if (value !== 'voter' && value !== 'learner') refuse(`${name} is ${show(value)}: use 'voter' or 'learner'`)
 }
 
-function checkTrouble(name: string, value: unknown): void {
+function checkAddressFault(name: string, value: unknown): void {
   if (value === 'silent' || value === 'unknown' || value === 'taken') return
   refuse(`${name} is ${show(value)}: use 'silent', 'unknown' or 'taken'`)
 }

@@ -8,12 +8,12 @@ import type { Coverage } from '../checkers/coverage.js'
 import type { ChangeFault, FaultKind } from './fault-plan.js'
 import type { Invariants } from '../checkers/invariants.js'
 import type { MembershipChanges } from './membership-changes.js'
-import type { OldDisks } from './old-disks.js'
+import type { DiskRollbacks } from './old-disks.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { canGoOn } from './quorum-view.js'
+import { canMakeProgress } from './quorum-view.js'
 import type { SimulatedProcess } from './simulated-process.js'
-import { knock } from './stranger.js'
-import { CALM_LINKS } from '../world/link-faults.js'
+import { connectAsForeignNode } from './stranger.js'
+import { HEALTHY_LINKS } from '../world/link-faults.js'
 import type { VirtualNetwork } from '../world/virtual-network.js'
 
 /** The parts of the cluster that the injector needs. */
@@ -22,7 +22,7 @@ interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>>
   readonly coverage: Coverage
   readonly invariants: Invariants
   readonly changes: MembershipChanges
-  readonly oldDisks: OldDisks
+  readonly oldDisks: DiskRollbacks
   readonly nowMs: number
   readonly clockRates: { readonly slowest: number; readonly fastest: number }
   readonly leader: SimulatedProcess<Command, Result, SM> | null
@@ -60,9 +60,9 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       case 'slowLine':
         return network.lines.slowDown(fault.node, fault)
       case 'address':
-        return network.misleadTo(fault.node, fault.is, fault.forMs)
+        return network.setAddressFault(fault.node, fault.is, fault.forMs)
       case 'link':
-        return network.setLinks({ ...CALM_LINKS, ...fault, keepsOrder: false })
+        return network.setLinks({ ...HEALTHY_LINKS, ...fault, keepsOrder: false })
       case 'add':
       case 'promote':
       case 'demote':
@@ -90,7 +90,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       case 'stop':
         return process.stop()
       case 'transfer':
-        return this.#askToHandOver(process, fault.to)
+        return this.#requestTransfer(process, fault.to)
       case 'snapshot':
         return this.#takeSnapshot(process)
       case 'resume':
@@ -109,16 +109,16 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
       case 'fullDisk':
         return process.fillDisk()
       case 'rotDisk':
-        return this.#harmDisk(process, () => process.rotDisk())
+        return this.#injectDiskFault(process, () => process.rotDisk())
       case 'wipe':
-        return this.#harmDisk(process, () => this.#wipe(process))
+        return this.#injectDiskFault(process, () => this.#wipe(process))
       case 'copyDisk':
         return process.disk.takeCopy()
       case 'putBack':
         process.crash()
         return this.#cluster.oldDisks.putBack(process, process.clocks.earliestWallMs(this.#cluster.nowMs))
       case 'stranger':
-        return this.#knockAt(process.id)
+        return this.#connectForeignNode(process.id)
       case 'narrowPort':
         return void this.#cluster.network.narrowPorts.set(process.id, fault.maxBytes)
       case 'slowDisk':
@@ -138,9 +138,9 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   }
 
   /** Injects a disk fault, unless the remaining nodes could not make progress. */
-  #harmDisk({ id }: SimulatedProcess<Command, Result, SM>, harm: () => void): void {
+  #injectDiskFault({ id }: SimulatedProcess<Command, Result, SM>, applyFault: () => void): void {
     const soundAfter = this.#cluster.soundIds.filter((other) => other !== id)
-    if (canGoOn(this.#cluster, soundAfter)) harm()
+    if (canMakeProgress(this.#cluster, soundAfter)) applyFault()
   }
 
   #change(fault: ChangeFault): void {
@@ -149,9 +149,9 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     if (process === undefined) return
     if (fault.type === 'members') for (const id of [...fault.voters, ...(fault.learners ?? [])]) this.#cluster.join(id)
     if (fault.type === 'add') this.#cluster.join(fault.node)
-    if (fault.type === 'members' || fault.node !== 'leader') return this.#cluster.changes.ask(process, fault)
+    if (fault.type === 'members' || fault.node !== 'leader') return this.#cluster.changes.request(process, fault)
     const { leader } = this.#cluster
-    if (leader !== null) this.#cluster.changes.ask(process, { ...fault, node: leader.id })
+    if (leader !== null) this.#cluster.changes.request(process, { ...fault, node: leader.id })
   }
 
   #setClockRate(process: SimulatedProcess<Command, Result, SM>, ratio: number): void {
@@ -171,7 +171,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     if (isUp || disk.past.forgotten === null) clocks.setWall(aheadMs)
   }
 
-  #askToHandOver(process: SimulatedProcess<Command, Result, SM>, to: NodeId | undefined): void {
+  #requestTransfer(process: SimulatedProcess<Command, Result, SM>, to: NodeId | undefined): void {
     if (process.current === null || !process.isUp || process.isPaused) return
     const count = (end: string): void => this.#cluster.coverage.count(`transfer.${end}`)
     process.current.node.transferLeadership(to).then(
@@ -189,12 +189,12 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     )
   }
 
-  #knockAt(node: NodeId): void {
+  #connectForeignNode(node: NodeId): void {
     const { processes, network, coverage, invariants } = this.#cluster
     const others = processes.map(({ id }) => id).filter((id) => id !== node)
     const target = network.listenerAt(node)
     const peer = network.listenerAt(others.length === 0 ? node : this.#strangers.pick(others))
     if (target === null || peer === null) return
-    knock({ target, peer }, { coverage, invariants, random: this.#strangers })
+    connectAsForeignNode({ target, peer }, { coverage, invariants, random: this.#strangers })
   }
 }

@@ -23,7 +23,7 @@ const CHANGE_TIMEOUTS = 20
 const DEADLINE_SLACK_MS = 50
 
 /** Error codes that indicate a bug in the library rather than a bad request. */
-const DAMNING_CODES: readonly string[] = ['RAFT_INVARIANT', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_STATE_MACHINE']
+const UNEXPECTED_CODES: readonly string[] = ['RAFT_INVARIANT', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_STATE_MACHINE']
 
 interface ChangesWorld {
   readonly timeline: Timeline
@@ -46,19 +46,19 @@ interface OpenChange {
 export class MembershipChanges {
   readonly #world: ChangesWorld
   readonly #open = new Set<OpenChange>()
-  #wereAsked = false
+  #wereRequested = false
 
   constructor(world: ChangesWorld) {
     this.#world = world
   }
 
   /** Whether any change has been requested. */
-  get wereAsked(): boolean {
-    return this.#wereAsked
+  get wereRequested(): boolean {
+    return this.#wereRequested
   }
 
   /** Sends the change request to `process`. The caller must already have resolved `leader` to a node id. */
-  ask<Command, Result, SM extends StateMachine<Command, Result>>(
+  request<Command, Result, SM extends StateMachine<Command, Result>>(
     process: SimulatedProcess<Command, Result, SM>,
     fault: ChangeFault,
   ): void {
@@ -72,7 +72,7 @@ export class MembershipChanges {
     const abort = new AbortController()
     const open: OpenChange = { node: process.id, isHeard, abort }
     this.#open.add(open)
-    this.#wereAsked = true
+    this.#wereRequested = true
     const latestMs = timeline.nowMs + timeoutMs / slowestRate + DEADLINE_SLACK_MS
     const settled = (end: string): void => {
       this.#open.delete(open)
@@ -83,11 +83,11 @@ export class MembershipChanges {
     begin(current, fault, { timeoutMs, signal: abort.signal }).then(
       (configuration) => {
         settled('resolved')
-        this.#judge(process.id, fault, configuration)
+        this.#checkResult(process.id, fault, configuration)
       },
       (error: unknown) => {
         settled(isRaftError(error) ? error.code : 'error')
-        if (isRaftError(error) && !DAMNING_CODES.includes(error.code)) return
+        if (isRaftError(error) && !UNEXPECTED_CODES.includes(error.code)) return
         if (isRaftError(error, 'RAFT_IDENTITY') && 'node' in fault && wasWiped(fault.node)) return
         invariants.fail('call-error', `${process.id}: ${withArticle(fault.type)} rejected with ${String(error)}`)
       },
@@ -106,7 +106,7 @@ export class MembershipChanges {
     }
   }
 
-  #judge(id: NodeId, fault: ChangeFault, configuration: Configuration): void {
+  #checkResult(id: NodeId, fault: ChangeFault, configuration: Configuration): void {
     const { invariants } = this.#world
     const all = invariants.committed.configurations
     const fail = (problem: string): void =>
@@ -116,7 +116,7 @@ export class MembershipChanges {
       )
     if (!all.some((held) => isDeepStrictEqual(held.configuration, configuration))) fail('is not committed')
     else if (configuration.votersOutgoing.length > 0) fail('is joint')
-    else if (!isAsAsked(fault, configuration)) fail('is not what was asked for')
+    else if (!matchesRequest(fault, configuration)) fail('is not what was asked for')
   }
 }
 
@@ -152,7 +152,7 @@ function memberOf(id: NodeId, suffrage: 'voter' | 'learner' = 'voter'): MemberSp
   return { id, address: VirtualNetwork.addressOf(id), suffrage }
 }
 
-function isAsAsked(fault: ChangeFault, { members }: Configuration): boolean {
+function matchesRequest(fault: ChangeFault, { members }: Configuration): boolean {
   const suffrageOf = (id: NodeId) => members.find((member) => member.id === id)?.suffrage
   switch (fault.type) {
     case 'add':

@@ -5,14 +5,14 @@
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { nextBootCount } from '../../node/peers/store-identity.js'
-import type { HeldStore } from '../disk/held-store.js'
+import type { DurableStore } from '../disk/held-store.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import { type CommittedLog, configurationIn } from '../checkers/committed-log.js'
 import { describe } from '../checkers/configuration-checker.js'
 import type { Coverage } from '../checkers/coverage.js'
 import type { NodeObserver } from '../checkers/node-observer.js'
 import type { ClusterView } from './cluster-view.js'
-import { canGoOn } from './quorum-view.js'
+import { canMakeProgress } from './quorum-view.js'
 
 interface Machine {
   readonly id: NodeId
@@ -29,9 +29,14 @@ interface Machines extends ClusterView {
 }
 
 /** Message types that only the leader of a term sends. */
-const OF_LEADER: ReadonlySet<Message['type']> = new Set(['appendEntries', 'heartbeat', 'installSnapshot', 'timeoutNow'])
+const LEADER_MESSAGES: ReadonlySet<Message['type']> = new Set([
+  'appendEntries',
+  'heartbeat',
+  'installSnapshot',
+  'timeoutNow',
+])
 
-export class OldDisks {
+export class DiskRollbacks {
   readonly #cluster: Machines
   /** For each node whose disk was rolled back, the latest term in which it may have lost its vote; 0 if none. */
   readonly #forgottenTerms = new Map<NodeId, Term>()
@@ -48,8 +53,8 @@ export class OldDisks {
   putBack({ id, disk }: Machine, wallMs: number): void {
     if (disk.past.copy === null) return
     const [{ held: copy }, { held }] = [disk.past.copy, disk]
-    const hindrance = this.#hindranceOf(id, { copy, held, wallMs })
-    if (hindrance !== null) return this.#cluster.coverage.count(`oldDisk.spared.${hindrance}`)
+    const skipReason = this.#skipReasonOf(id, { copy, held, wallMs })
+    if (skipReason !== null) return this.#cluster.coverage.count(`oldDisk.spared.${skipReason}`)
     const forgottenTerm = forgottenTermOf(copy, held)
     this.#forgottenTerms.set(id, Math.max(forgottenTerm, this.#forgottenTerms.get(id) ?? 0))
     disk.putBack(disk.past.copy)
@@ -68,17 +73,17 @@ export class OldDisks {
     return isLost
   }
 
-  #hindranceOf(
+  #skipReasonOf(
     id: NodeId,
-    { copy, held, wallMs }: { copy: HeldStore; held: HeldStore; wallMs: number },
+    { copy, held, wallMs }: { copy: DurableStore; held: DurableStore; wallMs: number },
   ): string | null {
     const cluster = this.#cluster
     if (cluster.processes.some(({ disk }) => disk.past.forgotten !== null)) return 'oneAtATime'
     const term = forgottenTermOf(copy, held)
     const hasTerm = (other: NodeId): boolean => (cluster.process(other)?.disk.hardState.currentTerm ?? 0) >= term
     const others = cluster.soundIds.filter((other) => other !== id && hasTerm(other))
-    if (!cluster.soundIds.includes(id) || !canGoOn(cluster, others)) return 'needed'
-    if (copy.identity === null || held.identity === null || this.#votesAlone(id, copy, held)) return 'alone'
+    if (!cluster.soundIds.includes(id) || !canMakeProgress(cluster, others)) return 'needed'
+    if (copy.identity === null || held.identity === null || this.#wasSoleVoter(id, copy, held)) return 'alone'
     // A real restore takes longer than a lease, and than the seconds by which a boot count may be ahead of the clock.
     const isBootNew = nextBootCount(copy.identity, wallMs) > held.identity.bootCount
     return isBootNew && copy.identity.leasePromiseMs === held.identity.leasePromiseMs ? null : 'tooSoon'
@@ -88,7 +93,7 @@ export class OldDisks {
    * Returns whether the node was the sole voter at any point since the copy. It would then elect itself without
    * contacting a peer.
    */
-  #votesAlone(id: NodeId, copy: HeldStore, held: HeldStore): boolean {
+  #wasSoleVoter(id: NodeId, copy: DurableStore, held: DurableStore): boolean {
     const { committed } = this.#cluster.invariants
     const isInCopy = (index: number): boolean =>
       index <= copy.baseIndex || copy.entryAt(index)?.term === committed.at(index)?.entry.term
@@ -107,7 +112,7 @@ export class OldDisks {
     if (term > forgottenTerm || machine === null) return false
     if (type === 'requestVote') return machine.current?.witness.told.knowsLeaderOf(term) !== true
     if (type === 'requestVoteResponse') return true
-    return OF_LEADER.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
+    return LEADER_MESSAGES.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
   }
 
   /**
@@ -118,15 +123,15 @@ export class OldDisks {
     if (message.type !== 'preVote' && message.type !== 'requestVote') return false
     const pair = [this.#cluster.process(from), this.#cluster.process(to)]
     const lacksForgotten = pair.some((machine) => machine?.disk.past.forgotten?.log.isAheadOf(message) === true)
-    return lacksForgotten && !pair.some((machine) => knowsBetter(machine, message))
+    return lacksForgotten && !pair.some((machine) => knowsLaterCommit(machine, message))
   }
 }
 
 /** Returns the current term if the copy lacks that term or its vote, otherwise 0. */
-function forgottenTermOf({ hardState: then }: HeldStore, { hardState: now }: HeldStore): Term {
+function forgottenTermOf({ hardState: then }: DurableStore, { hardState: now }: DurableStore): Term {
   return then.currentTerm === now.currentTerm && then.votedFor === now.votedFor ? 0 : now.currentTerm
 }
 
-function knowsBetter(machine: Machine | null, candidate: PreVote | RequestVote): boolean {
+function knowsLaterCommit(machine: Machine | null, candidate: PreVote | RequestVote): boolean {
   return machine?.current?.witness.told.isAheadOf(candidate) === true
 }

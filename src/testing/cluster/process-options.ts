@@ -33,7 +33,7 @@ export interface ProcessWorld {
 }
 
 /** The options that determine how a node joins or bootstraps its cluster. */
-export type Place = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
+export type DiscoveryOptions = Pick<RaftNodeOptions, 'bootstrap' | 'join' | 'joinAs' | 'addresses'>
 
 /** Options for creating each node of the cluster. */
 export interface ProcessOptions<Command, Result, SM extends StateMachine<Command, Result>> {
@@ -48,7 +48,7 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   /** The bootstrap list; undefined for a joining node. */
   readonly bootstrap: readonly MemberSpec[] | undefined
   /** Called at each start. Its result replaces `bootstrap`. */
-  readonly placeOf?: ((id: NodeId) => Place | undefined) | undefined
+  readonly placeOf?: ((id: NodeId) => DiscoveryOptions | undefined) | undefined
   readonly electionTimeoutMs: number | undefined
   readonly heartbeatIntervalMs: number | undefined
   readonly storageStallMs: number | undefined

@@ -2,7 +2,7 @@
 // nodes' logs, and change whenever a configuration takes effect on any node.
 import type { Configuration, NodeId } from '../../core/types.js'
 import type { ClusterView, ProcessView } from './cluster-view.js'
-import { configurationIn, type HeldConfiguration } from '../checkers/committed-log.js'
+import { configurationIn, type IndexedConfiguration } from '../checkers/committed-log.js'
 import { isQuorumOf } from '../checkers/configuration-checker.js'
 import { hasLostStore } from './wiped-disk.js'
 
@@ -31,10 +31,10 @@ export function isMember(cluster: ClusterView, id: NodeId): boolean {
  * newest committed configuration, and of every later configuration that one of them holds. A rolled-back disk counts
  * only once it has caught up, because until then the others may correctly refuse to elect a leader with its vote.
  */
-export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
+export function canMakeProgress(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
   const { newest } = cluster.invariants.configurations
   // Until the cluster is bootstrapped, it needs every node in the bootstrap list.
-  if (newest === null || newest.index === 1) return cluster.canFound(nodes)
+  if (newest === null || newest.index === 1) return cluster.canBootstrap(nodes)
   const later = cluster.processes.flatMap((process) => {
     const held = nodes.includes(process.id) ? heldBy(process) : null
     return held === null || held.index <= newest.index ? [] : [held]
@@ -45,7 +45,7 @@ export function canGoOn(cluster: ClusterView, nodes: readonly NodeId[]): boolean
 }
 
 /** Returns the configuration in effect on the node or, if it is down, the one it will start with. */
-function heldBy({ current, disk }: ProcessView): HeldConfiguration | null {
+function heldBy({ current, disk }: ProcessView): IndexedConfiguration | null {
   const held = current?.witness.configuration ?? null
   if (held !== null) return held
   for (const entry of [...disk.entries].reverse()) {
@@ -56,7 +56,7 @@ function heldBy({ current, disk }: ProcessView): HeldConfiguration | null {
 }
 
 /** Memoizes `ask` until a configuration or the leader changes. */
-export function whileUnchanged<Answer>(cluster: ClusterView, ask: () => Answer): () => Answer {
+export function memoizeUntilChange<Answer>(cluster: ClusterView, ask: () => Answer): () => Answer {
   let known: { readonly version: number; readonly leader: NodeId | null; readonly answer: Answer } | null = null
   return () => {
     const { configurations } = cluster.invariants

@@ -12,13 +12,13 @@ import { StepCoverage } from '../checkers/coverage.js'
 import type { Incarnation } from './incarnation.js'
 import { MachineClocks } from './machine-clocks.js'
 import { MachineHost } from '../world/machine-host.js'
-import { JudgedMachine } from '../checkers/judged-machine.js'
+import { CheckedStateMachine } from '../checkers/judged-machine.js'
 import { ProcessGate } from '../world/process-gate.js'
 import type { ProcessOptions, ProcessWorld } from './process-options.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { timingsOf } from './mixed-timings.js'
-import { snapshotWatch } from './snapshot-watch.js'
-import { StallWatch } from '../checkers/stall-watch.js'
+import { snapshotListener } from './snapshot-watch.js'
+import { StallChecker } from '../checkers/stall-watch.js'
 import type { TraceFields } from '../trace/format.js'
 import { VirtualDisk } from '../disk/virtual-disk.js'
 import { NodeObserver } from '../checkers/node-observer.js'
@@ -75,7 +75,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
           this.#record('durable', { term, votedFor, lastIndex: this.disk.lastIndex, entryCount: entries?.length ?? 0 })
         },
         onFailed: () => this.#onDiskFailed(),
-        ...snapshotWatch({ ...world, id, policy: options.snapshot, process: this }),
+        ...snapshotListener({ ...world, id, policy: options.snapshot, process: this }),
         onMisuse: (problem) => this.#fail('store-contract', `a store was misused: ${problem}`),
       },
     })
@@ -129,7 +129,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     if (incarnation === null) return
     this.#record('crash')
     this.#checkFailedCalls(incarnation)
-    this.#bury(incarnation)
+    this.#markDown(incarnation)
     this.#world.network.crash(incarnation.transport)
     this.disk.crash()
     this.#world.history.abandon(this.id, incarnation.number, this.#world.timeline.nowMs)
@@ -249,7 +249,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const { electionTimeoutMs } = timings
     const witness = new NodeObserver(this.id, invariants, this.disk, electionTimeoutMs)
     const stateMachine = rest.stateMachine(new MachineHost(timeline, gate, random.fork('machine'), number))
-    const judged = new JudgedMachine<Command, Result>({
+    const checked = new CheckedStateMachine<Command, Result>({
       id: this.id,
       inner: stateMachine,
       invariants,
@@ -264,7 +264,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const snapshots = this.disk.attachSnapshots(gate)
     const { id, disk } = this
     const wrapped = { id, incarnation: number, timeline, disk, clock, random: random.fork('bug') }
-    const machine = judged as StateMachine<unknown, unknown>
+    const machine = checked as StateMachine<unknown, unknown>
     const options = {
       id,
       stateMachine: (wrappers.stateMachine?.(machine, wrapped) ?? machine) as StateMachine<Command, Result>,
@@ -287,7 +287,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       ),
     }
     const node = new RaftNode<Command, Result>(options)
-    const { prepared } = judged
+    const { prepared } = checked
     const pauses = { pauseCount: 0, suspendedSinceMs: null }
     return { number, node, stateMachine, prepared, gate, transport, clock, witness, ...pauses }
   }
@@ -296,7 +296,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const steps = new StepCoverage(this.#world.coverage, electionTimeoutMs)
     const { writer } = this.#world.trace
     let start: CoreStart | null = null
-    const stalls = new StallWatch(electionTimeoutMs)
+    const stalls = new StallChecker(electionTimeoutMs)
     return {
       ...internals,
       observeStart: (made) => {
@@ -371,7 +371,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       if (open.length > 0)
         invariants.fail('call-settles', `${this.id}: ${open.length} calls had not settled when stop() resolved`)
       if (this.#current !== incarnation) return
-      this.#bury(incarnation)
+      this.#markDown(incarnation)
       network.crash(incarnation.transport)
       this.disk.crash()
     })
@@ -386,7 +386,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       invariants.fail('call-settles', `${this.id}: ${open.length} calls had not settled after the node failed`)
   }
 
-  #bury(incarnation: Incarnation<Command, Result, SM>): void {
+  #markDown(incarnation: Incarnation<Command, Result, SM>): void {
     incarnation.gate.kill()
     this.#current = null
     this.#state = 'down'

@@ -6,10 +6,10 @@ import type { Coverage } from '../checkers/coverage.js'
 import type { Invariants } from '../checkers/invariants.js'
 import type { Timeline } from '../world/timeline.js'
 import type { Trace } from '../trace/trace.js'
-import type { DiskWatch } from '../disk/disk-watch.js'
+import type { DiskListener } from '../disk/disk-watch.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
-interface WatchedSnapshots {
+interface SnapshotListenerOptions {
   readonly id: NodeId
   readonly timeline: Timeline
   readonly trace: Trace
@@ -22,7 +22,9 @@ interface WatchedSnapshots {
 }
 
 /** Returns the snapshot-related callbacks of a disk listener. */
-export function snapshotWatch(watched: WatchedSnapshots): Pick<DiskWatch, 'onForget' | 'onSnapshot' | 'onHit'> {
+export function snapshotListener(
+  watched: SnapshotListenerOptions,
+): Pick<DiskListener, 'onForget' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
   // With a byte limit, no number of entries is guaranteed.
   const kept = policy?.trailingBytes === undefined ? (policy?.trailingEntries ?? 0) : 0
@@ -33,7 +35,10 @@ export function snapshotWatch(watched: WatchedSnapshots): Pick<DiskWatch, 'onFor
       if (isReset && process.state === 'starting') coverage.count('point.logResetAtStart')
       // A reset replaces the whole log.
       const trailingEntries = isReset ? 0 : kept
-      invariants.snapshots.forgets(id, index, { snapshotIndex: process.disk.snapshots.latestIndex, trailingEntries })
+      invariants.snapshots.checkCompaction(id, index, {
+        snapshotIndex: process.disk.snapshots.latestIndex,
+        trailingEntries,
+      })
     },
     onSnapshot: (snapshot) => {
       trace.record(timeline.nowMs, id, 'snapshot', { index: snapshot.meta.lastIncludedIndex })

@@ -7,27 +7,27 @@ import type { Invariants } from '../checkers/invariants.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { VirtualTransport } from '../world/virtual-network.js'
 
-interface Disguise {
+interface ForeignHello {
   readonly name: string
   /** The fields that the foreign node overrides in a real peer's hello. */
   readonly claim: Partial<Hello>
   readonly code: RaftErrorCode
 }
 
-const DISGUISES: readonly Disguise[] = [
+const FOREIGN_HELLOS: readonly ForeignHello[] = [
   { name: 'otherCluster', claim: { clusterId: 'another-cluster' }, code: 'RAFT_IDENTITY' },
   { name: 'otherVersion', claim: { minVersion: 60_000, maxVersion: 60_000 }, code: 'RAFT_VERSION' },
 ]
 
 /** Connects to `target` with a modified copy of `peer`'s hello. */
-export function knock(
+export function connectAsForeignNode(
   { target, peer }: { readonly target: VirtualTransport; readonly peer: VirtualTransport },
   world: { readonly coverage: Coverage; readonly invariants: Invariants; readonly random: SimulationRandom },
 ): void {
   const { coverage, invariants, random } = world
   const honest = peer.local?.hello.slice()
   if (honest === undefined || target.local === null || target.gate.isPaused) return
-  const { name, claim, code } = random.pick(DISGUISES)
+  const { name, claim, code } = random.pick(FOREIGN_HELLOS)
   const hello = encodeHello({ ...decodeHello(honest), ...claim })
   coverage.count(`fault.stranger.${name}`)
   try {

@@ -21,7 +21,7 @@ export function hasLostStore(configuration: Configuration | undefined, id: NodeI
  * Checks that `by` was right to accept the hello of `other`, or to reject it with `error`. Returns a description of the
  * violation, or null. Counts correct rejections for coverage.
  */
-export function judgeHello(
+export function checkHelloOutcome(
   cluster: Pick<ClusterView, 'process'> & { readonly coverage: Coverage },
   { by, other, error }: { readonly by: VirtualTransport; readonly other: VirtualTransport; readonly error: unknown },
 ): string | null {
@@ -32,7 +32,7 @@ export function judgeHello(
     // If a leader has since re-added the node, a peer with the older configuration may accept it.
     return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
   }
-  if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeCopy(by, other) || wouldFoundAgain(by, other))) return null
+  if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeClone(by, other) || wouldBootstrapAgain(by, other))) return null
   if (!isLost || !isRaftError(error, 'RAFT_IDENTITY'))
     return `${by.id} refused the hello of ${other.id}: ${String(error)}`
   cluster.coverage.count('point.wipedRefused')
@@ -43,7 +43,7 @@ export function judgeHello(
  * Returns whether `other` could be a clone: `by` has not learned that the previous process with that id is gone, and
  * probes that process first if its transport can.
  */
-function mayBeCopy(by: VirtualTransport, other: VirtualTransport): boolean {
+function mayBeClone(by: VirtualTransport, other: VirtualTransport): boolean {
   return 'answersAt' in by && by.reached.has(other.id) && !by.connections.has(other)
 }
 
@@ -51,7 +51,7 @@ function mayBeCopy(by: VirtualTransport, other: VirtualTransport): boolean {
  * Returns whether `by` is waiting to bootstrap a cluster while `other` has quarantined the corrupt data of an existing
  * one.
  */
-function wouldFoundAgain(by: VirtualTransport, other: VirtualTransport): boolean {
+function wouldBootstrapAgain(by: VirtualTransport, other: VirtualTransport): boolean {
   const [own, theirs] = [by, other].map(({ local }) => (local === null ? '' : decodeHello(local.hello).bootstrapDigest))
   return own !== '' && own !== LOST_DATA && theirs === LOST_DATA
 }

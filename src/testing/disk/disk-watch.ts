@@ -18,7 +18,7 @@ export type DiskHit =
   | 'hungSnapshot'
   | 'snapshotDamage'
 
-export interface DiskWatch {
+export interface DiskListener {
   /** Called when a batch becomes durable. The store that wrote it is notified in the same event. */
   onDurable?(batch: LogWrite): void
   /** Called when the in-flight write fails or corruption is detected. */

@@ -3,7 +3,7 @@
 import { isRaftError } from '../../errors.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { MediumReach } from './medium.js'
+import type { MediumAccess } from './medium.js'
 
 class NoDescriptor extends Error {
   readonly code = 'EMFILE'
@@ -18,11 +18,11 @@ class NoDescriptor extends Error {
 
 /** Injects open failures into one incarnation of a process. */
 export class FailedOpens {
-  readonly #reach: MediumReach
+  readonly #reach: MediumAccess
   readonly #random: SimulationRandom
   #count = 0
 
-  constructor(reach: MediumReach, random: SimulationRandom) {
+  constructor(reach: MediumAccess, random: SimulationRandom) {
     this.#reach = reach
     this.#random = random
   }

@@ -4,7 +4,7 @@ import type { HardState, LogEntry, LogIndex, NodeId, Term } from '../../core/typ
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
 import { DurableLog } from './durable-log.js'
 
-export class HeldStore {
+export class DurableStore {
   readonly log: DurableLog
   hardState: HardState
   /** The store's identity; null if none was ever written. */
@@ -13,7 +13,7 @@ export class HeldStore {
   readonly #votes: Map<Term, NodeId>
 
   /** Creates an empty store, or a copy of `origin`. */
-  constructor(origin?: HeldStore) {
+  constructor(origin?: DurableStore) {
     this.log = new DurableLog(origin?.log)
     this.hardState = origin?.hardState ?? { currentTerm: 0, votedFor: null }
     this.identity = origin?.identity ?? null
@@ -47,7 +47,7 @@ export class HeldStore {
   }
 
   /** Returns whether this store still lags `other` in its log, term or boot count. */
-  isBehind(other: HeldStore): boolean {
+  isBehind(other: DurableStore): boolean {
     if (other.log.isAheadOf(this.log.end) || this.hardState.currentTerm < other.hardState.currentTerm) return true
     return (this.identity?.bootCount ?? 0) < (other.identity?.bootCount ?? 0)
   }

@@ -6,7 +6,7 @@ import { LevelLogStore } from '../../stores/level/level-log-store.js'
 import { keyOf, TABLE } from '../../stores/level/keys.js'
 import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { LogMedium, MediumReach, StoredAs } from './medium.js'
+import type { LogMedium, MediumAccess, StoredAs } from './medium.js'
 import { keyText, VirtualLevel, VirtualLevelDatabase } from './virtual-level.js'
 import { WalMedium } from './wal-medium.js'
 
@@ -36,7 +36,7 @@ class LevelMedium implements LogMedium {
     return new LevelMedium(new VirtualLevel(this.#level))
   }
 
-  store({ later, write }: MediumReach): LogStore {
+  store({ later, write }: MediumAccess): LogStore {
     const level = this.#level
     return new LevelLogStore({
       database: new VirtualLevelDatabase(level, {

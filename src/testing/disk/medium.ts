@@ -15,7 +15,7 @@ export interface MediumChange {
 }
 
 /** The disk access available to the store of one incarnation. */
-export interface MediumReach {
+export interface MediumAccess {
   /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
   /** Settles in the same event, or never if the process has died. */
@@ -32,7 +32,7 @@ export interface MediumReach {
 
 export interface LogMedium {
   /** Creates the store of one incarnation. */
-  store(reach: MediumReach): LogStore
+  store(reach: MediumAccess): LogStore
   /** Corrupts the data that holds the entry. Returns false if the medium tracks the corruption itself. */
   rot(index: LogIndex): boolean
   readonly isRotten: boolean

@@ -5,26 +5,26 @@ import type { LogEntry, LogIndex } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { LogPosition, LogStore, LogWrite, RestoredLog } from '../../interfaces/log-store.js'
 import { Serial } from '../../stores/serial.js'
-import type { LogMedium, MediumChange, MediumReach } from './medium.js'
+import type { LogMedium, MediumChange, MediumAccess } from './medium.js'
 import type { ProcessGate } from '../world/process-gate.js'
 
 /** The parts of the disk that the store needs. */
-type ShippedDisk = MediumReach['disk'] & {
+type BuiltInStoreDisk = MediumAccess['disk'] & {
   readonly isRotten: boolean
   restored(): RestoredLog
   willForget(index: LogIndex): void
   forget(index: LogIndex): void
-  begin(batch: LogWrite, settle: (error: Error | null) => void, watch: WriteWatch): void
+  begin(batch: LogWrite, settle: (error: Error | null) => void, watch: WriteListener): void
 }
 
 /** Notified of the outcome of a write. */
-export interface WriteWatch {
+export interface WriteListener {
   readonly onCommit?: (() => void) | undefined
   readonly onLost?: (() => void) | undefined
 }
 
-interface ShippedStoreOptions {
-  readonly disk: ShippedDisk
+interface BuiltInStoreOptions {
+  readonly disk: BuiltInStoreDisk
   readonly medium: LogMedium
   readonly gate: ProcessGate
   /** Settles after the read latency, or never if the process has died. */
@@ -35,19 +35,19 @@ interface ShippedStoreOptions {
 }
 
 /** The log store of one incarnation. */
-export class ShippedStore implements LogStore {
-  readonly #options: ShippedStoreOptions
+export class BuiltInStore implements LogStore {
+  readonly #options: BuiltInStoreOptions
   readonly #inner: LogStore
   /** The batch being written; null while the store creates its initial records. */
   #batch: LogWrite | null = null
   /** The last write before the first compaction or `noteCommitted`. From then on, all three are serialized. */
   #writing: Promise<void> | null = null
-  #takesTurns = false
-  readonly #turns = new Serial()
+  #isSerialized = false
+  readonly #serial = new Serial()
   /** Target index of the compaction in progress; 0 for none. */
   #compactTo: LogIndex = 0
 
-  constructor(options: ShippedStoreOptions) {
+  constructor(options: BuiltInStoreOptions) {
     this.#options = options
     const { disk, later, medium, gate } = options
     const now = async <T>(answer: () => T): Promise<T> => (gate.isDead ? new Promise<T>(() => {}) : answer())
@@ -66,7 +66,7 @@ export class ShippedStore implements LogStore {
   }
 
   write(batch: LogWrite): Promise<void> {
-    if (this.#takesTurns) return this.#turns.run(() => this.#write(batch))
+    if (this.#isSerialized) return this.#serial.run(() => this.#write(batch))
     this.#writing = this.#write(batch)
     return this.#writing
   }
@@ -82,7 +82,7 @@ export class ShippedStore implements LogStore {
   }
 
   compact(index: LogIndex): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       this.#compactTo = index
       try {
         await this.#inner.compact(index)
@@ -93,7 +93,7 @@ export class ShippedStore implements LogStore {
   }
 
   noteCommitted(position: LogPosition): Promise<void> {
-    return this.#inTurn(async () => await this.#inner.noteCommitted?.(position))
+    return this.#serialized(async () => await this.#inner.noteCommitted?.(position))
   }
 
   close(): Promise<void> {
@@ -101,10 +101,10 @@ export class ShippedStore implements LogStore {
   }
 
   /** Serializes `work` with writes, so that each change to the records can be attributed to exactly one operation. */
-  #inTurn(work: () => Promise<void>): Promise<void> {
-    if (!this.#takesTurns) void this.#turns.run(async () => await this.#writing).catch(() => {})
-    this.#takesTurns = true
-    return this.#turns.run(() => (this.#options.gate.isDead ? new Promise(() => {}) : work()))
+  #serialized(work: () => Promise<void>): Promise<void> {
+    if (!this.#isSerialized) void this.#serial.run(async () => await this.#writing).catch(() => {})
+    this.#isSerialized = true
+    return this.#serial.run(() => (this.#options.gate.isDead ? new Promise(() => {}) : work()))
   }
 
   #change({ commit, tear, isBeside = false }: MediumChange): Promise<void> {

@@ -10,7 +10,7 @@ interface StoreContract {
 }
 
 /** Contract-checking wrapper around the store of one incarnation. */
-export class ContractedStore implements LogStore {
+export class ContractCheckingStore implements LogStore {
   readonly #inner: LogStore
   readonly #contract: StoreContract
   #isClosed = false

@@ -9,13 +9,13 @@ import type { LogFiles } from '../../stores/wal/log-files.js'
 import type { ProcessGate } from '../world/process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
-import { type DiskCopy, DiskPast } from './disk-past.js'
-import { HeldStore } from './held-store.js'
-import type { DiskHit, DiskWatch } from './disk-watch.js'
+import { type DiskCopy, DiskHistory } from './disk-past.js'
+import { DurableStore } from './held-store.js'
+import type { DiskHit, DiskListener } from './disk-watch.js'
 import { mediumFor } from './log-medium.js'
 import type { LogMedium, StoredAs } from './medium.js'
-import { ShippedStore, type WriteWatch } from './shipped-store.js'
-import { ContractedStore } from './store-contract.js'
+import { BuiltInStore, type WriteListener } from './shipped-store.js'
+import { ContractCheckingStore } from './store-contract.js'
 import { VirtualLogStore } from './virtual-log-store.js'
 import { VirtualSnapshotStore } from './virtual-snapshot-store.js'
 import { VirtualSnapshots } from './virtual-snapshots.js'
@@ -29,7 +29,7 @@ export interface DiskSpeed {
 }
 
 /** A healthy disk. */
-export const CALM_DISK: DiskSpeed = Object.freeze({
+export const HEALTHY_DISK: DiskSpeed = Object.freeze({
   writeMs: Object.freeze([0.1, 1] as const),
   readMs: Object.freeze([0.05, 0.2] as const),
 })
@@ -37,7 +37,7 @@ export const CALM_DISK: DiskSpeed = Object.freeze({
 interface VirtualDiskOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
-  readonly watch?: DiskWatch | undefined
+  readonly watch?: DiskListener | undefined
   /** @defaultValue 'entries' */
   readonly storedAs?: StoredAs | undefined
   /** Wraps the files passed to the store. */
@@ -47,14 +47,14 @@ interface VirtualDiskOptions {
 /** Duration of a lazy compaction, as a multiple of the write latency. */
 const LAZY_WRITES = 20
 
-interface PendingWrite extends WriteWatch {
+interface PendingWrite extends WriteListener {
   readonly batch: LogWrite
   readonly settle: (error: Error | null) => void
 }
 
 /** A simulated disk, which survives crashes of its node. */
 export class VirtualDisk {
-  speed: DiskSpeed = CALM_DISK
+  speed: DiskSpeed = HEALTHY_DISK
   /**
    * @internal The recorded commit position, for plain entries. It survives a rollback, as in a store that keeps it
    * elsewhere.
@@ -64,8 +64,8 @@ export class VirtualDisk {
   /** The snapshots stored next to the log. */
   readonly snapshots: VirtualSnapshots
   /** The disk's contents before each wipe or rollback. */
-  readonly past: DiskPast = new DiskPast(this)
-  #held = new HeldStore()
+  readonly past: DiskHistory = new DiskHistory(this)
+  #held = new DurableStore()
   #pending: PendingWrite | null = null
   /** Target index of the pending lazy compaction; 0 if there is none. */
   #compactTo: LogIndex = 0
@@ -113,7 +113,7 @@ export class VirtualDisk {
   }
 
   /** The current durable contents. */
-  get held(): HeldStore {
+  get held(): DurableStore {
     return this.#held
   }
 
@@ -122,7 +122,7 @@ export class VirtualDisk {
     this.#pending = null
     this.snapshots.replaceBy(null)
     this.crash()
-    this.#replaceBy(new HeldStore(), mediumFor(this.#options))
+    this.#replaceBy(new DurableStore(), mediumFor(this.#options))
     this.committed = undefined
     this.past.wiped()
   }
@@ -131,7 +131,7 @@ export class VirtualDisk {
   takeCopy(): void {
     if (this.isRotten) return
     this.past.copy = {
-      held: new HeldStore(this.#held),
+      held: new DurableStore(this.#held),
       medium: this.#medium?.copy() ?? null,
       snapshot: this.snapshots.latest,
     }
@@ -140,10 +140,10 @@ export class VirtualDisk {
   /** Rolls the disk of a stopped node back to a copy, without the node's knowledge (H131). */
   putBack({ held, medium, snapshot }: DiskCopy): void {
     this.snapshots.replaceBy(snapshot)
-    this.#replaceBy(new HeldStore(held), medium?.copy() ?? null)
+    this.#replaceBy(new DurableStore(held), medium?.copy() ?? null)
   }
 
-  #replaceBy(held: HeldStore, medium: LogMedium | null): void {
+  #replaceBy(held: DurableStore, medium: LogMedium | null): void {
     this.past.add(this.#held)
     this.#held = held
     this.#medium = medium
@@ -175,13 +175,13 @@ export class VirtualDisk {
       if (!gate.isDead) watch?.onMisuse?.(problem)
     }
     const contract = { isWriting: () => this.isWriting, sizeBytes: () => this.#held.log.sizeBytes, onMisuse }
-    return new ContractedStore(this.#storeFor(gate, onMisuse), contract)
+    return new ContractCheckingStore(this.#storeFor(gate, onMisuse), contract)
   }
 
   #storeFor(gate: ProcessGate, onMisuse: (problem: string) => void): LogStore {
     const medium = this.#medium
     if (medium === null) return new VirtualLogStore(this, this.#options.random, gate)
-    return new ShippedStore({
+    return new BuiltInStore({
       disk: this,
       medium,
       gate,
@@ -198,7 +198,7 @@ export class VirtualDisk {
 
   /** Makes the disk healthy again, and lets the in-flight write succeed. */
   calm(): void {
-    this.speed = CALM_DISK
+    this.speed = HEALTHY_DISK
     this.free()
     if (this.#pending !== null) this.#finishInTime(this.#pending)
     this.snapshots.calm()
@@ -285,7 +285,7 @@ export class VirtualDisk {
   }
 
   /** @internal Starts a write that completes after the write latency. `settle` receives the error, if any. */
-  begin(batch: LogWrite, settle: (error: Error | null) => void, writeWatch: WriteWatch = {}): void {
+  begin(batch: LogWrite, settle: (error: Error | null) => void, writeWatch: WriteListener = {}): void {
     const { watch } = this.#options
     if (this.#pending !== null) watch?.onMisuse?.('a write began while another was under way')
     this.#pending = { ...writeWatch, batch: copyBatch(batch), settle }
@@ -342,7 +342,7 @@ export class VirtualDisk {
   }
 
   /** @internal Returns the outcome of a write that completes now. Consumes a pending `failNextWrite`. */
-  fateOfWrite(): 'done' | 'hung' | 'failed' | 'full' {
+  nextWriteOutcome(): 'done' | 'hung' | 'failed' | 'full' {
     if (this.#isHung) return 'hung'
     const fails = this.#failsNext
     this.#failsNext = false
@@ -354,16 +354,16 @@ export class VirtualDisk {
     // The write has already completed, or was interrupted by a crash.
     if (this.#pending !== pending) return
     const { random, watch } = this.#options
-    const fate = this.fateOfWrite()
-    if (fate === 'hung') return watch?.onHit?.('hungWrite')
+    const writeOutcome = this.nextWriteOutcome()
+    if (writeOutcome === 'hung') return watch?.onHit?.('hungWrite')
     this.#pending = null
     const { settle } = pending
-    if (fate === 'done') {
+    if (writeOutcome === 'done') {
       this.#commit(pending)
       settle(null)
       return
     }
-    const isFull = fate === 'full'
+    const isFull = writeOutcome === 'full'
     const problem = isFull ? 'has no space left (ENOSPC)' : 'failed an fsync (EIO)'
     // A write may be on the disk although its fsync failed, but not if there was no space.
     if (!isFull && random.chance(0.5)) this.#commit(pending)

@@ -188,7 +188,7 @@ export class VirtualFiles {
   }
 
   /** Returns the bytes that a write would overwrite. They must not be modified. */
-  under({ file, position, bytes }: FileWrite): Uint8Array {
+  bytesUnder({ file, position, bytes }: FileWrite): Uint8Array {
     return this.#fileOf(file).bytes.subarray(position, position + bytes.byteLength)
   }
 

@@ -6,20 +6,20 @@ import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { MemorySnapshotStore } from '../../stores/memory/index.js'
 import type { ProcessGate } from '../world/process-gate.js'
-import type { DiskWatch } from './disk-watch.js'
+import type { DiskListener } from './disk-watch.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 
 /** The parts of the disk that the snapshots need. */
 interface SnapshotsDisk {
   readonly speed: { readonly writeMs: readonly [min: number, max: number] }
-  fateOfWrite(): 'done' | 'hung' | 'failed' | 'full'
+  nextWriteOutcome(): 'done' | 'hung' | 'failed' | 'full'
 }
 
 interface SnapshotsOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
-  readonly watch?: DiskWatch | undefined
+  readonly watch?: DiskListener | undefined
 }
 
 interface Change {
@@ -123,7 +123,7 @@ export class VirtualSnapshots {
   /** Discards all snapshots, and replaces them with `snapshot` unless it is null. */
   replaceBy(snapshot: StoredSnapshot | null): void {
     this.#changes.clear()
-    this.#medium = snapshot === null ? new MemorySnapshotStore() : new PutBackSnapshots(snapshot)
+    this.#medium = snapshot === null ? new MemorySnapshotStore() : new RolledBackSnapshotStore(snapshot)
     this.#latest = snapshot
     this.#rotten = null
     this.#isDamageFound = false
@@ -137,13 +137,13 @@ export class VirtualSnapshots {
   #finish(change: Change): void {
     if (!this.#changes.has(change)) return
     const { watch } = this.#options
-    const fate = this.#disk.fateOfWrite()
-    if (fate === 'hung') return watch?.onHit?.('hungSnapshot')
+    const writeOutcome = this.#disk.nextWriteOutcome()
+    if (writeOutcome === 'hung') return watch?.onHit?.('hungSnapshot')
     this.#changes.delete(change)
-    if (fate === 'done') return change.settle(handled(change.act()))
+    if (writeOutcome === 'done') return change.settle(handled(change.act()))
     watch?.onHit?.('failedSnapshot')
-    if (fate === 'failed') this.#maybeLand(change)
-    const problem = fate === 'full' ? 'has no space left (ENOSPC)' : 'failed an fsync (EIO)'
+    if (writeOutcome === 'failed') this.#maybeLand(change)
+    const problem = writeOutcome === 'full' ? 'has no space left (ENOSPC)' : 'failed an fsync (EIO)'
     const error = new RaftError('RAFT_STORAGE', `the simulated disk ${problem}`, { outcome: 'unknown' })
     change.settle(handled(Promise.reject(error)))
   }
@@ -154,7 +154,7 @@ export class VirtualSnapshots {
 }
 
 /** A snapshot store that starts with an existing snapshot. */
-class PutBackSnapshots extends MemorySnapshotStore {
+class RolledBackSnapshotStore extends MemorySnapshotStore {
   readonly #first: StoredSnapshot
 
   constructor(first: StoredSnapshot) {

@@ -8,7 +8,7 @@ import type { LogFiles } from '../../stores/wal/log-files.js'
 import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from '../../stores/wal/segment-header.js'
 import { WalLogStore } from '../../stores/wal/wal-log-store.js'
 import { FailedOpens } from './failed-opens.js'
-import type { LogMedium, MediumReach } from './medium.js'
+import type { LogMedium, MediumAccess } from './medium.js'
 import type { SimulationRandom } from '../base/prng.js'
 import { batchesOf } from './segment-batches.js'
 import {
@@ -39,7 +39,7 @@ export class WalMedium implements LogMedium {
   readonly #wrapFiles: (files: LogFiles) => LogFiles
   #files = new VirtualFiles()
   /** File changes in progress, other than the write of a batch. */
-  readonly #beside = new Set<FileChange>()
+  readonly #backgroundChanges = new Set<FileChange>()
   #torn: readonly FileWrite[] = []
   #rot: Rot | null = null
 
@@ -55,7 +55,7 @@ export class WalMedium implements LogMedium {
     return copy
   }
 
-  store(reach: MediumReach): LogStore {
+  store(reach: MediumAccess): LogStore {
     const access: FileAccess = {
       // Headers and file names are served from the OS cache.
       look: (answer, sizeBytes = 0) => (sizeBytes > SECTOR_BYTES ? reach.later(answer) : reach.now(answer)),
@@ -110,22 +110,22 @@ export class WalMedium implements LogMedium {
   }
 
   crash(random: SimulationRandom): void {
-    for (const change of this.#beside) if (random.chance(0.5)) this.#files.commit(change)
-    this.#beside.clear()
+    for (const change of this.#backgroundChanges) if (random.chance(0.5)) this.#files.commit(change)
+    this.#backgroundChanges.clear()
     this.#files.cutPower(
       (count) => random.integer(0, count),
       () => random.chance(0.5),
     )
   }
 
-  #change(change: FileChange, { later, write, disk }: MediumReach): Promise<void> {
+  #change(change: FileChange, { later, write, disk }: MediumAccess): Promise<void> {
     if (change.kind === 'write' && change.position > 0) {
       const commit = (): void => this.#files.commit(change)
       return write({ commit, tear: () => this.#tear(change), isBeside: isSeal(change.bytes) })
     }
-    this.#beside.add(change)
+    this.#backgroundChanges.add(change)
     return later(() => {
-      this.#beside.delete(change)
+      this.#backgroundChanges.delete(change)
       if (change.kind === 'create' && disk.isFull) throw new NoSpace()
       this.#files.commit(change)
     })
@@ -137,7 +137,7 @@ export class WalMedium implements LogMedium {
    * as lost.
    */
   #tear(change: FileWrite): void {
-    const old = this.#files.under(change)
+    const old = this.#files.bytesUnder(change)
     const sectorAt = (position: number): number => Math.floor(position / SECTOR_BYTES)
     const changed = new Set(
       [...change.bytes.keys()].filter((at) => change.bytes[at] !== old[at]).map((at) => sectorAt(change.position + at)),
@@ -149,7 +149,7 @@ export class WalMedium implements LogMedium {
     const trial = new VirtualFiles(this.#files)
     trial.tear(change, isNew)
     const isWhole = (torn: FileWrite): boolean =>
-      torn.file === change.file && torn.position === change.position && equalBytes(trial.under(torn), torn.bytes)
+      torn.file === change.file && torn.position === change.position && equalBytes(trial.bytesUnder(torn), torn.bytes)
     if (this.#torn.some(isWhole)) return
     this.#files.tear(change, isNew)
     this.#torn = [...this.#torn, change]

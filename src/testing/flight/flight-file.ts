@@ -27,8 +27,8 @@ type Write = { readonly bytes: Uint8Array; readonly position: number } | 'rotate
 
 export class FlightFile implements FlightSink {
   readonly #file: string
-  readonly #roomBytes: number
-  readonly #onTrouble: (error: unknown) => void
+  readonly #capacityBytes: number
+  readonly #onError: (error: unknown) => void
   #descriptor: number | null = null
   /** Size of FILE, including pending writes. */
   #bytes = 0
@@ -38,29 +38,30 @@ export class FlightFile implements FlightSink {
   #queuedBytes = 0
   /** File descriptor of the in-flight write. */
   #writing: number | null = null
-  constructor({ file, maxBytes }: { file: string; maxBytes: number }, onTrouble: (error: unknown) => void) {
+  constructor({ file, maxBytes }: { file: string; maxBytes: number }, onError: (error: unknown) => void) {
     this.#file = file
-    this.#roomBytes = Math.floor(maxBytes / 2)
-    this.#onTrouble = onTrouble
+    this.#capacityBytes = Math.floor(maxBytes / 2)
+    this.#onError = onError
   }
 
   get isFull(): boolean {
-    return this.#bytes >= this.#roomBytes * FULL_SHARE
+    return this.#bytes >= this.#capacityBytes * FULL_SHARE
   }
 
   get isReady(): boolean {
-    return this.#queuedBytes <= this.#roomBytes / 2
+    return this.#queuedBytes <= this.#capacityBytes / 2
   }
 
   begin(head: Uint8Array<ArrayBuffer>): boolean {
-    if (head.length > this.#roomBytes * HEAD_SHARE) return false
+    if (head.length > this.#capacityBytes * HEAD_SHARE) return false
     if (this.#descriptor === null) this.#open()
-    if (this.#bytes > 0 && this.#bytes + head.length > this.#roomBytes * FULL_SHARE) this.#rotateLater()
+    if (this.#bytes > 0 && this.#bytes + head.length > this.#capacityBytes * FULL_SHARE) this.#rotateLater()
     return this.append(head)
   }
 
   append(bytes: Uint8Array<ArrayBuffer>): boolean {
-    if (this.#bytes + bytes.length > this.#roomBytes || this.#queuedBytes + bytes.length > this.#roomBytes) return false
+    if (this.#bytes + bytes.length > this.#capacityBytes || this.#queuedBytes + bytes.length > this.#capacityBytes)
+      return false
     this.#queue.push({ bytes, position: this.#bytes })
     this.#bytes += bytes.length
     this.#queuedBytes += bytes.length
@@ -85,10 +86,10 @@ export class FlightFile implements FlightSink {
 
   read(): readonly Uint8Array[] {
     const isRotating = this.#queue.includes('rotate')
-    const newest = readIfThere(this.#file)
+    const newest = readIfExists(this.#file)
     const held = this.#descriptor === null ? newest : newest.subarray(0, this.#writtenBytes)
     const waiting = this.#queue.flatMap((item) => (item === 'rotate' ? [] : [item.bytes]))
-    return [...(isRotating ? [] : [readIfThere(this.#older)]), held, ...waiting]
+    return [...(isRotating ? [] : [readIfExists(this.#older)]), held, ...waiting]
   }
 
   get #older(): string {
@@ -172,7 +173,7 @@ export class FlightFile implements FlightSink {
     this.#queue = []
     this.#queuedBytes = 0
     this.#release()
-    this.#onTrouble(error)
+    this.#onError(error)
   }
 
   /** Closes the descriptor, or leaves that to the in-flight write that still uses it. */
@@ -223,7 +224,7 @@ function isOfThisBuild(descriptor: number, at: number): boolean {
   }
 }
 
-function readIfThere(file: string): Uint8Array {
+function readIfExists(file: string): Uint8Array {
   try {
     return readFileSync(file)
   } catch (error) {

@@ -7,7 +7,7 @@ import { hashOf } from '../trace/hash.js'
 import { FRAME, type FlightOrigin, flightHeader, frameOf, optionsAfter, RECORD } from './flight-format.js'
 import type { FlightSink } from './flight-sink.js'
 import { PlainWriter } from './plain-writer.js'
-import { stepMark } from './step-mark.js'
+import { stepFingerprint } from './step-mark.js'
 
 /** Number of steps between full-state hashes. */
 const CHECK_STEPS = 4_096
@@ -15,7 +15,7 @@ const CHECK_STEPS = 4_096
 const MAX_FRAME_BYTES = 64 * 1024
 const FLUSH_MS = 10
 
-interface FlightLifeOptions {
+interface IncarnationRecorderOptions {
   readonly maxBytes: number
   readonly file: string | null
   readonly redactPayloads: boolean
@@ -23,11 +23,11 @@ interface FlightLifeOptions {
   readonly onGivenUp: (reason: string) => void
 }
 
-export class FlightLife {
+export class IncarnationRecorder {
   readonly observer: CoreObserver
   readonly #id: NodeId
   readonly #sink: FlightSink
-  readonly #options: FlightLifeOptions
+  readonly #options: IncarnationRecorderOptions
   readonly #frameBytes: number
   readonly #writer: PlainWriter
   #core: CoreOptions | null = null
@@ -37,10 +37,10 @@ export class FlightLife {
   #steps = 0
   /** Whether a segment is open. */
   #isOpen = false
-  #isOver = false
+  #isClosed = false
   #timer: NodeJS.Timeout | null = null
 
-  constructor(id: NodeId, sink: FlightSink, options: FlightLifeOptions) {
+  constructor(id: NodeId, sink: FlightSink, options: IncarnationRecorderOptions) {
     this.#id = id
     this.#sink = sink
     this.#options = options
@@ -64,25 +64,25 @@ export class FlightLife {
 
   /** Ends the recording of this incarnation, when the node stops or a new incarnation starts. */
   close(): void {
-    if (this.#isOver) return
+    if (this.#isClosed) return
     this.#guarded(() => {
       if (this.#state !== null) this.#check(this.#state)
       this.flush()
       this.#sink.close()
     })
-    this.#isOver = true
+    this.#isClosed = true
   }
 
   giveUp(error: unknown): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#isOpen = false
     if (this.#timer !== null) clearTimeout(this.#timer)
     this.#options.onGivenUp(textOf(error))
   }
 
   #guarded(record: () => void): void {
-    if (this.#isOver) return
+    if (this.#isClosed) return
     try {
       record()
     } catch (error) {
@@ -128,7 +128,7 @@ export class FlightLife {
     const writer = this.#writer
     writer.byte(joins ? RECORD.joiningStep : RECORD.step)
     writer.value(event)
-    writer.uint32(stepMark(state, output))
+    writer.uint32(stepFingerprint(state, output))
     if (this.#steps % CHECK_STEPS === 0) this.#check(state)
     if (writer.length >= this.#frameBytes) this.flush()
     else if (this.#options.file !== null)

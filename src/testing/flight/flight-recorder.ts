@@ -8,7 +8,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import { checkBoolean, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import { coreBuild } from './build.js'
 import { FlightFile } from './flight-file.js'
-import { FlightLife } from './flight-life.js'
+import { IncarnationRecorder } from './flight-life.js'
 import type { FlightSink } from './flight-sink.js'
 import { MemoryRing } from './memory-ring.js'
 
@@ -66,13 +66,13 @@ class Recorder implements FlightRecorder {
   #id: NodeId | null = null
   #logger: Logger | null = null
   /** The recorder of the node's current incarnation. */
-  #life: FlightLife | null = null
+  #incarnation: IncarnationRecorder | null = null
 
   constructor(options: ResolvedOptions) {
     const { file, maxBytes } = options
     this.#options = options
-    const onTrouble = (error: unknown): void => this.#life?.giveUp(error)
-    this.#sink = file === null ? new MemoryRing(maxBytes) : new FlightFile({ file, maxBytes }, onTrouble)
+    const onError = (error: unknown): void => this.#incarnation?.giveUp(error)
+    this.#sink = file === null ? new MemoryRing(maxBytes) : new FlightFile({ file, maxBytes }, onError)
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION for a second node */
@@ -81,22 +81,22 @@ class Recorder implements FlightRecorder {
       refuse(`the flight recorder of node '${this.#id}' was given to '${id}' too: make one for each node`)
     }
     this.#id = id
-    this.#life?.close()
-    const life = new FlightLife(id, this.#sink, {
+    this.#incarnation?.close()
+    const incarnation = new IncarnationRecorder(id, this.#sink, {
       ...this.#options,
       onGivenUp: (reason) => this.#logger?.warn({ node: id, reason }, 'Flight recorder stopped'),
     })
-    this.#life = life
-    return () => life.close()
+    this.#incarnation = incarnation
+    return () => incarnation.close()
   }
 
   [INTERNALS]({ logger }: { readonly logger: Logger }): CoreObserver {
     this.#logger = logger
-    return this.#life?.observer ?? {}
+    return this.#incarnation?.observer ?? {}
   }
 
   dump(): Uint8Array {
-    this.#life?.flush()
+    this.#incarnation?.flush()
     const parts = this.#sink.read()
     const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0))
     let at = 0

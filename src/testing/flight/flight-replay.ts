@@ -7,7 +7,7 @@ import { type ReplayOptions, type ReplayResult, statusOf } from './replayed-stat
 import { eventOf, FRAME, type FlightOrigin, optionsAfter, originOf, RECORD } from './flight-format.js'
 import { damagedAt, type FlightFrame, framesOf, splitSegment } from './flight-reader.js'
 import { PlainReader } from './plain-reader.js'
-import { stepMark } from './step-mark.js'
+import { stepFingerprint } from './step-mark.js'
 
 /**
  * @throws RaftError RAFT_VERSION for a recording of another build; RAFT_CORRUPTION, which names the first damaged byte
@@ -20,7 +20,7 @@ export async function replayFlight(chunks: AsyncIterable<Uint8Array>, options: R
   return { steps: replayed.steps, divergedAt: null }
 }
 
-interface ReplayedLife {
+interface ReplayedIncarnation {
   readonly node: NodeId
   options: CoreOptions
   /** Null if the core could not start, or one of its assertions failed. */
@@ -37,7 +37,7 @@ class FlightReplay {
   number = 0
   readonly #options: ReplayOptions
   #reader = new PlainReader()
-  #life: ReplayedLife | null = null
+  #incarnation: ReplayedIncarnation | null = null
 
   constructor(options: ReplayOptions) {
     this.#options = options
@@ -59,79 +59,79 @@ class FlightReplay {
     this.number += 1
     if (origin.start !== null) return this.#begin(frame.offset, header.node, origin)
     const state = origin.state as CoreState
-    const life = this.#life
-    const isNext = life?.node === header.node && life.options.boot === origin.options.boot
-    if (life !== null && life.core !== null && isNext && life.steps === origin.steps) {
-      life.output = null
-      return hashOf(life.options, life.core.state) === hashOf(origin.options, state)
+    const incarnation = this.#incarnation
+    const isNext = incarnation?.node === header.node && incarnation.options.boot === origin.options.boot
+    if (incarnation !== null && incarnation.core !== null && isNext && incarnation.steps === origin.steps) {
+      incarnation.output = null
+      return hashOf(incarnation.options, incarnation.core.state) === hashOf(origin.options, state)
     }
     const { options, steps } = origin
     const core = this.#decoded(frame.offset, () => RaftCore.resume(options, state))
-    this.#life = { node: header.node, options, core, output: null, steps }
-    this.#tell(frame.offset, { type: 'resume', options, steps, now: state.now })
+    this.#incarnation = { node: header.node, options, core, output: null, steps }
+    this.#reportStart(frame.offset, { type: 'resume', options, steps, now: state.now })
     return true
   }
 
   #begin(offset: number, node: NodeId, { options, start }: FlightOrigin): boolean {
-    const life: ReplayedLife = { node, options, core: null, output: null, steps: 0 }
-    this.#life = life
+    const incarnation: ReplayedIncarnation = { node, options, core: null, output: null, steps: 0 }
+    this.#incarnation = incarnation
     try {
-      if (start !== null) life.core = new RaftCore(options, start.restored, start.now)
+      if (start !== null) incarnation.core = new RaftCore(options, start.restored, start.now)
     } catch {
       // If the core failed to start in the recorded run too, no records follow.
     }
-    this.#tell(offset, { type: 'init', options, ...start })
+    this.#reportStart(offset, { type: 'init', options, ...start })
     return true
   }
 
   #record(offset: number): boolean {
-    const life = this.#life
-    if (life === null) throw damagedAt(offset, 'it begins in the middle of a segment')
+    const incarnation = this.#incarnation
+    if (incarnation === null) throw damagedAt(offset, 'it begins in the middle of a segment')
     this.number += 1
     const reader = this.#reader
     const kind = this.#decoded(offset, () => reader.byte())
     if (kind === RECORD.check) {
       const hash = this.#decoded(offset, () => reader.value())
-      return life.core !== null && hashOf(life.core.state) === hash
+      return incarnation.core !== null && hashOf(incarnation.core.state) === hash
     }
     if (kind > RECORD.check) throw damagedAt(offset, `a record of the unknown kind ${kind}`)
     const event = this.#decoded(offset, () => eventOf(reader.value()))
     const isFailed = kind === RECORD.failed || kind === RECORD.joiningFailed
     const mark = isFailed ? null : this.#decoded(offset, () => reader.uint32())
-    if (life.core === null) return false
+    if (incarnation.core === null) return false
     const joins = kind === RECORD.joiningStep || kind === RECORD.joiningFailed
-    return this.#step(life, event, { offset, output: joins ? life.output : null, mark })
+    return this.#step(incarnation, event, { offset, output: joins ? incarnation.output : null, mark })
   }
 
   /** @param mark - null if an assertion in the core failed */
   #step(
-    life: ReplayedLife,
+    incarnation: ReplayedIncarnation,
     event: CoreEvent,
     { offset, output, mark }: { offset: number; output: Output | null; mark: number | null },
   ): boolean {
-    const core = life.core as RaftCore
+    const core = incarnation.core as RaftCore
     this.steps += 1
-    life.steps += 1
-    life.options = optionsAfter(life.options, event)
+    incarnation.steps += 1
+    incarnation.options = optionsAfter(incarnation.options, event)
     try {
-      life.output = core.step(event, output ?? new Output())
+      incarnation.output = core.step(event, output ?? new Output())
     } catch {
-      life.core = null
+      incarnation.core = null
       return mark === null
     }
     if (mark === null) return false
-    this.#say(offset, life, event)
-    return stepMark(core.state, life.output) === mark
+    this.#reportStep(offset, incarnation, event)
+    return stepFingerprint(core.state, incarnation.output) === mark
   }
 
   /** Reports that this incarnation's core was created, or resumed from a recorded state. */
-  #tell(offset: number, event: unknown): void {
+  #reportStart(offset: number, event: unknown): void {
     this.steps += 1
-    if (this.#life !== null) this.#say(offset, this.#life, event)
+    if (this.#incarnation !== null) this.#reportStep(offset, this.#incarnation, event)
   }
 
   /** Invokes `onStep`. Its errors propagate to the caller unchanged. */
-  #say(offset: number, { node, options, core }: ReplayedLife, event: unknown): void {
+  #reportStep(offset: number, { node, options, core }: ReplayedIncarnation, event: unknown): void {
     const { onStep } = this.#options
     if (onStep === undefined || core === null) return
     const status = this.#decoded(offset, () => statusOf(options, core.state))

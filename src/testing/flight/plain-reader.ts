@@ -3,14 +3,14 @@
 import { FIRST_SMALL, MAX_DEPTH, MAX_KNOWN, TAG } from './plain-tags.js'
 
 /** Maximum length of a redacted byte array; the same as the maximum frame size. */
-const MOST_ZEROS = 256 * 1024 * 1024
+const MAX_REDACTED_BYTES = 256 * 1024 * 1024
 /**
  * Read-only buffer shared by all redacted byte arrays, because the size of the recording does not bound their lengths.
  */
 let shared = new Uint8Array(0)
 
 function zeros(count: number): Uint8Array {
-  if (count > MOST_ZEROS) throw new TypeError(`${count} bytes that were left out`)
+  if (count > MAX_REDACTED_BYTES) throw new TypeError(`${count} bytes that were left out`)
   if (count > shared.length) shared = new Uint8Array(count)
   return shared.subarray(0, count)
 }

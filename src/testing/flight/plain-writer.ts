@@ -67,12 +67,12 @@ export class PlainWriter {
   }
 
   byte(value: number): void {
-    this.#room(1)
+    this.#reserve(1)
     this.#bytes[this.#length++] = value
   }
 
   uint32(value: number): void {
-    this.#room(4)
+    this.#reserve(4)
     for (let shift = 24; shift >= 0; shift -= 8) this.#bytes[this.#length++] = value >>> shift
   }
 
@@ -95,7 +95,7 @@ export class PlainWriter {
   }
 
   #number(value: number): void {
-    this.#room(SLACK_BYTES)
+    this.#reserve(SLACK_BYTES)
     if (value === (value | 0) && value >= 0) {
       if (value <= LARGEST_SMALL) this.#bytes[this.#length++] = FIRST_SMALL + value
       else {
@@ -121,25 +121,25 @@ export class PlainWriter {
 
   #counted(tag: number, count: number): void {
     if (count > LARGEST_VARINT) throw new TypeError(`${count} are too many`)
-    this.#room(SLACK_BYTES)
+    this.#reserve(SLACK_BYTES)
     this.#bytes[this.#length++] = tag
     this.#varint(count)
   }
 
   #text(text: string): void {
-    if (text.length > MAX_KNOWN_LENGTH) return this.#writtenOut(TAG.longText, text)
+    if (text.length > MAX_KNOWN_LENGTH) return this.#writeString(TAG.longText, text)
     const known = this.#texts.get(text)
     if (known !== undefined) return this.#counted(TAG.knownText, known)
-    if (this.#texts.size >= MAX_KNOWN) return this.#writtenOut(TAG.longText, text)
+    if (this.#texts.size >= MAX_KNOWN) return this.#writeString(TAG.longText, text)
     this.#texts.set(text, this.#texts.size)
-    this.#writtenOut(TAG.newText, text)
+    this.#writeString(TAG.newText, text)
   }
 
   /** Writes a string in full. Non-ASCII text is written as UTF-16, so that every string is preserved exactly. */
-  #writtenOut(tag: number, text: string): void {
+  #writeString(tag: number, text: string): void {
     const isNarrow = !/[^\0-\x7f]/.test(text)
     this.#counted(tag, 2 * text.length + (isNarrow ? 1 : 0))
-    this.#room(2 * text.length)
+    this.#reserve(2 * text.length)
     if (isNarrow) {
       this.#length += this.#encoder.encodeInto(text, this.#bytes.subarray(this.#length)).written
       return
@@ -177,7 +177,7 @@ export class PlainWriter {
   #blob(bytes: Uint8Array): void {
     if (!this.#isClear) return this.#counted(TAG.zeros, bytes.length)
     this.#counted(TAG.bytes, bytes.length)
-    this.#room(bytes.length)
+    this.#reserve(bytes.length)
     this.#bytes.set(bytes, this.#length)
     this.#length += bytes.length
   }
@@ -213,7 +213,7 @@ export class PlainWriter {
     for (const name of names) this.#text(name)
   }
 
-  #room(count: number): void {
+  #reserve(count: number): void {
     const needed = this.#length + count
     if (needed <= this.#bytes.length) return
     const grown = new Uint8Array(Math.max(needed, 2 * this.#bytes.length))

@@ -15,7 +15,7 @@ const float = new Float64Array(1)
 const words = new Uint32Array(float.buffer)
 
 /** Returns the fingerprint of a state and of its last event's Output, which may be null. */
-export function stepMark(state: CoreView, output: Output | null): number {
+export function stepFingerprint(state: CoreView, output: Output | null): number {
   const hash = mixFields(0x811c9dc5, state, 2)
   return (output === null ? hash : mixFields(hash, output, 3)) >>> 0
 }

@@ -5,7 +5,7 @@ import { checkArray, checkMethods, refuse } from '../../option-checks.js'
 import type { Operation } from './operation.js'
 import { MemoBudget } from './failed-configurations.js'
 import type { LinearizabilityModel, LinearizabilityResult } from './model.js'
-import { doubtOf, usableModel } from './own-model.js'
+import { ambiguityOf, usableModel } from './own-model.js'
 import { type Partition, partitionByKey } from './partition.js'
 import { ListMemory } from './pending-list.js'
 import { Search } from './search.js'
@@ -50,9 +50,9 @@ export function checkLinearizability<State, Input, Output>(
   const usable = usableModel(model, partitions)
   const { result, hasVoid } = search(usable, partitions, deadlineMs)
   if (result.verdict === 'undecided') return result
-  const doubt = doubtOf(usable, partitions, { verdict: result.verdict, hasVoid })
-  if (doubt !== null && search(doubt.otherwise, partitions, deadlineMs).result.verdict !== result.verdict)
-    refuse(doubt.advice)
+  const ambiguity = ambiguityOf(usable, partitions, { verdict: result.verdict, hasVoid })
+  if (ambiguity !== null && search(ambiguity.otherwise, partitions, deadlineMs).result.verdict !== result.verdict)
+    refuse(ambiguity.advice)
   return result
 }
 

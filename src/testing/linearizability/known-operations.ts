@@ -5,7 +5,12 @@ import type { LinearizabilityModel } from './model.js'
  * Wraps a model factory so that its models throw a TypeError for an `op` that isn't in `operations`. The check runs
  * once per operation of a history, when its effect is requested.
  */
-export function knowingOnly<Options extends readonly unknown[], State, Input extends { readonly op: string }, Output>(
+export function withKnownOperations<
+  Options extends readonly unknown[],
+  State,
+  Input extends { readonly op: string },
+  Output,
+>(
   operations: readonly Input['op'][],
   create: (...options: Options) => LinearizabilityModel<State, Input, Output>,
 ): (...options: Options) => LinearizabilityModel<State, Input, Output> {

@@ -1,5 +1,5 @@
 // The built-in models, by name.
-import { knowingOnly } from './known-operations.js'
+import { withKnownOperations } from './known-operations.js'
 import { cas } from './models/cas.js'
 import { counter } from './models/counter.js'
 import { kv } from './models/kv.js'
@@ -20,11 +20,11 @@ interface Models {
 
 /** Sequential objects to check histories against. Each function documents what its inputs and outputs mean. */
 export const models: Models = {
-  register: knowingOnly(['read', 'write'], register),
-  cas: knowingOnly(['read', 'write', 'cas'], cas),
-  kv: knowingOnly(['get', 'set', 'del', 'cas', 'add'], kv),
-  ttlKv: knowingOnly(['get', 'set', 'del'], ttlKv),
-  counter: knowingOnly(['read', 'add'], counter),
-  listAppend: knowingOnly(['append', 'read'], listAppend),
-  lock: knowingOnly(['acquire', 'release'], lock),
+  register: withKnownOperations(['read', 'write'], register),
+  cas: withKnownOperations(['read', 'write', 'cas'], cas),
+  kv: withKnownOperations(['get', 'set', 'del', 'cas', 'add'], kv),
+  ttlKv: withKnownOperations(['get', 'set', 'del'], ttlKv),
+  counter: withKnownOperations(['read', 'add'], counter),
+  listAppend: withKnownOperations(['append', 'read'], listAppend),
+  lock: withKnownOperations(['acquire', 'release'], lock),
 }

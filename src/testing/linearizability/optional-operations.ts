@@ -53,7 +53,7 @@ export class OptionalOperations<Input, Output> {
   }
 
   /** Undoes the placement of a member of the class that was placed last. */
-  takeBack(number: number): void {
+  unplace(number: number): void {
     this.used[number] = (this.used[number] as number) - 1
     if (this.used[number] === 0) this.#placedCount -= 1
   }
@@ -64,7 +64,7 @@ export class OptionalOperations<Input, Output> {
   }
 
   /** Permanently skips the class that follows `number`. */
-  leaveOutAfter(number: number): void {
+  skipAfter(number: number): void {
     const index = number === -1 ? this.length : number
     this.#next[index] = this.#next[this.#next[index] as number] as number
   }

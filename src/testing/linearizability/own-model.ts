@@ -32,12 +32,12 @@ export function usableModel<State, Input, Output>(
     if (left <= 0) break
     const operations = [...required.slice(0, left), ...optional.slice(0, left)]
     left -= operations.length
-    if (changesItsState(model, operations)) return withCopies(model)
+    if (mutatesState(model, operations)) return withCopies(model)
   }
   return model
 }
 
-function changesItsState<State, Input, Output>(
+function mutatesState<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   operations: Partition<Input, Output>['required'],
 ): boolean {
@@ -90,7 +90,7 @@ function withCopies<State, Input, Output>(
 }
 
 /** An alternative interpretation of ambiguous `step` results, and the advice to give if it changes the verdict. */
-interface Doubt<State, Input, Output> {
+interface Ambiguity<State, Input, Output> {
   readonly otherwise: LinearizabilityModel<State, Input, Output>
   readonly advice: string
 }
@@ -100,13 +100,13 @@ interface Doubt<State, Input, Output> {
  * is unreliable.
  * @param hasVoid - whether `step` returned undefined or false
  */
-export function doubtOf<State, Input, Output>(
+export function ambiguityOf<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
   partitions: readonly Partition<Input, Output>[],
   { verdict, hasVoid }: { readonly verdict: 'ok' | 'illegal'; readonly hasVoid: boolean },
-): Doubt<State, Input, Output> | null {
+): Ambiguity<State, Input, Output> | null {
   const first: unknown = model.init()
-  if (verdict === 'illegal') return first === null ? { otherwise: whereNullStays(model), advice: NULL_STATE } : null
+  if (verdict === 'illegal') return first === null ? { otherwise: withNullAsState(model), advice: NULL_STATE } : null
   if (!hasVoid || first === undefined || typeof first === 'boolean') return null
   const outputs = partitions.flatMap(({ required }) => required.slice(0, TRIED_OUTPUTS).map(outputOf))
   const step = (state: State, input: Input, output: Output | undefined): State | null => {
@@ -122,7 +122,7 @@ export function doubtOf<State, Input, Output>(
 }
 
 /** Returns a model that treats null as a valid state when an operation on the null state can only yield null. */
-function whereNullStays<State, Input, Output>(
+function withNullAsState<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
 ): LinearizabilityModel<State, Input, Output> {
   const stays = Symbol('null')

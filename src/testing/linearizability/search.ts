@@ -32,9 +32,9 @@ const DONE = 6
 const KNOWN_TO_FAIL = 7
 
 /** Number of attempts to place a write after which it pays to scan all operations for one that may have observed it. */
-const TRIES_BEFORE_LOOK = 16
+const TRIES_BEFORE_SCAN = 16
 /** Sentinel that replaces the attempt count once that scan is done. */
-const LOOKED_AT = 255
+const SCANNED = 255
 
 interface SearchInput<Input, Output> {
   /** Completed operations, sorted by invocation time. */
@@ -115,7 +115,7 @@ export class Search<State, Input, Output> {
       this.#steps += 1
       if (this.#advance()) continue
       if (this.#depth === 0) return 'illegal'
-      this.#retreat()
+      this.#backtrack()
     }
     return 'ok'
   }
@@ -192,7 +192,7 @@ export class Search<State, Input, Output> {
     let previous = this.#cursor
     for (let number = this.#optional.after(previous); number < this.#optional.length; ) {
       if (this.#optional.isBeyond(number, limit)) return false
-      if (this.#isUnseen(number)) this.#optional.leaveOutAfter(previous)
+      if (this.#isUnseen(number)) this.#optional.skipAfter(previous)
       else {
         if (this.#optional.isAvailable(number, limit) && this.#tryClass(number)) return true
         previous = number
@@ -266,11 +266,11 @@ export class Search<State, Input, Output> {
   #isUnseen(number: number): boolean {
     this.#steps += 1
     const tries = this.#tries[number] as number
-    if (tries === LOOKED_AT) return false
+    if (tries === SCANNED) return false
     this.#tries[number] = tries + 1
     this.#observers ??= this.#required.filter((_, at) => this.#effects[at] !== OVERWRITES)
-    if (tries < TRIES_BEFORE_LOOK && tries < this.#observers.length) return false
-    this.#tries[number] = LOOKED_AT
+    if (tries < TRIES_BEFORE_SCAN && tries < this.#observers.length) return false
+    this.#tries[number] = SCANNED
     if (this.#optional.used[number] !== 0) return false
     this.#steps += this.#observers.length + this.#optional.dependent.length
     return isUnseenWrite(this.#model, { observers: this.#observers, optional: this.#optional }, number)
@@ -308,7 +308,7 @@ export class Search<State, Input, Output> {
     if (this.#failed.hasAny(target) && this.#failed.has(this.#configuration())) this.#phase = KNOWN_TO_FAIL
   }
 
-  #retreat(): void {
+  #backtrack(): void {
     if (this.#phase !== KNOWN_TO_FAIL) this.#failed.add(this.#configuration())
     this.#states.length = this.#depth
     this.#depth -= 1
@@ -320,7 +320,7 @@ export class Search<State, Input, Output> {
       this.#cursor = placed
     } else {
       this.#cursor = placed - this.#pending.length
-      this.#optional.takeBack(this.#cursor)
+      this.#optional.unplace(this.#cursor)
     }
   }
 

@@ -11,7 +11,7 @@ import type { LinearizabilityModel } from './model.js'
 import type { OptionalOperations } from './optional-operations.js'
 import { structurallyEqual } from './structural.js'
 
-interface WriteSurroundings<Input, Output> {
+interface WriteContext<Input, Output> {
   /** The required operations that don't overwrite. */
   readonly observers: readonly Operation<Input, Output>[]
   readonly optional: OptionalOperations<Input, Output>
@@ -20,7 +20,7 @@ interface WriteSurroundings<Input, Output> {
 /** Returns whether optional class `number` can be skipped. Always false if the class doesn't overwrite. */
 export function isUnseenWrite<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,
-  { observers, optional }: WriteSurroundings<Input, Output>,
+  { observers, optional }: WriteContext<Input, Output>,
   number: number,
 ): boolean {
   if (optional.effects[number] !== OVERWRITES) return false

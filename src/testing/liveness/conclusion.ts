@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
-import { canGoOn, isMember } from '../cluster/quorum-view.js'
+import { canMakeProgress, isMember } from '../cluster/quorum-view.js'
 import { STOP_BOUND_MS } from '../cluster/simulated-process.js'
 
 /** Waits for the calls that are still open. A call that is open after `withinMs` is a violation. */
@@ -22,7 +22,7 @@ export async function expectAgreement<Command, Result, SM extends StateMachine<C
 ): Promise<void> {
   const { committed } = cluster.invariants
   // If members were removed while a disk was lost, too few may remain to propagate the commit index.
-  if (!canGoOn(cluster, cluster.soundIds)) return cluster.coverage.count('liveness.needsOthers')
+  if (!canMakeProgress(cluster, cluster.soundIds)) return cluster.coverage.count('liveness.needsOthers')
   const isBehind = (): boolean => {
     return cluster.processes.some((process) => {
       return (

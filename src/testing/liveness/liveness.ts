@@ -6,11 +6,11 @@ import type { Cluster } from '../cluster/cluster.js'
 import type { CallRecord } from '../checkers/history.js'
 import type { SimulatedProcess } from '../cluster/simulated-process.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
-import { canGoOn, isMember, whileUnchanged } from '../cluster/quorum-view.js'
-import { CALM_LINKS } from '../world/link-faults.js'
+import { canMakeProgress, isMember, memoizeUntilChange } from '../cluster/quorum-view.js'
+import { HEALTHY_LINKS } from '../world/link-faults.js'
 
 /** The recovery targets that a cluster must meet after the faults. */
-interface LivenessPace {
+interface RecoveryTargets {
   /** Number of election timeouts within which healed nodes must serve calls. */
   readonly timeouts: number
   /** Number of writes, and of reads, that each healed node must complete in that time. */
@@ -22,12 +22,17 @@ interface LivenessPace {
 }
 
 /** Targets for healthy disks and links. */
-const CALM_PACE: LivenessPace = { timeouts: 10, callsPerNode: 3, callTimeouts: 2, maxLeaderChanges: 2 }
+const HEALTHY_TARGETS: RecoveryTargets = { timeouts: 10, callsPerNode: 3, callTimeouts: 2, maxLeaderChanges: 2 }
 
 /**
  * Targets for a cluster in which every write, on every node, permanently takes longer than an election timeout (H125).
  */
-export const SLOW_DISKS_PACE: LivenessPace = { timeouts: 100, callsPerNode: 1, callTimeouts: 30, maxLeaderChanges: 6 }
+export const SLOW_DISK_TARGETS: RecoveryTargets = {
+  timeouts: 100,
+  callsPerNode: 1,
+  callTimeouts: 30,
+  maxLeaderChanges: 6,
+}
 
 /** Client number used for the liveness calls. */
 const LIVENESS_CLIENT = -1
@@ -42,7 +47,7 @@ export interface LivenessOptions<Command, Result, SM extends StateMachine<Comman
   /** The nodes that must serve. @defaultValue all */
   readonly nodes?: readonly NodeId[] | undefined
   /** @defaultValue the targets for healthy disks */
-  readonly pace?: LivenessPace | undefined
+  readonly pace?: RecoveryTargets | undefined
 }
 
 /** Clears every fault: makes all links and disks healthy, and gets every process running. */
@@ -50,7 +55,7 @@ export function healAll<Command, Result, SM extends StateMachine<Command, Result
   cluster: Cluster<Command, Result, SM>,
 ): void {
   cluster.network.heal()
-  cluster.setLinks(CALM_LINKS)
+  cluster.setLinks(HEALTHY_LINKS)
   for (const process of cluster.processes) heal(process)
 }
 
@@ -70,7 +75,7 @@ export function heal<Command, Result, SM extends StateMachine<Command, Result>>(
 export async function expectLiveness<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {
-  const { cluster, electionTimeoutMs, nextWrite, query, pace = CALM_PACE } = options
+  const { cluster, electionTimeoutMs, nextWrite, query, pace = HEALTHY_TARGETS } = options
   const { invariants } = cluster
   const boundMs = pace.timeouts * electionTimeoutMs + catchUpMs(cluster)
   const read: CallerAction<Command, SM> = { type: 'read', query, consistency: 'linearizable', input: 'liveness' }
@@ -113,8 +118,8 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
   cluster: Cluster<Command, Result, SM>,
   electionTimeoutMs: number,
 ): Promise<void> {
-  await expectFounded(cluster, electionTimeoutMs)
-  if (!cluster.changes.wereAsked) return
+  await expectBootstrapped(cluster, electionTimeoutMs)
+  if (!cluster.changes.wereRequested) return
   const isSettled = (): boolean => {
     const held = cluster.leader?.current?.witness
     const inForce = held?.configuration ?? null
@@ -122,19 +127,19 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
   }
   await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, isSettled)
   // A change appended before a disk was lost may need that node for a quorum, in which case nothing can commit.
-  if (isSettled() || !canGoOn(cluster, cluster.soundIds)) return
+  if (isSettled() || !canMakeProgress(cluster, cluster.soundIds)) return
   const states = cluster.processes.map(describe).join(', ')
   cluster.invariants.fail('liveness', `no liveness: a change of the membership does not end: ${states}`)
 }
 
 /** Checks that the bootstrapping node adds every listed node, however often it crashed along the way. */
-async function expectFounded<Command, Result, SM extends StateMachine<Command, Result>>(
+async function expectBootstrapped<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   electionTimeoutMs: number,
 ): Promise<void> {
-  if (cluster.wasFounded || !cluster.canFound(cluster.soundIds)) return
-  await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, () => cluster.wasFounded)
-  if (!cluster.wasFounded)
+  if (cluster.wasBootstrapped || !cluster.canBootstrap(cluster.soundIds)) return
+  await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, () => cluster.wasBootstrapped)
+  if (!cluster.wasBootstrapped)
     cluster.invariants.fail('liveness', 'no liveness: some of the first members were never brought in')
 }
 
@@ -158,9 +163,9 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
     if (waiting.has(process.id))
       serve(options, process, actions, { onServed: () => waiting.delete(process.id), isOver: () => isOver })
   }
-  const members = whileUnchanged(cluster, () => nodes.filter((id) => isMember(cluster, id)))
+  const members = memoizeUntilChange(cluster, () => nodes.filter((id) => isMember(cluster, id)))
   // An in-progress change may have added nodes that stay broken, leaving the healed nodes without a quorum.
-  const suffice = whileUnchanged(cluster, () => canGoOn(cluster, nodes))
+  const suffice = memoizeUntilChange(cluster, () => canMakeProgress(cluster, nodes))
   const isDone = (): boolean => !members().some((id) => waiting.has(id)) || !suffice()
   await cluster.run(untilMs, isDone)
   isOver = true
@@ -180,7 +185,7 @@ function serve<Command, Result, SM extends StateMachine<Command, Result>>(
   actions: readonly (CallerAction<Command, SM> | null)[],
   { onServed, isOver }: { readonly onServed: () => void; readonly isOver: () => boolean },
 ): void {
-  const { cluster, caller, electionTimeoutMs, pace = CALM_PACE } = options
+  const { cluster, caller, electionTimeoutMs, pace = HEALTHY_TARGETS } = options
   let step = 0
   const attempt = (): void => {
     if (isOver()) return

@@ -6,16 +6,16 @@ import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { heal } from './liveness.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { canGoOn } from '../cluster/quorum-view.js'
-import { CALM_LINKS } from '../world/link-faults.js'
+import { canMakeProgress } from '../cluster/quorum-view.js'
+import { HEALTHY_LINKS } from '../world/link-faults.js'
 
 /**
  * Possible states of a node outside the quorum. A `mute` node can receive but not send, and a `deaf` one can send but
  * not receive.
  */
-const REMAINS = ['dead', 'paused', 'mute', 'deaf', 'isolated', 'diskHangs', 'diskFull'] as const
+const BROKEN_STATES = ['dead', 'paused', 'mute', 'deaf', 'isolated', 'diskHangs', 'diskFull'] as const
 
-type Remains = (typeof REMAINS)[number]
+type BrokenState = (typeof BROKEN_STATES)[number]
 
 /** Heals a random quorum, breaks the others permanently, and returns the ids of the quorum. */
 export function healRandomQuorum<Command, Result, SM extends StateMachine<Command, Result>>(
@@ -24,19 +24,20 @@ export function healRandomQuorum<Command, Result, SM extends StateMachine<Comman
 ): readonly NodeId[] {
   const { ids } = cluster
   const sound = random.shuffle(cluster.soundIds)
-  const smallest = sound.findIndex((_, last) => canGoOn(cluster, sound.slice(0, last + 1))) + 1
+  const smallest = sound.findIndex((_, last) => canMakeProgress(cluster, sound.slice(0, last + 1))) + 1
   const least = smallest === 0 ? sound.length : smallest
   const size = random.integer(least, Math.max(least, Math.min(sound.length, ids.length - 1)))
   // An additional node may hold a configuration that requires a larger quorum.
-  const enough = sound.findIndex((_, last) => last + 1 >= size && canGoOn(cluster, sound.slice(0, last + 1))) + 1
+  const enough =
+    sound.findIndex((_, last) => last + 1 >= size && canMakeProgress(cluster, sound.slice(0, last + 1))) + 1
   const quorum = sound.slice(0, enough === 0 ? sound.length : enough)
   cluster.network.heal()
-  cluster.setLinks(CALM_LINKS)
+  cluster.setLinks(HEALTHY_LINKS)
   for (const id of ids) {
     const process = cluster.process(id)
     if (process === null) continue
     heal(process)
-    if (!quorum.includes(id)) leave(cluster, id, random.pick(REMAINS))
+    if (!quorum.includes(id)) leave(cluster, id, random.pick(BROKEN_STATES))
   }
   return quorum
 }
@@ -44,7 +45,7 @@ export function healRandomQuorum<Command, Result, SM extends StateMachine<Comman
 function leave<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   node: NodeId,
-  remains: Remains,
+  remains: BrokenState,
 ): void {
   cluster.coverage.count(`remains.${remains}`)
   if (remains === 'dead') return cluster.inject({ type: 'crash', node })

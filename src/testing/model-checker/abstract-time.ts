@@ -30,7 +30,7 @@ export interface KeptTimes {
 }
 
 /** Normalizes all time fields that affect only timers and freshness. */
-export function forgetTime(state: CoreState, keeps: KeptTimes): void {
+export function normalizeTime(state: CoreState, keeps: KeptTimes): void {
   const { now } = state
   state.wallTime = 0
   state.wallAheadMs = 0
@@ -40,7 +40,7 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
   state.logAheadMs = 0
   state.isLogTimeKnown = false
   state.clockJumpedAt = Number.NEGATIVE_INFINITY
-  forgetLeases(state, keeps.leases)
+  normalizeLeases(state, keeps.leases)
   state.prng = 1
   state.electionDeadline = now + 2 * ELECTION_TIMEOUT_MS
   state.heartbeatDeadline = now + HEARTBEAT_INTERVAL_MS
@@ -75,7 +75,7 @@ export function forgetTime(state: CoreState, keeps: KeptTimes): void {
 }
 
 /** Drops expired lease promises. A message sent more than one lease ago no longer promises anything. */
-function forgetLeases(state: CoreState, isKept: boolean): void {
+function normalizeLeases(state: CoreState, isKept: boolean): void {
   if (state.promisedUntil <= state.now) state.promisedUntil = Number.NEGATIVE_INFINITY
   state.leaseWantedUntil = isKept ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY
 }

@@ -79,7 +79,7 @@ export type Action =
       readonly isLate: boolean
     }
 
-const IN_WORDS: Readonly<Record<LocalAction, string>> = {
+const ACTION_TEXTS: Readonly<Record<LocalAction, string>> = {
   electionTimeout: "'s election timeout is over",
   quorumLost: ' heard no quorum for an election timeout',
   heartbeatDue: "'s heartbeat is due",
@@ -102,5 +102,5 @@ const IN_WORDS: Readonly<Record<LocalAction, string>> = {
 
 /** Returns a description of the action, starting with the node's name. */
 export function localActionText(node: string, action: LocalAction): string {
-  return `${node}${IN_WORDS[action]}`
+  return `${node}${ACTION_TEXTS[action]}`
 }

@@ -3,7 +3,7 @@ import { hasQuorum } from '../../core/quorum.js'
 import type { Term } from '../../core/types.js'
 import { quorumSets } from './configurations.js'
 import { type CommittedEntry, type History, NO_HISTORY } from './history.js'
-import type { Broken, Invariant } from './invariants.js'
+import type { BrokenInvariant, Invariant } from './invariants.js'
 import { nodeId } from './model.js'
 import {
   checkDenied,
@@ -14,7 +14,7 @@ import {
 } from './old-disk-checks.js'
 import type { Packet } from './packet.js'
 import { LEASED_READ } from './node-run.js'
-import { hasOldDisk, type NodeFacts, type Tables, type Transition } from './tables.js'
+import { hasRolledBackDisk, type NodeFacts, type Tables, type Transition } from './tables.js'
 import { versionMismatch } from './version-checks.js'
 
 /** The effects of a step, other than the change to one node's state. */
@@ -31,7 +31,7 @@ interface StepDone {
 
 /** Thrown when a cross-node invariant is violated. */
 class Violation extends Error {
-  readonly broken: Broken
+  readonly broken: BrokenInvariant
 
   constructor(invariant: Invariant, detail: string) {
     super(detail)
@@ -58,7 +58,12 @@ export class ClusterChecks {
    * @param nodes - state id of each node after the step
    * @param packets - the packets in the network before the step
    */
-  after(nodes: readonly number[], history: number, step: StepDone, packets: readonly number[]): number | Broken | null {
+  after(
+    nodes: readonly number[],
+    history: number,
+    step: StepDone,
+    packets: readonly number[],
+  ): number | BrokenInvariant | null {
     const { transition } = step
     if (transition.broken !== null) return transition.broken
     const facts = nodes.map((node) => this.#tables.nodes[node] as NodeFacts)
@@ -76,7 +81,7 @@ export class ClusterChecks {
     const leaders = leadersAfter(before, stepped, step.node)
     // An acknowledgement from before a rollback may arrive after a later leader committed a different entry. In that
     // case, check that election first.
-    const mayCommitLate = step.transition.commits.length > 0 && facts.some(hasOldDisk)
+    const mayCommitLate = step.transition.commits.length > 0 && facts.some(hasRolledBackDisk)
     if (mayCommitLate && !this.#checkLeaders(facts, committedAfter(NO_HISTORY, stepped, step))) return null
     const committed = committedAfter(before, stepped, step)
     const asked = askedAfter(before, step)
@@ -84,7 +89,7 @@ export class ClusterChecks {
     for (const other of facts) if (other.log !== stepped.log) this.#checkMatching(other, stepped)
     if (this.#tables.hasVersions) for (const other of facts) checkVersions(other, stepped)
     if (!this.#checkLeaders(facts, committed)) return null
-    if (facts.some(hasOldDisk)) checkWithOldDisk(facts)
+    if (facts.some(hasRolledBackDisk)) checkAfterRollback(facts)
     else this.#checkQuorum(facts, committed)
     const crashes = before.crashes + (step.isCrash ? 1 : 0)
     const changes = before.changes + (step.isChange ? 1 : 0)
@@ -213,7 +218,7 @@ function committedAfter({ committed }: History, facts: NodeFacts, step: StepDone
   return all
 }
 
-function checkWithOldDisk(facts: readonly NodeFacts[]): void {
+function checkAfterRollback(facts: readonly NodeFacts[]): void {
   for (const node of facts) {
     const broken = checkLedOnce(node) ?? checkDenied(facts, node)
     if (broken !== null) throw new Violation(broken.invariant, broken.detail)

@@ -13,15 +13,15 @@ import { type Action, type LocalAction, localCode, PARAMETERS } from './action.j
 import { configurationOf, type HeldConfiguration, initialConfiguration } from './configurations.js'
 import type { RemovedGuard } from './removed-guards.js'
 import * as disks from './disk.js'
-import { type Broken, checkDisk } from './invariants.js'
+import { type BrokenInvariant, checkDisk } from './invariants.js'
 import { type Model, nodeNumber, type StartDisk } from './model.js'
-import { coreOptions, isJudged, keptTimes, NodeRun, type Stepped } from './node-run.js'
+import { coreOptions, isReported, keptTimes, NodeRun, type StepResult } from './node-run.js'
 import type { NodeState } from './node-state.js'
 import { secondFailureOfStep } from './old-disk-checks.js'
 import { deadFromTerm, type Packet } from './packet.js'
 import { recovered } from './snapshots.js'
-import { NOTHING_TOLD } from './versions.js'
-import { NOTHING_WITNESSED, witnessPutBack, witnessRestart, witnessStep } from './witness.js'
+import { NO_REPORTED_VERSIONS } from './versions.js'
+import { EMPTY_GHOST_STATE, ghostAfterRollback, ghostAfterRestart, ghostAfterStep } from './witness.js'
 
 const NO_GUARD: Partial<RemovedGuard> = {}
 
@@ -48,7 +48,7 @@ export class Environment {
       boot: 1,
       disk: disk === undefined ? disks.EMPTY_DISK : startDisk(disk),
       now: time.NOW,
-      witness: NOTHING_WITNESSED,
+      witness: EMPTY_GHOST_STATE,
     })
   }
 
@@ -73,7 +73,7 @@ export class Environment {
     if (disk.running !== null) actions.push('persist')
     else if (disk.installing !== null) actions.push('install')
     if (this.#mayTakeSnapshot(node, core)) actions.push('snapshot')
-    if (this.#mayFound(node, core, disk)) actions.push('found')
+    if (this.#mayBootstrap(node, core, disk)) actions.push('found')
     if (crashes > 0) {
       actions.push('crash')
       if (this.model.wipes) actions.push('wipe')
@@ -83,14 +83,14 @@ export class Environment {
     if (this.model.leases > 0 && core.now < leaseEnd(core)) actions.push('readByLease')
     assert(witness.earlierDisks.length <= PARAMETERS, 'each earlier disk has a code')
     const putBacks = witness.earlierDisks.map((_, at) => localCode('putBack', at))
-    return [...actions.map((action) => localCode(action)), ...this.#asked(core), ...putBacks]
+    return [...actions.map((action) => localCode(action)), ...this.#clientRequests(core), ...putBacks]
   }
 
   /**
    * Returns whether the node may bootstrap, which requires all other stores to be empty. A wiped node would find
    * non-empty peers.
    */
-  #mayFound(node: number, { log }: CoreState, { isWiped }: disks.Disk): boolean {
+  #mayBootstrap(node: number, { log }: CoreState, { isWiped }: disks.Disk): boolean {
     return this.model.start.type === 'unfounded' && node === 0 && !isWiped && log.configurations.length === 0
   }
 
@@ -99,7 +99,7 @@ export class Environment {
   }
 
   /** Returns the codes of the transfers and membership changes that clients may request from a leader. */
-  #asked({ role, transfer, change, quorum, leaderId }: CoreState): readonly number[] {
+  #clientRequests({ role, transfer, change, quorum, leaderId }: CoreState): readonly number[] {
     const { transfers, changes } = this.model
     if (role !== 'leader' || transfer !== null) return []
     const targets = transfers ? quorum.incoming.filter((id) => id !== leaderId) : []
@@ -124,9 +124,9 @@ export class Environment {
     return this.model.preVote === 'real' && (type === 'preVote' || type === 'requestVote')
   }
 
-  step(state: NodeState, action: Action): Stepped {
+  step(state: NodeState, action: Action): StepResult {
     if (action.type === 'local' && action.action === 'wipe') return this.#wipe(state)
-    if (action.type === 'local' && action.action === 'putBack') return this.#putBack(state, action.parameter)
+    if (action.type === 'local' && action.action === 'putBack') return this.#rollBack(state, action.parameter)
     if (action.type === 'local' && (action.action === 'crash' || action.action === 'crashAfterWrite')) {
       return this.#crash(state, action.action === 'crashAfterWrite')
     }
@@ -137,27 +137,27 @@ export class Environment {
       run.finish()
     } catch (error) {
       if (!(error instanceof InvariantViolation)) throw error
-      const broken: Broken = { invariant: 'core assertion', detail: error.message }
+      const broken: BrokenInvariant = { invariant: 'core assertion', detail: error.message }
       // A node that stops on an assertion does no harm, so an ignored assertion leads to no new state.
-      return { state, sent: [], reads: [], commits: [], broken: isJudged(this.#guard, broken) ? broken : null }
+      return { state, sent: [], reads: [], commits: [], broken: isReported(this.#guard, broken) ? broken : null }
     }
-    return this.model.oldDisks.length === 0 ? run.result() : this.#witnessed(state, action, run.result())
+    return this.model.oldDisks.length === 0 ? run.result() : this.#withGhostState(state, action, run.result())
   }
 
   /**
    * Records the step in the node's ghost state. A step that would be a second failure on top of a disk rollback is
    * discarded.
    */
-  #witnessed(before: NodeState, action: Action, stepped: Stepped): Stepped {
+  #withGhostState(before: NodeState, action: Action, stepped: StepResult): StepResult {
     const { state: after, sent, broken } = stepped
     const received = action.type === 'deliver' ? action.packet : null
     const mayGoBack = this.model.oldDisks.includes(before.node)
-    const state = { ...after, witness: witnessStep(before.witness, { before, after, received, sent, mayGoBack }) }
+    const state = { ...after, witness: ghostAfterStep(before.witness, { before, after, received, sent, mayGoBack }) }
     const failure = broken === null ? secondFailureOfStep(state, sent) : null
-    return failure === null || failure === this.#guard.admits ? { ...stepped, state } : unmoved(before)
+    return failure === null || failure === this.#guard.admits ? { ...stepped, state } : silentStep(before)
   }
 
-  #crash({ node, boot, disk, witness, core: { now } }: NodeState, survives: boolean): Stepped {
+  #crash({ node, boot, disk, witness, core: { now } }: NodeState, survives: boolean): StepResult {
     const recover = this.#guard.recovered ?? recovered
     const after = recover(disks.afterCrash(disk, survives))
     const state = this.#restart({
@@ -165,7 +165,7 @@ export class Environment {
       boot: this.#bootAfter(boot),
       disk: after,
       now,
-      witness: witnessRestart(witness),
+      witness: ghostAfterRestart(witness),
     })
     const broken = checkDisk(disk, after)
     return {
@@ -173,19 +173,19 @@ export class Environment {
       sent: [],
       reads: [],
       commits: [],
-      broken: broken !== null && isJudged(this.#guard, broken) ? broken : null,
+      broken: broken !== null && isReported(this.#guard, broken) ? broken : null,
     }
   }
 
-  #wipe({ node, boot, witness, core: { now } }: NodeState): Stepped {
-    return unmoved(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, witness: witnessRestart(witness) }))
+  #wipe({ node, boot, witness, core: { now } }: NodeState): StepResult {
+    return silentStep(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, witness: ghostAfterRestart(witness) }))
   }
 
   /** @param moment - index into the node's earlier disk states */
-  #putBack({ node, boot, disk, witness, core: { now } }: NodeState, moment: number): Stepped {
+  #rollBack({ node, boot, disk, witness, core: { now } }: NodeState, moment: number): StepResult {
     const earlier = recovered(witness.earlierDisks[moment] as disks.Disk)
     const life = { node, boot: this.#bootAfter(boot), now }
-    return unmoved(this.#restart({ ...life, disk: earlier, witness: witnessPutBack(witness, disk) }))
+    return silentStep(this.#restart({ ...life, disk: earlier, witness: ghostAfterRollback(witness, disk) }))
   }
 
   #bootAfter(boot: number): number {
@@ -195,8 +195,8 @@ export class Environment {
   #restart({ node, boot, disk, witness, now }: Omit<NodeState, 'core' | 'told'> & { readonly now: number }): NodeState {
     const options = coreOptions(this.model, node, boot)
     const core = new RaftCore(options, this.#restored(disk), now, this.#rules)
-    time.forgetTime(core.state, { ...keptTimes(this.model), contact: false })
-    return { node, boot, core: core.state, disk, told: NOTHING_TOLD, witness }
+    time.normalizeTime(core.state, { ...keptTimes(this.model), contact: false })
+    return { node, boot, core: core.state, disk, told: NO_REPORTED_VERSIONS, witness }
   }
 
   #restored(disk: disks.Disk): RestoredState {
@@ -211,18 +211,18 @@ export class Environment {
     const configurationEntries = configurations
       .filter((each) => each.index > baseIndex)
       .map((each) => entryOf(each, terms))
-    const founding = this.#isStillFounding(configurations) ? initialConfiguration(this.model).members : undefined
+    const founding = this.#isStillBootstrapping(configurations) ? initialConfiguration(this.model).members : undefined
     return { hardState, leasePromiseMs, ...log, lastIncludedIndex, configuration, configurationEntries, founding }
   }
 
   /** Returns whether bootstrap is incomplete: the bootstrapping node's disk still lists it as the only member. */
-  #isStillFounding(held: readonly HeldConfiguration[]): boolean {
+  #isStillBootstrapping(held: readonly HeldConfiguration[]): boolean {
     return this.#configuration === null && held.length === 1 && this.model.voters > 1
   }
 }
 
 /** Returns the result of a step that sends nothing. */
-function unmoved(state: NodeState): Stepped {
+function silentStep(state: NodeState): StepResult {
   return { state, sent: [], reads: [], commits: [], broken: null }
 }
 

@@ -10,7 +10,7 @@ import { nodeCount } from './model.js'
 import type { NodeFacts, Tables } from './tables.js'
 
 /** @throws Error if no leader is elected, or if an invariant is violated along the way */
-export function firstCluster(tables: Tables, environment: Environment, checks: ClusterChecks): Cluster {
+export function initialCluster(tables: Tables, environment: Environment, checks: ClusterChecks): Cluster {
   const { start } = environment.model
   const nodes = Array.from({ length: nodeCount(environment.model) }, (_, node) =>
     tables.node(environment.initial(node)),

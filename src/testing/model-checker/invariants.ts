@@ -29,14 +29,14 @@ export type Invariant =
   | 'the version never falls'
   | 'one version at each index'
 
-export interface Broken {
+export interface BrokenInvariant {
   readonly invariant: Invariant
   /** A description of the violation. */
   readonly detail: string
 }
 
 /** Checks that the durable term never decreases and the durable vote of a term never changes, even across crashes. */
-export function checkDisk(before: Disk, after: Disk): Broken | null {
+export function checkDisk(before: Disk, after: Disk): BrokenInvariant | null {
   const { currentTerm, votedFor } = before.hardState
   const now = after.hardState
   const isKept =
@@ -51,7 +51,7 @@ export function checkDisk(before: Disk, after: Disk): Broken | null {
  * Checks that the node's vote, its entries and the applied entries are on disk whenever the core treats them as
  * durable.
  */
-export function checkDurable({ core, disk }: NodeState): Broken | null {
+export function checkDurable({ core, disk }: NodeState): BrokenInvariant | null {
   const invariant = 'what the core takes for durable is durable'
   const { persistedHardState: held, persistedIndex } = core
   const { hardState, terms, leasePromiseMs } = disk
@@ -71,8 +71,11 @@ export function checkDurable({ core, disk }: NodeState): Broken | null {
 }
 
 /** Checks that no promise is sent before it is durable, and that no message carries a term that a crash would undo. */
-export function checkSent({ from, to, message }: Packet, { hardState, terms, leasePromiseMs }: Disk): Broken | null {
-  const broken = (): Broken => ({ invariant: 'durable before sent', detail: messageText(message) })
+export function checkSent(
+  { from, to, message }: Packet,
+  { hardState, terms, leasePromiseMs }: Disk,
+): BrokenInvariant | null {
+  const broken = (): BrokenInvariant => ({ invariant: 'durable before sent', detail: messageText(message) })
   const { currentTerm, votedFor } = hardState
   if (message.type === 'preVote') return message.term - 1 <= currentTerm ? null : broken()
   if (message.type === 'preVoteResponse' && message.voteGranted) return null
@@ -93,12 +96,12 @@ export function checkSent({ from, to, message }: Packet, { hardState, terms, lea
 }
 
 /** Checks how a voter handles a candidate's pre-vote or vote request (thesis §4.2.3 and §9.6). */
-export function checkAsked(
+export function checkVoteRequest(
   before: CoreState,
   after: CoreState,
   { message }: Packet,
   sent: readonly Packet[],
-): Broken | null {
+): BrokenInvariant | null {
   if (message.type !== 'preVote' && message.type !== 'requestVote') return null
   const isChanged =
     after.currentTerm !== before.currentTerm || after.votedFor !== before.votedFor || after.role !== before.role

@@ -13,14 +13,14 @@ import * as time from './abstract-time.js'
 import type { LocalAction } from './action.js'
 import { changeTo, initialConfiguration } from './configurations.js'
 import * as disks from './disk.js'
-import { type Broken, checkAsked, checkDisk, checkDurable, checkSent } from './invariants.js'
+import { type BrokenInvariant, checkVoteRequest, checkDisk, checkDurable, checkSent } from './invariants.js'
 import { type Model, nodeCount, nodeId, nodeNumber } from './model.js'
 import { cloneCore, type NodeState } from './node-state.js'
-import { forgetTimes, type Packet, packetOf } from './packet.js'
+import { normalizeMessage, type Packet, packetOf } from './packet.js'
 import type { RemovedGuard } from './removed-guards.js'
 import { installMessage, receivedSnapshot, resetLog, snapshotOf } from './snapshots.js'
 import { checkRaised, checkRising } from './version-checks.js'
-import { NOTHING_TOLD, toldAfter, type ToldVersions, versionOfLife } from './versions.js'
+import { NO_REPORTED_VERSIONS, reportedAfter, type ReportedVersions, versionOfIncarnation } from './versions.js'
 
 /** Id used for lease reads, which complete immediately and need no tracking. */
 export const LEASED_READ = 0
@@ -32,17 +32,17 @@ export interface Commit {
 }
 
 /** The result of one step of a node. */
-export interface Stepped {
+export interface StepResult {
   readonly state: NodeState
   readonly sent: readonly Packet[]
   readonly reads: readonly ReadOutcome[]
   readonly commits: readonly Commit[]
-  readonly broken: Broken | null
+  readonly broken: BrokenInvariant | null
 }
 
 /** One step of one node, from the first event through all automatic follow-up events. */
 export class NodeRun {
-  #broken: Broken | null = null
+  #broken: BrokenInvariant | null = null
   readonly #before: NodeState
   readonly #model: Model
   readonly #guard: Partial<RemovedGuard>
@@ -52,14 +52,14 @@ export class NodeRun {
   readonly #reads: ReadOutcome[] = []
   readonly #commits: Commit[] = []
   #disk: disks.Disk
-  #told: ToldVersions
+  #reportedVersions: ReportedVersions
 
   constructor(before: NodeState, model: Model, rules: Rules, guard: Partial<RemovedGuard>) {
     this.#before = before
     this.#model = model
     this.#guard = guard
     this.#disk = before.disk
-    this.#told = before.told
+    this.#reportedVersions = before.told
     this.#core = RaftCore.resume(coreOptions(model, before.node, before.boot), cloneCore(before.core), rules)
     this.#state = this.#core.state
   }
@@ -71,9 +71,10 @@ export class NodeRun {
       else time.expireLeaderContact(this.#state)
     }
     const wasLed = { ...this.#state }
-    if (this.#model.programs.length > 0) this.#told = toldAfter(this.#told, packet, this.#state)
+    if (this.#model.programs.length > 0)
+      this.#reportedVersions = reportedAfter(this.#reportedVersions, packet, this.#state)
     this.#receive(from, message)
-    this.#note(checkAsked(wasLed, this.#state, packet, this.#sent))
+    this.#report(checkVoteRequest(wasLed, this.#state, packet, this.#sent))
   }
 
   /** @param parameter - see `localCode` */
@@ -138,23 +139,23 @@ export class NodeRun {
     // Applying affects only freshness, so it can happen immediately.
     const index = Math.min(state.commitIndex, state.persistedIndex)
     if (index > state.lastApplied) this.#event({ type: 'applied', now: state.now, index })
-    forgetWhatPasses(state, this.#model)
-    this.#disk = forgetEpochs(this.#disk, state)
-    this.#note(checkDisk(this.#before.disk, this.#disk))
-    this.#note(checkDurable({ ...this.#before, core: state, disk: this.#disk }))
+    normalizeState(state, this.#model)
+    this.#disk = normalizeEpochs(this.#disk, state)
+    this.#report(checkDisk(this.#before.disk, this.#disk))
+    this.#report(checkDurable({ ...this.#before, core: state, disk: this.#disk }))
     if (this.#model.programs.length > 0) this.#checkVersions()
   }
 
   #checkVersions(): void {
     const { node, boot, core } = this.#before
-    const own = { node, version: versionOfLife(this.#model, boot) ?? 1 }
-    this.#note(checkRaised(core, this.#state, this.#told, own))
-    this.#note(checkRising(this.#state))
-    if (this.#state.role !== 'leader') this.#told = NOTHING_TOLD
+    const own = { node, version: versionOfIncarnation(this.#model, boot) ?? 1 }
+    this.#report(checkRaised(core, this.#state, this.#reportedVersions, own))
+    this.#report(checkRising(this.#state))
+    if (this.#state.role !== 'leader') this.#reportedVersions = NO_REPORTED_VERSIONS
   }
 
-  result(): Stepped {
-    const state = { ...this.#before, core: this.#state, disk: this.#disk, told: this.#told }
+  result(): StepResult {
+    const state = { ...this.#before, core: this.#state, disk: this.#disk, told: this.#reportedVersions }
     return { state, sent: this.#sent, reads: this.#reads, commits: this.#commits, broken: this.#broken }
   }
 
@@ -188,7 +189,7 @@ export class NodeRun {
       this.#commits.push({ index: state.commitIndex, quorum })
     }
     this.#checkStep(before)
-    this.#carryOut(output)
+    this.#processOutput(output)
     for (const more of this.#guard.eventsAfter?.(event, output, state) ?? []) this.#event(more)
   }
 
@@ -196,16 +197,16 @@ export class NodeRun {
     try {
       checkStep(before, this.#state)
     } catch (error) {
-      this.#note({ invariant: 'a step changes what it may', detail: (error as Error).message })
+      this.#report({ invariant: 'a step changes what it may', detail: (error as Error).message })
     }
   }
 
   /** Records the first violation. */
-  #note(broken: Broken | null): void {
-    if (broken !== null && isJudged(this.#guard, broken)) this.#broken ??= broken
+  #report(broken: BrokenInvariant | null): void {
+    if (broken !== null && isReported(this.#guard, broken)) this.#broken ??= broken
   }
 
-  #carryOut(output: Output): void {
+  #processOutput(output: Output): void {
     for (const envelope of output.messages) this.#send(this.#packetOf(envelope))
     const { disk, released } = disks.submit(this.#disk, output, this.#guard.answersWait)
     this.#disk = disk
@@ -225,7 +226,7 @@ export class NodeRun {
   }
 
   #packet(to: string, message: InstallSnapshot): Packet {
-    return { from: this.#before.node, to: nodeNumber(to), message: forgetTimes(message) }
+    return { from: this.#before.node, to: nodeNumber(to), message: normalizeMessage(message) }
   }
 
   /** Takes a snapshot, which is durable immediately. No peer counts as active, so the compaction waits for none. */
@@ -270,7 +271,7 @@ export class NodeRun {
 
   #send(packet: Packet): void {
     const { message } = packet
-    this.#note(checkSent(packet, this.#disk))
+    this.#report(checkSent(packet, this.#disk))
     const { heartbeats, preVote, maxTerm, transfers, lastTermReplicates } = this.#model
     const isHeard = heartbeats === 'any' || (heartbeats === 'beforeLastTerm' && message.term < maxTerm)
     if (message.type === 'heartbeat' && !isHeard) return
@@ -282,14 +283,14 @@ export class NodeRun {
 }
 
 /** Returns whether the violation is reported while this guard is removed. */
-export function isJudged({ ignores = [] }: Partial<RemovedGuard>, { invariant }: Broken): boolean {
+export function isReported({ ignores = [] }: Partial<RemovedGuard>, { invariant }: BrokenInvariant): boolean {
   return !ignores.includes(invariant)
 }
 
 /** Returns a node's core options, which differ between nodes only in the id and the supported state machine version. */
 export function coreOptions(model: Model, node: number, boot: number): CoreOptions {
   const { appendEntries, inflightMessages } = model
-  const stateVersion = versionOfLife(model, boot)
+  const stateVersion = versionOfIncarnation(model, boot)
   const timings = { electionTimeoutMs: time.ELECTION_TIMEOUT_MS, heartbeatIntervalMs: time.HEARTBEAT_INTERVAL_MS }
   const ranges = { appendEntries, inflightMessages }
   return { id: nodeId(node), ...timings, seed: 1, boot, maxClockDriftRatio: 0, ...ranges, stateVersion }
@@ -301,8 +302,8 @@ export function keptTimes({ preVote, leases, programs, oldDisks }: Model): time.
 }
 
 /** Resets counters that only distinguish one attempt from an earlier one, and normalizes times. See the README. */
-function forgetWhatPasses(state: CoreState, model: Model): void {
-  time.forgetTime(state, keptTimes(model))
+function normalizeState(state: CoreState, model: Model): void {
+  time.normalizeTime(state, keptTimes(model))
   state.preVoteRound = 0
   // This field is used only to name a leader in reports.
   state.knownCommitFrom = null
@@ -318,18 +319,18 @@ function forgetWhatPasses(state: CoreState, model: Model): void {
 }
 
 /** Normalizes epochs, which matter only as current or stale, and deduplicates responses that would be sent together. */
-function forgetEpochs(disk: disks.Disk, state: CoreState): disks.Disk {
+function normalizeEpochs(disk: disks.Disk, state: CoreState): disks.Disk {
   const { epoch } = state
   state.epoch = 0
   const relative = (write: disks.PendingWrite | null): disks.PendingWrite | null => {
     if (write === null) return null
     const isNewest = write.epoch === epoch || write.terms.length === 0
-    return { ...write, epoch: isNewest ? 0 : -1, waiting: withoutCopies(write.waiting) }
+    return { ...write, epoch: isNewest ? 0 : -1, waiting: withoutDuplicates(write.waiting) }
   }
   return { ...disk, running: relative(disk.running), next: relative(disk.next) }
 }
 
-function withoutCopies(waiting: readonly Envelope[]): readonly Envelope[] {
+function withoutDuplicates(waiting: readonly Envelope[]): readonly Envelope[] {
   if (waiting.length < 2) return waiting
   const byText = new Map(waiting.map((envelope) => [`${envelope.to} ${JSON.stringify(envelope.message)}`, envelope]))
   return [...byText.values()]

@@ -10,8 +10,8 @@ import { configurationsText } from './configurations.js'
 import { messageText } from './packet.js'
 import { snapshotText, termsHeld } from './snapshots.js'
 import type { Permutation } from './symmetry.js'
-import { type ToldVersions, versionsText } from './versions.js'
-import { type Witness, witnessText } from './witness.js'
+import { type ReportedVersions, versionsText } from './versions.js'
+import { type GhostState, ghostText } from './witness.js'
 
 export interface NodeState {
   /** Position of the node. */
@@ -21,9 +21,9 @@ export interface NodeState {
   readonly core: CoreState
   readonly disk: Disk
   /** The state machine versions that peers have reported to this node. */
-  readonly told: ToldVersions
+  readonly told: ReportedVersions
   /** Ghost state for the rollback checks. Empty in models without disk rollbacks. */
-  readonly witness: Witness
+  readonly witness: GhostState
 }
 
 /** Returns a copy that shares nothing mutable with the original. */
@@ -76,7 +76,7 @@ export function nodeText({ node, boot, core, disk, told, witness }: NodeState, p
       .map(({ id, origin, boot: of, round, readIndex }) => `${id}${name(origin)}${of}.${round}.${readIndex}`)
       .join(),
     diskText(disk),
-    witnessText(witness, name, diskText),
+    ghostText(witness, name, diskText),
     leadingText(core, name),
     leasesText(core, disk, name),
     snapshotsText(core, disk, name),

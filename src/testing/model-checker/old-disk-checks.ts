@@ -3,7 +3,7 @@
 import { hasQuorum } from '../../core/quorum.js'
 import type { LogIndex } from '../../core/types.js'
 import type { CommittedEntry } from './history.js'
-import type { Broken } from './invariants.js'
+import type { BrokenInvariant } from './invariants.js'
 import { nodeId } from './model.js'
 import type { NodeState } from './node-state.js'
 import type { Packet } from './packet.js'
@@ -50,17 +50,17 @@ export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): 
  */
 export function secondFailureOfElection(nodes: readonly Holder[], missing: Missing): SecondFailure | null {
   const { leader, index, entry } = missing
-  if (isElectedByOldDisk(nodes, leader, ({ told }) => told.index < index)) return 'nobody was told'
+  if (isElectedByRolledBackDisk(nodes, leader, ({ told }) => told.index < index)) return 'nobody was told'
   // To a voter that knows only the index, a deposed leader's entry at that index looks like the committed one.
   const hasOtherEntry = (leader.terms[index - 1] ?? Number.POSITIVE_INFINITY) < leader.term
   const lacksTerm = ({ told }: Vote): boolean => told.index < index || told.term < entry.inTerm
-  return hasOtherEntry && isElectedByOldDisk(nodes, leader, lacksTerm) ? 'only the index was told' : null
+  return hasOtherEntry && isElectedByRolledBackDisk(nodes, leader, lacksTerm) ? 'only the index was told' : null
 }
 
 /**
  * Checks that, once a peer has denied an earlier acknowledgement, its leader counts only entries that the peer holds.
  */
-export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder): Broken | null {
+export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder): BrokenInvariant | null {
   const { node, core, witness } = state
   const peer = witness.denier === null ? undefined : nodes[witness.denier]?.state
   // The leader of a later term may replace what the peer has acknowledged.
@@ -75,7 +75,7 @@ export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder):
  * Checks that no node leads a term twice. Entries from the second time would be mistaken for those with the same index
  * and term.
  */
-export function checkLedOnce({ state: { node, witness } }: Holder): Broken | null {
+export function checkLedOnce({ state: { node, witness } }: Holder): BrokenInvariant | null {
   const again = witness.led.find(({ term }, at) => witness.led.findIndex((first) => first.term === term) < at)
   if (again === undefined) return null
   return { invariant: 'election safety', detail: `${nodeId(node)} led term ${again.term} twice` }
@@ -85,7 +85,7 @@ export function checkLedOnce({ state: { node, witness } }: Holder): Broken | nul
  * Returns whether the leader's votes that satisfy `counts` form a quorum that includes a vote from the rolled-back
  * disk.
  */
-function isElectedByOldDisk(nodes: readonly Holder[], leader: Holder, counts: (vote: Vote) => boolean): boolean {
+function isElectedByRolledBackDisk(nodes: readonly Holder[], leader: Holder, counts: (vote: Vote) => boolean): boolean {
   const { node, core } = leader.state
   const voters = new Set<string>()
   let hasOldDisk = false

@@ -41,7 +41,7 @@ export function packetOf(
   keeps: Partial<KeptTimes> = {},
 ): Packet {
   const filled = message.type === 'appendRange' ? fill(message, state) : message
-  return { from, to: nodeNumber(to), message: forgetTimes(filled, keeps) }
+  return { from, to: nodeNumber(to), message: normalizeMessage(filled, keeps) }
 }
 
 function fill(range: AppendRange, state: CoreState): Message {
@@ -53,7 +53,7 @@ function fill(range: AppendRange, state: CoreState): Message {
 }
 
 /** Returns the message with its times and attempt numbers normalized. */
-export function forgetTimes(message: Message, keeps: Partial<KeptTimes> = {}): Message {
+export function normalizeMessage(message: Message, keeps: Partial<KeptTimes> = {}): Message {
   switch (message.type) {
     case 'preVote':
     case 'preVoteResponse':
@@ -111,7 +111,7 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     }
     case 'heartbeatResponse': {
       const lease = message.leaseMs === 0 ? '' : `, promises ${message.leaseMs} ms from ${message.echoMs}`
-      return `answers heartbeat: index ${message.index}, round ${message.round}, term ${message.term}${session(message)}${lease}${life(message)}`
+      return `answers heartbeat: index ${message.index}, round ${message.round}, term ${message.term}${session(message)}${lease}${bootText(message)}`
     }
     case 'readIndexRequest':
       return `asks for a read index: read ${message.number}, boot ${message.boot}, term ${message.term}${message.byLease ? ', by lease' : ''}`
@@ -126,7 +126,7 @@ export function messageText(message: Message, name: NameOf = OWN_NAME): string {
     case 'stateVersionRequest':
       return `asks which version it can apply, term ${message.term}${session(message)}`
     case 'stateVersionResponse':
-      return `can apply version ${message.version}, term ${message.term}${session(message)}${life(message)}`
+      return `can apply version ${message.version}, term ${message.term}${session(message)}${bootText(message)}`
     default:
       // No model sends the other types, because models don't forward requests.
       return JSON.stringify(message)
@@ -143,7 +143,7 @@ function session({ addedAt }: { readonly addedAt: LogIndex }): string {
 }
 
 /** Formats the sender's boot number; empty in models where it doesn't matter. */
-function life({ boot }: { readonly boot: number }): string {
+function bootText({ boot }: { readonly boot: number }): string {
   return boot === 0 ? '' : `, boot ${boot}`
 }
 

@@ -173,8 +173,8 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     model: 'transfer-slow',
     breaks: 'election safety',
     ignores: ['durable before sent', 'what the core takes for durable is durable', 'committed is durable on a quorum'],
-    answersWait: ({ answers }) => !answers.some(asksAsTold),
-    eventsAfter: toldVotePersisted,
+    answersWait: ({ answers }) => !answers.some(isTransferVoteRequest),
+    eventsAfter: transferVotePersisted,
   },
   'install-over-held-log': {
     description: 'a snapshot replaces a log that holds what it holds, and more that was acknowledged',
@@ -284,7 +284,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     hazard: 'H74',
     model: 'versions',
     breaks: 'all members can apply the next version',
-    changeEvent: asPresentLife,
+    changeEvent: asCurrentIncarnation,
   },
   'version-lost-in-change': {
     description: 'a change of the members brings the first version of the state machine back',
@@ -302,7 +302,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
   },
 })
 
-function asPresentLife(event: CoreEvent, { progress }: CoreState): CoreEvent {
+function asCurrentIncarnation(event: CoreEvent, { progress }: CoreState): CoreEvent {
   if (event.type !== 'receive' || event.message.type !== 'stateVersionResponse') return event
   const { peerBoot = 0 } = progress.get(event.from) ?? {}
   return { ...event, message: { ...event.message, boot: Math.max(peerBoot, event.message.boot) } }
@@ -320,11 +320,15 @@ function forgetVersionInChange({ log }: CoreState): void {
   log.configurations[log.configurations.length - 1] = withoutVersion(last)
 }
 
-function asksAsTold({ message }: Envelope): boolean {
+function isTransferVoteRequest({ message }: Envelope): boolean {
   return message.type === 'requestVote' && message.leadershipTransfer
 }
 
-function toldVotePersisted(event: CoreEvent, { hardState }: Output, { role, now }: CoreState): readonly CoreEvent[] {
+function transferVotePersisted(
+  event: CoreEvent,
+  { hardState }: Output,
+  { role, now }: CoreState,
+): readonly CoreEvent[] {
   const isTold = event.type === 'receive' && event.message.type === 'timeoutNow'
   if (!isTold || role !== 'candidate' || hardState === undefined) return []
   return [{ type: 'persisted', now, hardState, index: 0, epoch: 0 }]

@@ -1,6 +1,6 @@
 // Formats a counterexample: one step per line, each followed by the state of the cluster.
 import { localActionText } from './action.js'
-import type { Broken } from './invariants.js'
+import type { BrokenInvariant } from './invariants.js'
 import { nodeId } from './model.js'
 import { messageText, type Packet } from './packet.js'
 import type { NodeFacts, Tables } from './tables.js'
@@ -24,7 +24,12 @@ interface ScriptHead {
 }
 
 /** Formats the whole path from the initial state to the violation. */
-export function scriptText(tables: Tables, head: ScriptHead, steps: readonly ScriptStep[], broken: Broken): string {
+export function scriptText(
+  tables: Tables,
+  head: ScriptHead,
+  steps: readonly ScriptStep[],
+  broken: BrokenInvariant,
+): string {
   const clusterLine = (nodes: readonly number[]): string =>
     `     ${nodes.map((node) => nodeLine(tables.nodes[node] as NodeFacts)).join('   ')}`
   const lines = [`# ${head.title}`, clusterLine(head.first)]

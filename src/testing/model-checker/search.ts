@@ -10,11 +10,11 @@ import { Canonical, type Cluster } from './canonical.js'
 import { Environment } from './environment.js'
 import { NumberList, VisitedSet } from './hash-tables.js'
 import type { History } from './history.js'
-import { firstCluster } from './first-cluster.js'
+import { initialCluster } from './first-cluster.js'
 import type { Invariant } from './invariants.js'
 import { type Model, nodeCount } from './model.js'
 import { type ScriptStep, scriptText } from './script.js'
-import { hasOldDisk, type NodeFacts, Tables, type Transition } from './tables.js'
+import { hasRolledBackDisk, type NodeFacts, Tables, type Transition } from './tables.js'
 
 /** The result of `modelCheck`. */
 export interface SearchResult {
@@ -101,7 +101,7 @@ export class Search {
     this.tables = new Tables(environment)
     this.#canonical = new Canonical(this.tables)
     this.#checks = new ClusterChecks(this.tables, ignoredBy(model, guard), guard?.admits)
-    this.#first = firstCluster(this.tables, environment, this.#checks)
+    this.#first = initialCluster(this.tables, environment, this.#checks)
   }
 
   run(): SearchResult {
@@ -148,7 +148,7 @@ export class Search {
         if (CRASHES.has(action) && crashes >= this.#model.crashes) continue
         if (action === READ && asked.length >= this.#model.reads) continue
         if (isChange(action) && changes >= this.#model.maxChanges) continue
-        if (isPutBack(action) && cluster.nodes.some((each) => hasOldDisk(this.tables.nodes[each] as NodeFacts)))
+        if (isPutBack(action) && cluster.nodes.some((each) => hasRolledBackDisk(this.tables.nodes[each] as NodeFacts)))
           continue
         this.#follow(cluster, number, { node, code: action === READ ? READ + asked.length + 1 : action })
       }

@@ -7,7 +7,7 @@ import { symmetriesOf } from './configurations.js'
 import type { Environment } from './environment.js'
 import { PairMap } from './hash-tables.js'
 import { type History, historyText } from './history.js'
-import type { Broken } from './invariants.js'
+import type { BrokenInvariant } from './invariants.js'
 import { nodeNumber } from './model.js'
 import type { Commit } from './node-run.js'
 import { type NodeState, nodeText } from './node-state.js'
@@ -32,7 +32,7 @@ export interface NodeFacts {
 }
 
 /** Returns whether the node's disk was rolled back. */
-export function hasOldDisk({ state }: NodeFacts): boolean {
+export function hasRolledBackDisk({ state }: NodeFacts): boolean {
   return state.witness.termBefore !== null
 }
 
@@ -45,7 +45,7 @@ export interface Transition {
   readonly reads: readonly ReadOutcome[]
   /** The commits that the node made as leader. */
   readonly commits: readonly Commit[]
-  readonly broken: Broken | null
+  readonly broken: BrokenInvariant | null
   /** Whether the action changes nothing and sends nothing. */
   readonly isEmpty: boolean
 }

@@ -2,9 +2,9 @@
 import { stateVersionOf } from '../../core/state-version.js'
 import type { CoreState } from '../../core/state.js'
 import type { HeldConfiguration } from './configurations.js'
-import type { Broken } from './invariants.js'
+import type { BrokenInvariant } from './invariants.js'
 import { nodeId, nodeNumber } from './model.js'
-import type { ToldVersions } from './versions.js'
+import type { ReportedVersions } from './versions.js'
 
 /**
  * Checks that a leader raises the version only after every member, in its latest incarnation known to the leader, has
@@ -13,9 +13,9 @@ import type { ToldVersions } from './versions.js'
 export function checkRaised(
   before: CoreState,
   { role, log }: CoreState,
-  told: ToldVersions,
+  told: ReportedVersions,
   own: { readonly node: number; readonly version: number },
-): Broken | null {
+): BrokenInvariant | null {
   if (role !== 'leader') return null
   for (const [at, { index, configuration }] of log.configurations.entries()) {
     const version = stateVersionOf(configuration)
@@ -32,7 +32,7 @@ export function checkRaised(
 }
 
 /** Checks that the version never decreases from one committed configuration to the next. */
-export function checkRising({ log, commitIndex }: CoreState): Broken | null {
+export function checkRising({ log, commitIndex }: CoreState): BrokenInvariant | null {
   let last = 0
   for (const { index, configuration } of log.configurations) {
     const version = stateVersionOf(configuration)

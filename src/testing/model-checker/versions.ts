@@ -6,18 +6,18 @@ import { type Model, nodeId } from './model.js'
 import type { Packet } from './packet.js'
 
 /** A peer's latest incarnation known to the leader, and the version that it reported supporting; 0 if none yet. */
-interface Told {
+interface ReportedVersion {
   readonly boot: number
   readonly version: number
 }
 
 /** The versions reported to a leader during its term, keyed by node position. */
-export type ToldVersions = ReadonlyMap<number, Told>
+export type ReportedVersions = ReadonlyMap<number, ReportedVersion>
 
-export const NOTHING_TOLD: ToldVersions = new Map()
+export const NO_REPORTED_VERSIONS: ReportedVersions = new Map()
 
 /** Returns the newest version that an incarnation's program supports, or undefined if versions aren't used. */
-export function versionOfLife({ programs }: Pick<Model, 'programs'>, boot: number): number | undefined {
+export function versionOfIncarnation({ programs }: Pick<Model, 'programs'>, boot: number): number | undefined {
   return programs[boot - 1] ?? programs.at(-1)
 }
 
@@ -25,11 +25,11 @@ export function versionOfLife({ programs }: Pick<Model, 'programs'>, boot: numbe
  * Updates the reported versions with a packet that a leader receives. Responses from superseded incarnations are
  * ignored.
  */
-export function toldAfter(
-  told: ToldVersions,
+export function reportedAfter(
+  told: ReportedVersions,
   { from, message }: Packet,
   { role, currentTerm }: CoreState,
-): ToldVersions {
+): ReportedVersions {
   const { type, term } = message
   if (role !== 'leader' || term !== currentTerm) return told
   if (type !== 'heartbeatResponse' && type !== 'stateVersionResponse') return told
@@ -40,7 +40,7 @@ export function toldAfter(
 }
 
 /** Formats the peer versions tracked by the core and by the checker; empty without versions. */
-export function versionsText({ progress }: CoreState, told: ToldVersions, name: (id: NodeId) => string): string {
+export function versionsText({ progress }: CoreState, told: ReportedVersions, name: (id: NodeId) => string): string {
   const held = [...progress]
     .filter(([, { peerBoot, stateVersion }]) => peerBoot > 0 || stateVersion > 0)
     .map(([id, { peerBoot, stateVersion }]) => `${name(id)}${peerBoot}.${stateVersion}`)

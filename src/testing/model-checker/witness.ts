@@ -10,7 +10,7 @@ import type { Packet } from './packet.js'
 import { termsHeld } from './snapshots.js'
 
 /** The commit position that leaders have reported to a node since its last start. */
-interface ToldCommit {
+interface ReportedCommit {
   readonly index: LogIndex
   /** The latest term whose leader reported an entry of that term as committed; 0 if none. */
   readonly term: Term
@@ -21,7 +21,7 @@ export interface Vote {
   readonly term: Term
   /** Position of the candidate. */
   readonly candidate: number
-  readonly told: ToldCommit
+  readonly told: ReportedCommit
   /** Whether the vote was cast after the disk was rolled back. */
   readonly isOfOldDisk: boolean
 }
@@ -33,7 +33,7 @@ export interface Leadership {
   readonly terms: readonly Term[]
 }
 
-export interface Witness {
+export interface GhostState {
   /**
    * The states that the disk may be rolled back to, oldest first. Empty if a rollback is not allowed or has already
    * happened.
@@ -43,7 +43,7 @@ export interface Witness {
   readonly termBefore: Term | null
   /** The latest term whose leader the node has heard from since the rollback; 0 if none. */
   readonly heardTerm: Term
-  readonly told: ToldCommit
+  readonly told: ReportedCommit
   readonly votes: readonly Vote[]
   /**
    * Each term that the node has led, with its log at election time. Kept after it steps down, because an earlier leader
@@ -63,21 +63,24 @@ interface Observed {
   readonly mayGoBack: boolean
 }
 
-const NOT_TOLD: ToldCommit = { index: 0, term: 0 }
+const NO_REPORTED_COMMIT: ReportedCommit = { index: 0, term: 0 }
 
-export const NOTHING_WITNESSED: Witness = {
+export const EMPTY_GHOST_STATE: GhostState = {
   earlierDisks: [],
   termBefore: null,
   heardTerm: 0,
-  told: NOT_TOLD,
+  told: NO_REPORTED_COMMIT,
   votes: [],
   led: [],
   denier: null,
 }
 
 /** Returns the ghost state after a step of the core. */
-export function witnessStep(witness: Witness, { before, after, received, sent, mayGoBack }: Observed): Witness {
-  const heard = received === null ? witness : hear(witness, received, before.core)
+export function ghostAfterStep(
+  witness: GhostState,
+  { before, after, received, sent, mayGoBack }: Observed,
+): GhostState {
+  const heard = received === null ? witness : withReceived(witness, received, before.core)
   const isEarlier = mayGoBack && witness.termBefore === null && isWritten(before.disk, after.disk)
   const { role, currentTerm: term } = after.core
   const isElected = role === 'leader' && before.core.role !== 'leader'
@@ -91,17 +94,17 @@ export function witnessStep(witness: Witness, { before, after, received, sent, m
 }
 
 /** Returns the ghost state after a restart, which clears what was reported to the node. */
-export function witnessRestart(witness: Witness): Witness {
-  return { ...witness, told: NOT_TOLD, denier: null }
+export function ghostAfterRestart(witness: GhostState): GhostState {
+  return { ...witness, told: NO_REPORTED_COMMIT, denier: null }
 }
 
 /** Returns the ghost state after `disk` is rolled back to an earlier state. */
-export function witnessPutBack(witness: Witness, disk: Disk): Witness {
-  return { ...witnessRestart(witness), earlierDisks: [], termBefore: disk.hardState.currentTerm }
+export function ghostAfterRollback(witness: GhostState, disk: Disk): GhostState {
+  return { ...ghostAfterRestart(witness), earlierDisks: [], termBefore: disk.hardState.currentTerm }
 }
 
 /** Returns a key that is equal for equal ghost states. */
-export function witnessText(witness: Witness, name: NameOf, diskText: (disk: Disk) => string): string {
+export function ghostText(witness: GhostState, name: NameOf, diskText: (disk: Disk) => string): string {
   const { earlierDisks, termBefore, heardTerm, told, denier } = witness
   const votes = witness.votes.map((vote) => {
     return `${vote.term}${name(nodeId(vote.candidate))} ${vote.told.index}:${vote.told.term} ${vote.isOfOldDisk}`
@@ -111,7 +114,7 @@ export function witnessText(witness: Witness, name: NameOf, diskText: (disk: Dis
   return `${earlierDisks.map(diskText).join(';')}|${termBefore} ${heard}|${votes.join()}|${led.join()}`
 }
 
-function hear(witness: Witness, { from, message }: Packet, { currentTerm }: CoreState): Witness {
+function withReceived(witness: GhostState, { from, message }: Packet, { currentTerm }: CoreState): GhostState {
   if (message.term < currentTerm) return witness
   if (message.type === 'heartbeatResponse' && message.index < 0) return { ...witness, denier: from }
   if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return witness
@@ -123,7 +126,7 @@ function hear(witness: Witness, { from, message }: Packet, { currentTerm }: Core
 }
 
 /** Only the first copy of a vote is recorded, because it alone can elect the candidate. */
-function withVote(votes: readonly Vote[], { from, to, message }: Packet, witness: Witness): readonly Vote[] {
+function withVote(votes: readonly Vote[], { from, to, message }: Packet, witness: GhostState): readonly Vote[] {
   const isGrant = message.type === 'requestVoteResponse' && message.voteGranted
   if (!isGrant && message.type !== 'requestVote') return votes
   const { term } = message

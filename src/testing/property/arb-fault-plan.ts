@@ -3,8 +3,8 @@
 import { checkGivenKeys } from '../../option-checks.js'
 import type { NodeId } from '../../core/types.js'
 import { FAULT_TYPES, type Fault, type FaultKind, type FaultPlan } from '../cluster/fault-plan.js'
-import { arbFaultKind, endOf } from './arb-fault.js'
-import { checkNodes, checkWhole, DEFAULT_DURATION_MS, DEFAULT_NODES } from '../base/constraints.js'
+import { arbFaultKind, recoveryOf } from './arb-fault.js'
+import { checkNodes, checkIntegerOption, DEFAULT_DURATION_MS, DEFAULT_NODES } from '../base/constraints.js'
 import { checkFaultTypes } from '../cluster/fault-checks.js'
 import { type Arbitrary, fastCheckFor } from '../base/fast-check.js'
 
@@ -33,8 +33,8 @@ const DEFAULT_MAX_FAULTS = 8
 export function arbFaultPlan(constraints: FaultPlanConstraints = {}): Arbitrary<FaultPlan> {
   const fc = fastCheckFor('arbFaultPlan')
   checkGivenKeys(constraints, ['durationMs', 'maxFaults', 'nodes', 'types'], 'constraint of arbFaultPlan')
-  const durationMs = checkWhole('durationMs', constraints.durationMs ?? DEFAULT_DURATION_MS, { min: 0 })
-  const maxFaults = checkWhole('maxFaults', constraints.maxFaults ?? DEFAULT_MAX_FAULTS, { min: 0 })
+  const durationMs = checkIntegerOption('durationMs', constraints.durationMs ?? DEFAULT_DURATION_MS, { min: 0 })
+  const maxFaults = checkIntegerOption('maxFaults', constraints.maxFaults ?? DEFAULT_MAX_FAULTS, { min: 0 })
   const nodes = checkNodes('nodes', constraints.nodes ?? DEFAULT_NODES)
   const types = checkFaultTypes('types', constraints.types ?? FAULT_TYPES)
   const kind = arbFaultKind(fc, { nodes, types })
@@ -62,6 +62,6 @@ function faultsOf(
   const fault: Fault = { atMs, ...kind }
   const endMs = atMs + (lastsMs ?? Number.POSITIVE_INFINITY)
   if (endMs > durationMs) return [fault]
-  const ends = endOf(kind, otherNode).filter(({ type }) => types.includes(type))
+  const ends = recoveryOf(kind, otherNode).filter(({ type }) => types.includes(type))
   return [fault, ...ends.map((end): Fault => ({ atMs: endMs, ...end }))]
 }

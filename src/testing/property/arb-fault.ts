@@ -2,8 +2,8 @@
 // two-way cuts, and small numbers.
 import type { NodeId } from '../../core/types.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
-import { CALM_DISK } from '../disk/virtual-disk.js'
-import { CALM_LINKS } from '../world/link-faults.js'
+import { HEALTHY_DISK } from '../disk/virtual-disk.js'
+import { HEALTHY_LINKS } from '../world/link-faults.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 
 type FaultType = FaultKind['type']
@@ -27,7 +27,7 @@ export function arbFaultKind(fc: FastCheck, { nodes, types }: FaultConstraints):
 }
 
 /** Returns the faults that revert a fault, in order. Empty if it ends by itself. */
-export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[] {
+export function recoveryOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[] {
   switch (fault.type) {
     case 'crash':
     case 'stop':
@@ -46,15 +46,15 @@ export function endOf(fault: FaultKind, otherNode: NodeId): readonly FaultKind[]
       ]
     }
     case 'copyDisk':
-      return [{ ...fault, type: 'putBack' }, ...endOf({ ...fault, type: 'putBack' }, otherNode)]
+      return [{ ...fault, type: 'putBack' }, ...recoveryOf({ ...fault, type: 'putBack' }, otherNode)]
     case 'partition':
     case 'cut':
     case 'narrowPort':
       return [{ type: 'heal' }]
     case 'slowDisk':
-      return [{ ...fault, writeMs: CALM_DISK.writeMs }]
+      return [{ ...fault, writeMs: HEALTHY_DISK.writeMs }]
     case 'link':
-      return [{ type: 'link', lossRatio: 0, duplicateRatio: 0, latencyMs: CALM_LINKS.latencyMs }]
+      return [{ type: 'link', lossRatio: 0, duplicateRatio: 0, latencyMs: HEALTHY_LINKS.latencyMs }]
     case 'clockRate':
       return [{ ...fault, ratio: 1 }]
     case 'wallClock':

@@ -1,7 +1,7 @@
 // Generates workloads of timed client actions. Shrinks towards no steps, early steps, and a single client.
 import { checkGivenKeys, checkObject } from '../../option-checks.js'
 import type { Action, WorkloadStep } from '../simulate/report.js'
-import { checkWhole, DEFAULT_DURATION_MS } from '../base/constraints.js'
+import { checkIntegerOption, DEFAULT_DURATION_MS } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, type FastCheck, fastCheckFor } from '../base/fast-check.js'
 
 /** Options of `arbWorkload`. */
@@ -37,9 +37,9 @@ export function arbWorkload<Command, Query = never>(
   checkGivenKeys(options, ['command', 'query', 'clients', 'maxSteps', 'durationMs'], 'option of arbWorkload')
   checkArbitrary('command', options.command)
   if (options.query !== undefined) checkArbitrary('query', options.query)
-  const clients = checkWhole('clients', options.clients ?? DEFAULTS.clients, { min: 1 })
-  const maxSteps = checkWhole('maxSteps', options.maxSteps ?? DEFAULTS.maxSteps, { min: 0 })
-  const durationMs = checkWhole('durationMs', options.durationMs ?? DEFAULT_DURATION_MS, { min: 0 })
+  const clients = checkIntegerOption('clients', options.clients ?? DEFAULTS.clients, { min: 1 })
+  const maxSteps = checkIntegerOption('maxSteps', options.maxSteps ?? DEFAULTS.maxSteps, { min: 0 })
+  const durationMs = checkIntegerOption('durationMs', options.durationMs ?? DEFAULT_DURATION_MS, { min: 0 })
   const step = fc.record(
     {
       atMs: fc.integer({ min: 0, max: durationMs }),

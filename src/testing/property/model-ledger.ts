@@ -51,7 +51,7 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 
   /** Whether another command with an unknown outcome can be tracked. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#candidates.every(({ open }) => open.size < MAX_UNKNOWN)
   }
 

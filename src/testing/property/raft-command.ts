@@ -4,7 +4,7 @@ import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
 import type { FaultKind } from '../cluster/fault-plan.js'
-import { giveUp, type LiveNode, type SimulatedCluster } from '../simulate/simulated-cluster.js'
+import { skipRestoreTest, type LiveNode, type SimulatedCluster } from '../simulate/simulated-cluster.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import type { ModelLedger } from './model-ledger.js'
 
@@ -44,10 +44,10 @@ abstract class RaftCommand<Command, Result, Model extends object>
   /** Runs the command. The first command of a run also registers the final comparison with the cluster. */
   async run(model: Model, cluster: Real<Command, Result>): Promise<void> {
     const ledger = this.world.ledgerOf(model)
-    if (!ENDED_BY.has(cluster)) {
-      ENDED_BY.add(cluster)
+    if (!FINAL_CHECK_REGISTERED.has(cluster)) {
+      FINAL_CHECK_REGISTERED.add(cluster)
       cluster.atEnd(async () => {
-        if (ledger.hasFailed) return giveUp(cluster)
+        if (ledger.hasFailed) return skipRestoreTest(cluster)
         await cluster.healAll()
         await cluster.advance(RECOVERY_MS)
         await compareAll(this.world, ledger, cluster)
@@ -67,7 +67,7 @@ abstract class RaftCommand<Command, Result, Model extends object>
 }
 
 /** Clusters for which the final comparison is already registered. */
-const ENDED_BY = new WeakSet<object>()
+const FINAL_CHECK_REGISTERED = new WeakSet<object>()
 
 export class ProposeCommand<Command, Result, Model extends object> extends RaftCommand<Command, Result, Model> {
   readonly #command: Command
@@ -83,7 +83,7 @@ export class ProposeCommand<Command, Result, Model extends object> extends RaftC
   }
 
   override check(model: Readonly<Model>): boolean {
-    return this.world.ledgerOf(model).hasRoom
+    return this.world.ledgerOf(model).hasCapacity
   }
 
   protected async carryOut(ledger: ModelLedger<Command, Result, Model>, cluster: Real<Command, Result>): Promise<void> {

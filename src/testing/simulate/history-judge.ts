@@ -12,7 +12,7 @@ import type { Operation } from '../linearizability/operation.js'
 const SEARCH_TIMEOUT_MS = 60_000
 
 /** Fails the run if the history is illegal, or if the search found no verdict in time. */
-export function judgeHistory<Command, Query, Answer>(
+export function checkHistory<Command, Query, Answer>(
   model: LinearizabilityModel<unknown, Action<Command, Query>, Answer>,
   history: readonly Operation<Action<Command, Query>, Answer>[],
   invariants: Invariants,

@@ -4,26 +4,26 @@
 import { isRaftError, textOf } from '../../errors.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import type { SnapshotPolicy } from '../../node/options/snapshot-policy.js'
-import { findFault, type TriedMachine } from '../states/find-fault.js'
-import { type Rehearsal, rehearse } from './snapshot-scenario.js'
+import { findFault, type MachineUnderTest } from '../states/find-fault.js'
+import { type SnapshotScenarioResult, runSnapshotScenario } from './snapshot-scenario.js'
 import { print } from '../states/difference.js'
 
 /** Maximum number of workload queries that are run. */
-const MAX_QUESTIONS = 20
+const MAX_QUERIES = 20
 
-const UNTRIED = { fault: null, restarts: 0, installs: 0 } as const
+const UNTESTED = { fault: null, restarts: 0, installs: 0 } as const
 
 /**
  * Runs the determinism and restore checks.
  * @returns no fault if the factory stops creating state machines; that case is reported in `doubts`
  */
-export async function lookAgain(
-  tried: TriedMachine,
-  cluster: Omit<Parameters<typeof rehearse>[0], 'tried'>,
-): Promise<Rehearsal> {
+export async function reapplyLog(
+  tried: MachineUnderTest,
+  cluster: Omit<Parameters<typeof runSnapshotScenario>[0], 'tried'>,
+): Promise<SnapshotScenarioResult> {
   if (tried.log.length === 0) {
     const doubt = 'no command was applied, so neither `snapshot` nor `restore` was tried: give it a `workload`'
-    return { ...UNTRIED, doubts: [doubt] }
+    return { ...UNTESTED, doubts: [doubt] }
   }
   let failure: string | null = null
   const create = (): AnyStateMachine => {
@@ -36,8 +36,8 @@ export async function lookAgain(
   }
   try {
     const found = await findFault({ ...tried, create, takesSnapshots: takesSnapshots(cluster.options.snapshot) })
-    if (found.fault !== null || found.isUntried) return { ...UNTRIED, ...found }
-    const rehearsal = await rehearse({ ...cluster, tried: { ...tried, create } })
+    if (found.fault !== null || found.isUntried) return { ...UNTESTED, ...found }
+    const rehearsal = await runSnapshotScenario({ ...cluster, tried: { ...tried, create } })
     const isWhole = rehearsal.fault !== null || (rehearsal.restarts > 0 && rehearsal.installs > 0)
     const missing = isWhole
       ? []
@@ -46,7 +46,7 @@ export async function lookAgain(
   } catch (error) {
     if (failure === null) throw error
     const doubt = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`
-    return { ...UNTRIED, doubts: [doubt] }
+    return { ...UNTESTED, doubts: [doubt] }
   }
 }
 
@@ -56,7 +56,7 @@ function takesSnapshots({ everyEntries, everyBytes, everyMs }: SnapshotPolicy = 
 }
 
 /** Returns the distinct queries of a workload, keyed by a printable name. */
-export function questionsOf<SM extends AnyStateMachine, Query>(
+export function namedQueriesOf<SM extends AnyStateMachine, Query>(
   queries: readonly Query[],
   ask: ((stateMachine: SM, query: Query) => unknown) | undefined,
 ): ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown> {
@@ -72,5 +72,5 @@ export function questionsOf<SM extends AnyStateMachine, Query>(
         return `an error: ${textOf(error)}`
       }
     }
-  return new Map([...byName].slice(0, MAX_QUESTIONS).map(([name, query]) => [name, safely(query)]))
+  return new Map([...byName].slice(0, MAX_QUERIES).map(([name, query]) => [name, safely(query)]))
 }

@@ -10,7 +10,7 @@ import { expectAgreement, settleCalls } from '../liveness/conclusion.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { Check } from '../checkers/checks.js'
 import type { CallRecord } from '../checkers/history.js'
-import { judgeHistory } from './history-judge.js'
+import { checkHistory } from './history-judge.js'
 import { expectLiveness, expectSettledMembership, healAll } from '../liveness/liveness.js'
 import { SimulationRandom } from '../base/prng.js'
 import { isMember } from '../cluster/quorum-view.js'
@@ -22,11 +22,11 @@ import { resolveSeed } from '../base/seed.js'
 import { checkSimulationOptions } from './simulation-options.js'
 import { explainFailure, type RunViolation } from './simulation-failure.js'
 import type { TraceWriter } from '../trace/trace-writer.js'
-import { LogRecord } from '../states/log-record.js'
-import { tell } from '../states/tell.js'
-import type { Rehearsal } from './snapshot-scenario.js'
-import { findChangedAnswer } from '../states/find-fault.js'
-import { lookAgain, questionsOf } from './reapply.js'
+import { CommandRecorder } from '../states/log-record.js'
+import { warnOnce } from '../states/tell.js'
+import type { SnapshotScenarioResult } from './snapshot-scenario.js'
+import { findMutatedResult } from '../states/find-fault.js'
+import { reapplyLog, namedQueriesOf } from './reapply.js'
 import { isPromise } from '../../values.js'
 
 /** Defaults of `cluster` and `maxEvents`. */
@@ -55,7 +55,7 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
   const first = await simulation.run()
   if (first === null) {
     // Don't warn about an empty workload, which a property test may have shrunk to.
-    if (simulation.hasApplied || checked.workload === undefined) tell(simulation.again.doubts)
+    if (simulation.hasApplied || checked.workload === undefined) warnOnce(simulation.reapplied.doubts)
     return simulation.report()
   }
   throw await explainFailure<SM, Query, Answer>({
@@ -65,7 +65,7 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
     calledBy: simulate,
     run: async (like, writer) => {
       const again = new Simulation(like, seed, writer)
-      return { found: await again.run(isOfStates(first.check)), events: again.cluster.eventCount }
+      return { found: await again.run(isDivergenceCheck(first.check)), events: again.cluster.eventCount }
     },
   })
 }
@@ -75,9 +75,9 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #options: SimulationOptions<SM, Query, Answer>
   readonly #seed: bigint
   readonly #random: SimulationRandom
-  readonly #log: LogRecord<CommandOf<SM>>
+  readonly #log: CommandRecorder<CommandOf<SM>>
   /** The result of reapplying the run's log. */
-  again: Rehearsal = { fault: null, doubts: [], restarts: 0, installs: 0 }
+  reapplied: SnapshotScenarioResult = { fault: null, doubts: [], restarts: 0, installs: 0 }
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
   /** The error raised when a user callback is invalid. */
   #wrongOption: RaftError | null = null
@@ -89,7 +89,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const { stateMachine, cluster: shape = DEFAULTS.cluster } = options
     const invariant = this.#guardedInvariant()
     const codec: Codec<CommandOf<SM>> = options.codec ?? (msgpackCodec as Codec<CommandOf<SM>>)
-    this.#log = new LogRecord(codec)
+    this.#log = new CommandRecorder(codec)
     const wrappers = { stateMachine: this.#log.watch.bind(this.#log) }
     this.cluster = new Cluster({ shape, stateMachine, invariant, codec, wrappers, random: this.#random, traceWriter })
     const { timeline, trace, coverage, history, invariants } = this.cluster
@@ -129,26 +129,26 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     }
     const { violation, violatedCheck: check } = invariants
     const seen = exception ?? (violation === null || check === null ? null : { violation, check })
-    const found = looksAgain && (seen === null || isOfStates(seen.check)) ? await this.#lookAgain(seen) : seen
+    const found = looksAgain && (seen === null || isDivergenceCheck(seen.check)) ? await this.#reapply(seen) : seen
     trace.writer?.end(this.cluster.nowMs, { violation: found?.violation ?? null, traceHash: trace.hash })
     return found
   }
 
   /** Reapplies the log to find bugs that the run did not expose, and to explain any state divergence that it did. */
-  async #lookAgain(found: RunViolation | null): Promise<RunViolation | null> {
+  async #reapply(found: RunViolation | null): Promise<RunViolation | null> {
     const { stateMachine, query, digest = null, workload = [] } = this.#options
     const queries = workload.flatMap(({ action }) => (action.type === 'read' ? [action.query] : []))
     const tried = {
       create: stateMachine,
       log: this.#log.commands,
       digest: digest as ((machine: AnyStateMachine) => unknown) | null,
-      questions: questionsOf(queries, query),
+      questions: namedQueriesOf(queries, query),
     }
     const { codec = msgpackCodec, cluster = DEFAULTS.cluster } = this.#options
     const random = this.#random.fork('rehearsal')
-    const again = await lookAgain(tried, { codec: codec as Codec<unknown>, options: cluster.options, random })
-    this.again = again
-    const fault = again.fault ?? (found?.check === 'same-results' ? await findChangedAnswer(tried) : null)
+    const again = await reapplyLog(tried, { codec: codec as Codec<unknown>, options: cluster.options, random })
+    this.reapplied = again
+    const fault = again.fault ?? (found?.check === 'same-results' ? await findMutatedResult(tried) : null)
     if (fault === null) return found
     return found === null
       ? { violation: fault, check: 'same-states' }
@@ -162,7 +162,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const random = this.#random.fork('workload')
     cluster.startAll()
     // Times in plans are relative to the end of bootstrap.
-    await cluster.untilFounded()
+    await cluster.untilBootstrapped()
     const beganAtMs = cluster.nowMs
     let isOver = false
     const plan = (atMs: number, act: () => void): void => {
@@ -186,7 +186,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
     const { model } = this.#options
     if (model !== undefined && cluster.invariants.violation === null)
-      judgeHistory(model, this.#operations(), cluster.invariants)
+      checkHistory(model, this.#operations(), cluster.invariants)
   }
 
   report(): SimulationReport<SM, Query, Answer> {
@@ -198,7 +198,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       ),
     )
     const history = this.#operations()
-    const { doubts, restarts, installs } = this.again
+    const { doubts, restarts, installs } = this.reapplied
     return {
       seed: this.#seed,
       events,
@@ -313,7 +313,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
 }
 
 /** Returns whether the check is one that detects diverging state machines. */
-function isOfStates(check: Check): boolean {
+function isDivergenceCheck(check: Check): boolean {
   return check === 'same-results' || check === 'same-states'
 }
 

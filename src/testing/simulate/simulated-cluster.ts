@@ -21,9 +21,9 @@ import { SimulationFailure } from './failure.js'
 import { checkClusterOptions, guardStateMachine } from './simulation-options.js'
 import { resolveSeed } from '../base/seed.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
-import { LogRecord } from '../states/log-record.js'
-import { tell } from '../states/tell.js'
-import { lookAgain } from './reapply.js'
+import { CommandRecorder } from '../states/log-record.js'
+import { warnOnce } from '../states/tell.js'
+import { reapplyLog } from './reapply.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 
@@ -57,11 +57,11 @@ export interface SimulatedClusterOptions<Command, Result, SM extends StateMachin
 }
 
 /** Clusters whose test has already failed. Further errors would hide that failure. */
-const GIVEN_UP = new WeakSet<object>()
+const ALREADY_FAILED = new WeakSet<object>()
 
 /** Makes the cluster skip its `restore` test on disposal. */
-export function giveUp(cluster: object): void {
-  GIVEN_UP.add(cluster)
+export function skipRestoreTest(cluster: object): void {
+  ALREADY_FAILED.add(cluster)
 }
 
 /** A node that is running: not down, paused or failed. */
@@ -94,7 +94,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   readonly #seed: bigint
   readonly #trace: TraceBuffer
   readonly #options: SimulatedClusterOptions<Command, Result, SM>
-  readonly #log: LogRecord<Command>
+  readonly #log: CommandRecorder<Command>
   readonly #endings: (() => Promise<void>)[] = []
   /** The most recent call that advances time. These calls are serialized. */
   #queue: Promise<unknown> = Promise.resolve()
@@ -109,7 +109,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     const stateMachine = guardStateMachine(options.stateMachine)
     const { cluster: shape = { voters: 3, options: {} }, codec = msgpackCodec as Codec<Command> } = options
     this.#options = { ...options, codec, cluster: shape, stateMachine }
-    this.#log = new LogRecord(codec)
+    this.#log = new CommandRecorder(codec)
     this.#seed = resolveSeed(options.seed)
     this.#trace = new TraceBuffer({ seed: this.#seed, cluster: shape })
     this.#cluster = new Cluster<Command, Result, StateMachine<Command, Result>>({
@@ -171,7 +171,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   advance(ms: number): Promise<void> {
     if (!(Number.isFinite(ms) && ms >= 0))
       return Promise.reject(new RaftError('RAFT_INVALID_OPTION', `advance(${show(ms)}): use a number of ms from 0 on`))
-    return this.#inTurn(() => this.#run(ms))
+    return this.#serialized(() => this.#run(ms))
   }
 
   /**
@@ -188,7 +188,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
       isSettled = true
     }
     promise.then(settle, settle)
-    await this.#inTurn(() => this.#run(SETTLE_BOUND_MS, () => isSettled))
+    await this.#serialized(() => this.#run(SETTLE_BOUND_MS, () => isSettled))
     if (isSettled) return promise
     const reason = 'the promise of a process that crashed never settles, nor one that waits for real I/O'
     const message = `a promise is still open after ${SETTLE_BOUND_MS} ms of the simulation: ${reason}`
@@ -202,7 +202,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
    */
   settleAll(): Promise<void> {
     const isQuiet = (): boolean => this.live.every(({ isCaughtUp }) => isCaughtUp)
-    return this.#inTurn(() => this.#run(QUIESCENCE_BOUND_MS, isQuiet))
+    return this.#serialized(() => this.#run(QUIESCENCE_BOUND_MS, isQuiet))
   }
 
   /**
@@ -210,7 +210,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
    * not exist.
    */
   inject(fault: FaultKind): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       checkFaultKind('inject', fault)
       this.#cluster.inject(fault)
     })
@@ -218,7 +218,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
 
   /** Clears all faults: links and disks return to normal, paused processes resume, and stopped ones restart. */
   healAll(): Promise<void> {
-    return this.#inTurn(async () => healAll(this.#cluster))
+    return this.#serialized(async () => healAll(this.#cluster))
   }
 
   /**
@@ -243,21 +243,21 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     try {
       if (this.#cluster.invariants.violation === null) for (const ending of this.#endings) await ending()
     } finally {
-      await this.#inTurn(() => this.#stop())
+      await this.#serialized(() => this.#stop())
     }
     if (this.#failure === null) this.#check()
-    if (this.#failure === null && !GIVEN_UP.has(this)) await this.#lookAgain()
+    if (this.#failure === null && !ALREADY_FAILED.has(this)) await this.#reapply()
   }
 
-  async #lookAgain(): Promise<void> {
+  async #reapply(): Promise<void> {
     const { commands: log } = this.#log
     if (log.length === 0) return
     const { stateMachine: create, digest = null, codec, cluster } = this.#options
     const tried = { create, log, digest: digest as ((machine: AnyStateMachine) => unknown) | null }
     const random = new SimulationRandom(this.#seed).fork('rehearsal')
     const options = { codec: codec as Codec<unknown>, options: cluster?.options ?? {}, random }
-    const { fault, doubts } = await lookAgain(tried, options)
-    tell(doubts)
+    const { fault, doubts } = await reapplyLog(tried, options)
+    warnOnce(doubts)
     if (fault === null) return
     this.#cluster.invariants.fail('same-states', fault)
     this.#check()
@@ -302,7 +302,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /** Overlapping calls run one after the other, so that the result doesn't depend on the machine. */
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
+  #serialized<T>(act: () => Promise<T>): Promise<T> {
     const turn = this.#queue.then(() => {
       if (!this.#isStopped) return act()
       throw new RaftError('RAFT_STOPPED', 'the simulated cluster was disposed of')

@@ -1,7 +1,7 @@
 // Builds the error for a failed simulation: the full trace of a second run with the same seed, and the smallest failing
 // input as a call to paste. A passing run pays nothing for this.
 import type { Check } from '../checkers/checks.js'
-import { leaveOut } from '../base/leave-out.js'
+import { shrinkPass } from '../base/leave-out.js'
 import { literalOf } from '../base/literal.js'
 import { SimulationFailure } from './failure.js'
 import type { SimulationOptions } from './report.js'
@@ -92,9 +92,9 @@ async function shrink<SM extends AnyStateMachine, Query, Answer>({
   for (let divisor = 1, before = -1; runs < MAX_SHRINK_RUNS && before !== sizeOf(small); divisor *= 4) {
     if (divisor >= sizeOf(small)) before = sizeOf(small)
     const faults = small.faults?.faults ?? []
-    await leaveOut({ items: faults, divisor, failsWith: (kept) => fails({ ...small, faults: { faults: kept } }) })
+    await shrinkPass({ items: faults, divisor, failsWith: (kept) => fails({ ...small, faults: { faults: kept } }) })
     const workload = small.workload ?? []
-    await leaveOut({ items: workload, divisor, failsWith: (kept) => fails({ ...small, workload: kept }) })
+    await shrinkPass({ items: workload, divisor, failsWith: (kept) => fails({ ...small, workload: kept }) })
   }
   return small
 }

@@ -8,7 +8,7 @@ import type { SimulationRandom } from '../base/prng.js'
 import { Cluster } from '../cluster/cluster.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { SimulatedProcess } from '../cluster/simulated-process.js'
-import { compareStates, type Finding, type TriedMachine } from '../states/find-fault.js'
+import { compareStates, type Finding, type MachineUnderTest } from '../states/find-fault.js'
 import { Replica } from '../states/replica.js'
 
 /** Maximum number of commands proposed. */
@@ -17,7 +17,7 @@ const MAX_COMMANDS = 100
 /** Timeout of each step of the scenario, in simulated ms. */
 const STEP_MS = 30_000
 
-export interface Rehearsal extends Finding {
+export interface SnapshotScenarioResult extends Finding {
   /** Number of nodes that restarted from their own snapshot. */
   readonly restarts: number
   /** Number of nodes that received a snapshot from another node. */
@@ -27,8 +27,8 @@ export interface Rehearsal extends Finding {
 /** Number of election timeouts after which a leader stops retaining its log for an absent node. */
 const ABSENCE_TIMEOUTS = 1.5
 
-interface RehearsalOptions {
-  readonly tried: TriedMachine
+interface SnapshotScenarioOptions {
+  readonly tried: MachineUnderTest
   readonly codec: Codec<unknown>
   /** The options of every node. */
   readonly options: ClusterShape['options']
@@ -37,18 +37,18 @@ interface RehearsalOptions {
 
 type Node = SimulatedProcess<unknown, unknown, AnyStateMachine>
 
-export function rehearse(options: RehearsalOptions): Promise<Rehearsal> {
-  return new RehearsedCluster(options).run()
+export function runSnapshotScenario(options: SnapshotScenarioOptions): Promise<SnapshotScenarioResult> {
+  return new SnapshotScenario(options).run()
 }
 
-class RehearsedCluster {
+class SnapshotScenario {
   readonly #cluster: Cluster<unknown, unknown, AnyStateMachine>
-  readonly #tried: TriedMachine
+  readonly #tried: MachineUnderTest
   readonly #replicas = new WeakMap<AnyStateMachine, Replica>()
   readonly #electionTimeoutMs: number
   readonly #restored = new WeakSet<Replica>()
 
-  constructor({ tried, codec, options, random }: RehearsalOptions) {
+  constructor({ tried, codec, options, random }: SnapshotScenarioOptions) {
     this.#tried = tried
     this.#electionTimeoutMs = options.electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     const snapshot = { ...options.snapshot, trailingEntries: 0 }
@@ -56,12 +56,12 @@ class RehearsedCluster {
     this.#cluster = new Cluster({ shape, codec, random, stateMachine: () => this.#create() })
   }
 
-  async run(): Promise<Rehearsal> {
+  async run(): Promise<SnapshotScenarioResult> {
     const cluster = this.#cluster
     const [voter, learner] = cluster.processes
     if (voter === undefined || learner === undefined) return this.#ended()
     cluster.startAll()
-    await cluster.untilFounded()
+    await cluster.untilBootstrapped()
     learner.crash()
     const commands = this.#tried.log.slice(0, MAX_COMMANDS).map(({ decode }) => decode())
     await this.#settled(commands.map((command) => voter.current?.node.propose(command)))
@@ -92,7 +92,7 @@ class RehearsedCluster {
    * Returns the result so far, ignoring `same-states` violations: snapshots that contain their own timestamp may differ
    * even if `restore` is correct.
    */
-  #ended(): Rehearsal {
+  #ended(): SnapshotScenarioResult {
     const { violation, violatedCheck } = this.#cluster.invariants
     const fault = violation === null || violatedCheck === 'same-states' ? null : `with snapshots, ${violation}`
     return { fault, doubts: [], restarts: 0, installs: 0 }

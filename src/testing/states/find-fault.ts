@@ -6,9 +6,9 @@ import { textOf } from '../../errors.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type Contrast, differenceOf, print } from './difference.js'
-import { watchImpurity } from './impurity-watch.js'
+import { detectImpurity } from './impurity-watch.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
-import { Forbidden, type LoggedCommand, Replica, Untried } from './replica.js'
+import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 
 /** Maximum number of commands to reapply. Any prefix of a log is itself a valid log. */
 const MAX_COMMANDS = 300
@@ -23,7 +23,7 @@ const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restor
 /** Appended to a difference that shows only in a field. */
 const UNSEEN = ' (if that is no state, say what is by the option `digest`)'
 
-export interface TriedMachine {
+export interface MachineUnderTest {
   /** Creates a new state machine on each call. */
   readonly create: () => AnyStateMachine
   readonly log: readonly LoggedCommand[]
@@ -43,17 +43,17 @@ export interface Finding {
   readonly isUntried?: boolean
 }
 
-export async function findFault(tried: TriedMachine): Promise<Finding> {
+export async function findFault(tried: MachineUnderTest): Promise<Finding> {
   const trial = new Trial({ ...tried, log: tried.log.slice(0, MAX_COMMANDS) })
   try {
     const fault = await trial.compareTwins()
     if (fault === null && tried.takesSnapshots === false)
-      throw new Untried('`restore` was not tried, because `cluster.options.snapshot` turns snapshots off')
+      throw new UntestableError('`restore` was not tried, because `cluster.options.snapshot` turns snapshots off')
     if (fault === null) return { fault: await trial.compareRestored(), doubts: [...trial.doubts] }
     return { fault, doubts: [...trial.doubts] }
   } catch (error) {
-    if (error instanceof Forbidden) return { fault: error.message, doubts: [...trial.doubts] }
-    if (!(error instanceof Untried)) throw error
+    if (error instanceof ContractViolation) return { fault: error.message, doubts: [...trial.doubts] }
+    if (!(error instanceof UntestableError)) throw error
     return { fault: null, doubts: [...trial.doubts, error.message], isUntried: true }
   }
 }
@@ -62,7 +62,10 @@ export async function findFault(tried: TriedMachine): Promise<Finding> {
  * Detects a result that later commands mutated, which makes results differ between nodes with equal states. Returns
  * null if there is none.
  */
-export async function findChangedAnswer({ create, log }: Pick<TriedMachine, 'create' | 'log'>): Promise<string | null> {
+export async function findMutatedResult({
+  create,
+  log,
+}: Pick<MachineUnderTest, 'create' | 'log'>): Promise<string | null> {
   const replica = new Replica(create())
   const given: { readonly answer: unknown; readonly text: string; readonly tell: (now: string) => string }[] = []
   for (const command of log.slice(0, MAX_COMMANDS)) {
@@ -77,15 +80,15 @@ export async function findChangedAnswer({ create, log }: Pick<TriedMachine, 'cre
 }
 
 /** Describes how the second, restored replica differs from the first, or returns null if they match. */
-export function compareStates(tried: TriedMachine, replicas: readonly [Replica, Replica]): Promise<string | null> {
+export function compareStates(tried: MachineUnderTest, replicas: readonly [Replica, Replica]): Promise<string | null> {
   return new Trial(tried).stateThatDiffers(replicas, BEFORE_AND_AFTER)
 }
 
 class Trial {
   readonly doubts = new Set<string>()
-  readonly #tried: TriedMachine
+  readonly #tried: MachineUnderTest
 
-  constructor(tried: TriedMachine) {
+  constructor(tried: MachineUnderTest) {
     this.#tried = tried
   }
 
@@ -94,13 +97,13 @@ class Trial {
     const { log } = this.#tried
     const [one, other] = [this.#create(), this.#create()]
     const read = new Set<string>()
-    const answers = await watchImpurity(read, () => answersOf(one, log))
-    const others = await watchImpurity(new Set(), () => answersOf(other, log), OTHER_CLOCK_MS)
+    const answers = await detectImpurity(read, () => resultsOf(one, log))
+    const others = await detectImpurity(new Set(), () => resultsOf(other, log), OTHER_CLOCK_MS)
     const error = answers.at(-1)
     if (error instanceof Thrown)
       return `\`apply\` threw '${error.message}', which stops the node: to refuse a command, return a value`
     const difference =
-      answerThatDiffers(log, [answers, others], ON_TWO_NODES) ??
+      resultThatDiffers(log, [answers, others], ON_TWO_NODES) ??
       (await this.stateThatDiffers([one, other], ON_TWO_NODES))
     if (difference === null) return null
     if (read.size === 0)
@@ -122,12 +125,12 @@ class Trial {
     const fault =
       (await this.#restore(restarted, original, 'after `restore`')) ??
       (await this.#restore(lagging, original, 'after `restore` over an older state, in smaller chunks,')) ??
-      (await this.#goOn(original, restarted, log.slice(middle)))
+      (await this.#continueAndCompare(original, restarted, log.slice(middle)))
     if (fault !== null) return fault
     return (
       (await this.#restore(this.#create(), original, 'after `restore`')) ??
       // State missing from a snapshot may show only when the same commands are applied again.
-      (await this.#goOn(original, restarted, continued(log)))
+      (await this.#continueAndCompare(original, restarted, continued(log)))
     )
   }
 
@@ -144,10 +147,14 @@ class Trial {
     return difference === null ? null : `${when} the state differs: ${difference}`
   }
 
-  async #goOn(original: Replica, restored: Replica, log: readonly LoggedCommand[]): Promise<string | null> {
-    const [answers, others] = [await answersOf(original, log), await answersOf(restored, log)]
+  async #continueAndCompare(
+    original: Replica,
+    restored: Replica,
+    log: readonly LoggedCommand[],
+  ): Promise<string | null> {
+    const [answers, others] = [await resultsOf(original, log), await resultsOf(restored, log)]
     const difference =
-      answerThatDiffers(log, [answers, others], WITHOUT_AND_WITH) ??
+      resultThatDiffers(log, [answers, others], WITHOUT_AND_WITH) ??
       (await this.stateThatDiffers([original, restored], WITHOUT_AND_WITH))
     return difference === null
       ? null
@@ -181,7 +188,7 @@ class Trial {
     }
     const difference = await this.#snapshotThatDiffers([one, other], contrast)
     if (difference !== null) return suspect ?? difference
-    for (const name of suspects.keys()) this.doubts.add(doubtOf(name))
+    for (const name of suspects.keys()) this.doubts.add(cacheWarningOf(name))
     return null
   }
 
@@ -214,7 +221,7 @@ class Trial {
 }
 
 /** Returns the warning for a field. It omits the values, so that it is emitted only once across many runs. */
-function doubtOf(name: string): string {
+function cacheWarningOf(name: string): string {
   const other = `after \`restore\` the field \`${name}\` doesn't hold what it held before`
   return `${other}: right for a cache, which fills again, and wrong for anything else. The option \`digest\` says what counts`
 }
@@ -223,7 +230,7 @@ function doubtOf(name: string): string {
 class Thrown extends Error {}
 
 /** Applies the log and returns the results. If `apply` throws, its error is the last item. */
-async function answersOf(replica: Replica, log: readonly LoggedCommand[]): Promise<unknown[]> {
+async function resultsOf(replica: Replica, log: readonly LoggedCommand[]): Promise<unknown[]> {
   const answers: unknown[] = []
   for (const command of log) {
     try {
@@ -235,7 +242,7 @@ async function answersOf(replica: Replica, log: readonly LoggedCommand[]): Promi
   return answers
 }
 
-function answerThatDiffers(
+function resultThatDiffers(
   log: readonly LoggedCommand[],
   [answers, others]: readonly [readonly unknown[], readonly unknown[]],
   contrast: Contrast,
@@ -267,7 +274,7 @@ function continued(log: readonly LoggedCommand[]): readonly LoggedCommand[] {
 }
 
 function laterSnapshot(replica: Replica): Promise<Uint8Array> {
-  return watchImpurity(new Set(), () => replica.snapshot(), OTHER_CLOCK_MS)
+  return detectImpurity(new Set(), () => replica.snapshot(), OTHER_CLOCK_MS)
 }
 
 /** Returns whether both arrays contain the same bytes, in any order. */

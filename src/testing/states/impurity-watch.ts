@@ -55,12 +55,12 @@ let watchCount = 0
  * Runs `body`, waits for its result, and adds a description of each source that it read to `found`.
  * @param skewMs - how far the clocks that `body` sees are ahead of this machine's
  */
-export async function watchImpurity<T>(found: Set<string>, body: () => T | Promise<T>, skewMs = 0): Promise<T> {
-  return whileWatched(async () => readings.run({ found, skewMs }, body))
+export async function detectImpurity<T>(found: Set<string>, body: () => T | Promise<T>, skewMs = 0): Promise<T> {
+  return withPatchedSources(async () => readings.run({ found, skewMs }, body))
 }
 
 /** Keeps the sources replaced until `body` settles, which makes many short checks inside it cheap. */
-export async function whileWatched<T>(body: () => Promise<T>): Promise<T> {
+export async function withPatchedSources<T>(body: () => Promise<T>): Promise<T> {
   if (watchCount++ === 0) {
     restorers = [replaceDate(), ...sources().map(replaceMethod)]
     syncBuiltinESMExports()
@@ -78,7 +78,7 @@ export async function whileWatched<T>(body: () => Promise<T>): Promise<T> {
 }
 
 /** Records the use of a source, and returns the skew. */
-function note(what: string): number {
+function recordUse(what: string): number {
   const reading = readings.getStore()
   reading?.found.add(what)
   return reading?.skewMs ?? 0
@@ -87,7 +87,7 @@ function note(what: string): number {
 function replaceMethod({ owner, name, what, givesMs = false }: Source): () => void {
   const original = (owner as Record<string, Callable>)[name] as Callable
   const watched = function (this: unknown, ...args: unknown[]): unknown {
-    const skewMs = note(what)
+    const skewMs = recordUse(what)
     const given = original.apply(this, args)
     return givesMs ? (given as number) + skewMs : given
   }
@@ -101,10 +101,10 @@ function replaceDate(): () => void {
   const watched = new Proxy(Date, {
     construct: (target, args, newTarget): object => {
       if (args.length > 0) return Reflect.construct(target, args, newTarget) as object
-      const skewMs = note(`${WALL_CLOCK} (new Date())`)
+      const skewMs = recordUse(`${WALL_CLOCK} (new Date())`)
       return Reflect.construct(target, skewMs === 0 ? [] : [new Original().getTime() + skewMs], newTarget) as object
     },
-    apply: (): unknown => String(new Original(new Original().getTime() + note(`${WALL_CLOCK} (Date())`))),
+    apply: (): unknown => String(new Original(new Original().getTime() + recordUse(`${WALL_CLOCK} (Date())`))),
   })
   return replace(globalThis, 'Date', watched)
 }

@@ -4,7 +4,7 @@ import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, StateMachine } from '../../interfaces/state-machine.js'
 import type { LoggedCommand } from './replica.js'
 
-export class LogRecord<Command> {
+export class CommandRecorder<Command> {
   readonly #codec: Codec<Command>
   readonly #commands = new Map<number, LoggedCommand>()
 

@@ -26,7 +26,7 @@ const OPEN_CLASSES = new WeakSet<object>()
 export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
   const fields = [...fieldsOf(machine), ...hiddenFieldsOf(machine)]
   return new Map(
-    fields.filter(([name, value]) => !NOT_STATE.test(name) && typeof value !== 'function' && !isPlace(value)),
+    fields.filter(([name, value]) => !NOT_STATE.test(name) && typeof value !== 'function' && !isApplyContext(value)),
   )
 }
 
@@ -34,7 +34,7 @@ export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
  * Returns whether the value is an apply context. It isn't state, because a restored state machine learns its log
  * position by other means.
  */
-function isPlace(value: unknown): boolean {
+function isApplyContext(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false
   const names = Object.keys(value)
   return names.includes('index') && names.every((name) => CONTEXT_NAMES.includes(name))

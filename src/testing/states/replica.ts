@@ -14,10 +14,10 @@ export interface LoggedCommand {
 }
 
 /** Thrown when a check can't be run. The message says which one, and why. */
-export class Untried extends Error {}
+export class UntestableError extends Error {}
 
 /** Thrown when the state machine violates its contract. The message says how. */
-export class Forbidden extends Error {}
+export class ContractViolation extends Error {}
 
 export class Replica {
   readonly stateMachine: AnyStateMachine
@@ -65,12 +65,13 @@ export class Replica {
     try {
       const given = await this.stateMachine.snapshot({ index, term, version, signal })
       for await (const chunk of given) {
-        if (!isBytes(chunk)) throw new Forbidden(`\`snapshot\` must yield Uint8Array, and yielded ${kindOf(chunk)}`)
+        if (!isBytes(chunk))
+          throw new ContractViolation(`\`snapshot\` must yield Uint8Array, and yielded ${kindOf(chunk)}`)
         chunks.push(chunk.slice())
       }
     } catch (error) {
-      if (error instanceof Forbidden) throw error
-      throw new Untried(`\`restore\` was not tried, because \`snapshot\` threw: ${textOf(error)}`)
+      if (error instanceof ContractViolation) throw error
+      throw new UntestableError(`\`restore\` was not tried, because \`snapshot\` threw: ${textOf(error)}`)
     }
     return Buffer.concat(chunks)
   }
@@ -99,7 +100,7 @@ export class Replica {
     } catch (error) {
       const reason = textOf(error)
       if (isRead) return reason
-      throw new Untried(`\`restore\` was not tried, because it threw before it read anything: ${reason}`)
+      throw new UntestableError(`\`restore\` was not tried, because it threw before it read anything: ${reason}`)
     }
   }
 }

@@ -4,51 +4,54 @@ import type { LogPosition } from '../../interfaces/log-store.js'
 import { type ConformanceCase, expectEqual, expectThat } from './conformance.js'
 import { commands, type LogFixture } from './log-fixture.js'
 
-type Note = (position: LogPosition) => Promise<void>
+type NoteCommitted = (position: LogPosition) => Promise<void>
 
 /** Creates a case that starts with entries 1..5 of term 2. */
-function noting(name: string, body: (bench: LogFixture, note: Note) => Promise<void>): ConformanceCase<LogFixture> {
+function commitCase(
+  name: string,
+  body: (fixture: LogFixture, note: NoteCommitted) => Promise<void>,
+): ConformanceCase<LogFixture> {
   return {
     name: `noteCommitted, if there is one: ${name}`,
-    body: async (bench) => {
-      await bench.open()
-      if (bench.store.noteCommitted === undefined) return
-      await bench.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: commands(1, 5, 2) })
-      await body(bench, async (position) => await bench.store.noteCommitted?.(position))
+    body: async (fixture) => {
+      await fixture.open()
+      if (fixture.store.noteCommitted === undefined) return
+      await fixture.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: commands(1, 5, 2) })
+      await body(fixture, async (position) => await fixture.store.noteCommitted?.(position))
     },
   }
 }
 
 export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
-  noting('the last note is there after a close, and nothing else has changed', async (bench, note) => {
-    const before = await bench.restart()
+  commitCase('the last note is there after a close, and nothing else has changed', async (fixture, note) => {
+    const before = await fixture.restart()
     expectEqual(before.committed, undefined, 'committed before any note')
     await note({ index: 2, term: 2 })
     await note({ index: 4, term: 2 })
     const noted = { ...before, committed: { index: 4, term: 2 } }
-    expectEqual(await bench.restart(), noted, 'open() after two notes')
-    expectEqual(await bench.restart(), noted, 'open() after a life without a note')
-    await bench.expectLog(commands(1, 5, 2), 'the log after notes')
+    expectEqual(await fixture.restart(), noted, 'open() after two notes')
+    expectEqual(await fixture.restart(), noted, 'open() after a life without a note')
+    await fixture.expectLog(commands(1, 5, 2), 'the log after notes')
   }),
-  noting('a lower note replaces a higher one', async (bench, note) => {
+  commitCase('a lower note replaces a higher one', async (fixture, note) => {
     await note({ index: 4, term: 2 })
-    await bench.restart()
+    await fixture.restart()
     await note({ index: 0, term: 0 })
-    expectEqual((await bench.restart()).committed?.index ?? 0, 0, 'the index of a note that was taken back')
+    expectEqual((await fixture.restart()).committed?.index ?? 0, 0, 'the index of a note that was taken back')
   }),
-  noting('a note may overlap a write, and outlasts writes and a compaction', async (bench, note) => {
-    await Promise.all([bench.store.write({ entries: commands(6, 8, 2) }), note({ index: 5, term: 2 })])
-    await bench.store.write({ entries: commands(7, 9, 2) })
-    await bench.store.compact(3)
-    expectEqual((await bench.restart()).committed, { index: 5, term: 2 }, 'committed')
-    expectEqual(await bench.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
+  commitCase('a note may overlap a write, and outlasts writes and a compaction', async (fixture, note) => {
+    await Promise.all([fixture.store.write({ entries: commands(6, 8, 2) }), note({ index: 5, term: 2 })])
+    await fixture.store.write({ entries: commands(7, 9, 2) })
+    await fixture.store.compact(3)
+    expectEqual((await fixture.restart()).committed, { index: 5, term: 2 }, 'committed')
+    expectEqual(await fixture.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
   }),
-  noting('a crash leaves one of the notes or none, never a mixture', async (bench, note) => {
+  commitCase('a crash leaves one of the notes or none, never a mixture', async (fixture, note) => {
     const far = 2 ** 40
     await note({ index: 4, term: 2 })
-    await bench.store.write({ hardState: { currentTerm: far, votedFor: null }, resetTo: { index: far, term: far } })
+    await fixture.store.write({ hardState: { currentTerm: far, votedFor: null }, resetTo: { index: far, term: far } })
     await note({ index: far, term: far })
-    const { index, term } = (await bench.crash()).committed ?? { index: 0, term: 0 }
+    const { index, term } = (await fixture.crash()).committed ?? { index: 0, term: 0 }
     const wasNoted = ['0 0', '4 2', `${far} ${far}`].includes(`${index} ${term}`)
     expectThat(wasNoted, `after a crash committed is entry ${index} of term ${term}, which was never noted`)
   }),

@@ -31,38 +31,38 @@ type Case = ConformanceCase<LogFixture>
 const opening: readonly Case[] = [
   {
     name: 'a new store is empty and begins at index 1',
-    body: async (bench) => {
-      expectEqual(await bench.open(), EMPTY, 'open() of a new store')
-      await bench.expectLog([], 'a new log')
-      expectEqual(await bench.restart(), EMPTY, 'open() after nothing was written')
+    body: async (fixture) => {
+      expectEqual(await fixture.open(), EMPTY, 'open() of a new store')
+      await fixture.expectLog([], 'a new log')
+      expectEqual(await fixture.restart(), EMPTY, 'open() after nothing was written')
     },
   },
   {
     name: 'a second open is refused with RAFT_LOCKED, and the first one keeps working (H85)',
-    body: async (bench) => {
-      await bench.open()
-      await expectRejection(bench.store.open(), 'open() of an open store', 'RAFT_LOCKED')
-      await bench.store.write({ entries: [command(1, 1)] })
-      await bench.expectLog([command(1, 1)], 'the log after a refused open')
+    body: async (fixture) => {
+      await fixture.open()
+      await expectRejection(fixture.store.open(), 'open() of an open store', 'RAFT_LOCKED')
+      await fixture.store.write({ entries: [command(1, 1)] })
+      await fixture.expectLog([command(1, 1)], 'the log after a refused open')
     },
   },
   {
     name: 'close is idempotent',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.close()
-      await bench.store.close()
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.close()
+      await fixture.store.close()
     },
   },
   {
     name: 'an empty batch changes nothing',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ hardState: { currentTerm: 1, votedFor: 'a' }, entries: commands(1, 3, 1) })
-      await bench.store.write({})
-      await bench.store.write({ entries: [] })
-      await bench.expectLog(commands(1, 3, 1), 'the log after empty batches')
-      const restored = await bench.restart()
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ hardState: { currentTerm: 1, votedFor: 'a' }, entries: commands(1, 3, 1) })
+      await fixture.store.write({})
+      await fixture.store.write({ entries: [] })
+      await fixture.expectLog(commands(1, 3, 1), 'the log after empty batches')
+      const restored = await fixture.restart()
       expectEqual(restored.hardState, { currentTerm: 1, votedFor: 'a' }, 'the hard state after empty batches')
     },
   },
@@ -71,82 +71,82 @@ const opening: readonly Case[] = [
 const durability: readonly Case[] = [
   {
     name: 'hard state survives a crash as soon as write resolves (H1)',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ hardState: { currentTerm: 7, votedFor: 'node-1' } })
-      expectEqual((await bench.crash()).hardState, { currentTerm: 7, votedFor: 'node-1' }, 'the vote after a crash')
-      await bench.store.write({ hardState: { currentTerm: 2 ** 52, votedFor: null } })
-      expectEqual((await bench.crash()).hardState, { currentTerm: 2 ** 52, votedFor: null }, 'the term after a crash')
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ hardState: { currentTerm: 7, votedFor: 'node-1' } })
+      expectEqual((await fixture.crash()).hardState, { currentTerm: 7, votedFor: 'node-1' }, 'the vote after a crash')
+      await fixture.store.write({ hardState: { currentTerm: 2 ** 52, votedFor: null } })
+      expectEqual((await fixture.crash()).hardState, { currentTerm: 2 ** 52, votedFor: null }, 'the term after a crash')
     },
   },
   {
     name: 'identity survives a crash, also without its optional parts, and later writes leave it alone',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ identity: IDENTITY })
-      await bench.store.write({ entries: [command(1, 1)], hardState: { currentTerm: 1, votedFor: null } })
-      expectEqual((await bench.crash()).identity, IDENTITY, 'the identity after a crash')
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ identity: IDENTITY })
+      await fixture.store.write({ entries: [command(1, 1)], hardState: { currentTerm: 1, votedFor: null } })
+      expectEqual((await fixture.crash()).identity, IDENTITY, 'the identity after a crash')
       const founded: StoreIdentity = { clusterId: '', nonce: '', storeId: 's', bootCount: 0, leasePromiseMs: 0 }
-      await bench.store.write({ identity: founded })
-      expectEqual((await bench.crash()).identity, founded, 'an identity of empty texts after a crash')
+      await fixture.store.write({ identity: founded })
+      expectEqual((await fixture.crash()).identity, founded, 'an identity of empty texts after a crash')
     },
   },
   {
     name: 'every part of an acknowledged batch survives a crash together (H80)',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ entries: commands(1, 5, 1) })
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ entries: commands(1, 5, 1) })
       const hardState = { currentTerm: 3, votedFor: 'b' }
       const entries = [...commands(4, 5, 2), ...commands(6, 8, 3)]
-      await bench.store.write({ hardState, identity: IDENTITY, entries })
-      const restored = await bench.crash()
+      await fixture.store.write({ hardState, identity: IDENTITY, entries })
+      const restored = await fixture.crash()
       const termRuns = [
         { first: 1, term: 1 },
         { first: 4, term: 2 },
         { first: 6, term: 3 },
       ]
       expectEqual(restored, { ...EMPTY, hardState, identity: IDENTITY, lastIndex: 8, termRuns }, 'open() after a crash')
-      await bench.expectLog([...commands(1, 3, 1), ...entries], 'the log after a crash')
+      await fixture.expectLog([...commands(1, 3, 1), ...entries], 'the log after a crash')
     },
   },
   {
     name: 'entries keep index, term, type, timestamp and every byte',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       const all = Uint8Array.from({ length: 256 }, (_, byte) => byte)
       const entries: LogEntry[] = [
         { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array() },
         { index: 2, term: 1, type: 'command', timestamp: 1_700_000_000_123.25, data: all },
         { index: 3, term: 4, type: 'command', timestamp: Number.MAX_SAFE_INTEGER, data: new Uint8Array(1) },
       ]
-      await bench.store.write({ entries })
-      await bench.expectLog(entries, 'the entries that were written')
-      await bench.crash()
-      await bench.expectLog(entries, 'the entries after a crash')
+      await fixture.store.write({ entries })
+      await fixture.expectLog(entries, 'the entries that were written')
+      await fixture.crash()
+      await fixture.expectLog(entries, 'the entries after a crash')
     },
   },
   {
     name: 'payloads are copied both ways: the caller may reuse its memory (H96)',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       const slab = new Uint8Array(64).fill(7)
-      await bench.store.write({ entries: [{ ...command(1, 1), data: slab.subarray(8, 24) }] })
+      await fixture.store.write({ entries: [{ ...command(1, 1), data: slab.subarray(8, 24) }] })
       slab.fill(255)
-      const [read] = await bench.store.read(1, 1, ALL)
+      const [read] = await fixture.store.read(1, 1, ALL)
       expectEqual(read?.data, new Uint8Array(16).fill(7), 'a payload whose memory was reused after the write')
       read?.data.fill(1)
-      const [again] = await bench.store.read(1, 1, ALL)
+      const [again] = await fixture.store.read(1, 1, ALL)
       expectEqual(again?.data, new Uint8Array(16).fill(7), 'a payload that a reader has overwritten')
     },
   },
   {
     name: 'a large entry is stored whole',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       const entries = [command(1, 1, 3_000_001), command(2, 1, 1)]
-      await bench.store.write({ entries })
-      await bench.crash()
-      const found = await bench.store.read(1, 2, ALL)
+      await fixture.store.write({ entries })
+      await fixture.crash()
+      const found = await fixture.store.read(1, 2, ALL)
       expectEqual(
         found.map((entry) => entry.data.byteLength),
         [3_000_001, 1],
@@ -161,11 +161,11 @@ const durability: readonly Case[] = [
 const reading: readonly Case[] = [
   {
     name: 'read returns first..last, and [] where first is compacted or beyond the end',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ entries: commands(1, 20, 1) })
-      await bench.store.compact(5)
-      const { store } = bench
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ entries: commands(1, 20, 1) })
+      await fixture.store.compact(5)
+      const { store } = fixture
       expectEqual(await store.read(7, 9, ALL), commands(7, 9, 1), 'read(7, 9)')
       expectEqual(await store.read(6, 6, ALL), commands(6, 6, 1), 'read of the first entry')
       expectEqual(await store.read(20, 20, ALL), commands(20, 20, 1), 'read of the last entry')
@@ -177,12 +177,12 @@ const reading: readonly Case[] = [
   },
   {
     name: 'read stops early past maxBytes of payload, after at least one entry, and for no other reason (H34)',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       const entries = commands(1, 400, 1, 100)
-      await bench.store.write({ entries })
+      await fixture.store.write({ entries })
       for (const maxBytes of [0, 1, 99, 100, 101, 199, 200, 201, 1050, 25_600, 39_999, 40_000, ALL]) {
-        const found = await bench.store.read(1, 400, maxBytes)
+        const found = await fixture.store.read(1, 400, maxBytes)
         expectEqual(found, entries.slice(0, found.length), `read(1, 400, ${maxBytes})`)
         expectThat(found.length >= 1, `read(1, 400, ${maxBytes}) returned no entry`)
         const before = (found.length - 1) * 100
@@ -200,18 +200,18 @@ const reading: readonly Case[] = [
   },
   {
     name: 'a read during a write sees the log before it or after it, whole',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       let before: readonly LogEntry[] = commands(1, 40, 1)
-      await bench.store.write({ entries: before })
+      await fixture.store.write({ entries: before })
       for (let round = 0; round < 30; round++) {
         const from = 10 + ((round * 7) % (before.length - 8))
         const suffix = commands(from, from + ((round * 11) % 25), round + 2)
         const after = [...before.slice(0, from - 1), ...suffix]
         const [, long, short] = await Promise.all([
-          bench.store.write({ entries: suffix }),
-          bench.store.read(5, 100, ALL),
-          bench.store.read(from, from + 2, ALL),
+          fixture.store.write({ entries: suffix }),
+          fixture.store.read(5, 100, ALL),
+          fixture.store.read(from, from + 2, ALL),
         ])
         const options = (first: number, last: number) => [before.slice(first - 1, last), after.slice(first - 1, last)]
         expectOneOf(long, options(5, 100), `read(5, 100) during write ${round}`)
@@ -222,17 +222,17 @@ const reading: readonly Case[] = [
   },
   {
     name: 'a read during a reset sees the old log or the new one',
-    body: async (bench) => {
-      await bench.open()
+    body: async (fixture) => {
+      await fixture.open()
       for (let round = 0; round < 20; round++) {
         const base = round * 100
         const old = commands(base + 1, base + 50, 1)
-        await bench.store.write({ resetTo: { index: base, term: 1 }, entries: old })
+        await fixture.store.write({ resetTo: { index: base, term: 1 }, entries: old })
         const next = commands(base + 31, base + 33, 2)
         const [, low, high] = await Promise.all([
-          bench.store.write({ resetTo: { index: base + 30, term: 2 }, entries: next }),
-          bench.store.read(base + 1, base + 50, ALL),
-          bench.store.read(base + 32, base + 50, ALL),
+          fixture.store.write({ resetTo: { index: base + 30, term: 2 }, entries: next }),
+          fixture.store.read(base + 1, base + 50, ALL),
+          fixture.store.read(base + 32, base + 50, ALL),
         ])
         expectOneOf(low, [old, []], 'a read below the new position')
         expectOneOf(high, [old.slice(31), next.slice(1)], 'a read above the new position')
@@ -241,21 +241,21 @@ const reading: readonly Case[] = [
   },
   {
     name: 'compaction during writes and reads loses nothing',
-    body: async (bench) => {
-      await bench.open()
-      await bench.store.write({ entries: commands(1, 2500, 1) })
+    body: async (fixture) => {
+      await fixture.open()
+      await fixture.store.write({ entries: commands(1, 2500, 1) })
       const writes: LogEntry[] = []
       const writing = async () => {
         for (let index = 2501; index <= 2520; index++) {
-          await bench.store.write({ entries: [command(index, 2)] })
+          await fixture.store.write({ entries: [command(index, 2)] })
           writes.push(command(index, 2))
-          const found = await bench.store.read(2450, 3000, ALL)
+          const found = await fixture.store.read(2450, 3000, ALL)
           expectEqual(found, [...commands(2450, 2500, 1), ...writes], 'a read during a compaction')
         }
       }
-      await Promise.all([bench.store.compact(2400), writing()])
-      await bench.expectLog([...commands(2401, 2500, 1), ...writes], 'the log after the compaction')
-      expectEqual((await bench.crash()).firstIndex, 2401, 'firstIndex after the compaction')
+      await Promise.all([fixture.store.compact(2400), writing()])
+      await fixture.expectLog([...commands(2401, 2500, 1), ...writes], 'the log after the compaction')
+      expectEqual((await fixture.crash()).firstIndex, 2401, 'firstIndex after the compaction')
     },
   },
 ]

@@ -15,13 +15,13 @@ const MAX_SEED = 2 ** 32 - 1
 export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogFixture> {
   return {
     name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes equals the model',
-    body: async (bench) => {
+    body: async (fixture) => {
       let step = 0
       try {
         const random = new SimulationRandom(BigInt(seed))
         const model = new LogModel()
-        expectEqual(await bench.open(), model.restored(), 'open() of a new store')
-        for (step = 1; step <= STEPS; step++) await act(bench, model, random)
+        expectEqual(await fixture.open(), model.restored(), 'open() of a new store')
+        for (step = 1; step <= STEPS; step++) await act(fixture, model, random)
       } catch (error) {
         const reason = textOf(error)
         const again = `repeat it with testLogStore(factory, run, { seed: ${seed} })`
@@ -31,8 +31,8 @@ export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEE
   }
 }
 
-async function act(bench: LogFixture, model: LogModel, random: SimulationRandom): Promise<void> {
-  const { store } = bench
+async function act(fixture: LogFixture, model: LogModel, random: SimulationRandom): Promise<void> {
+  const { store } = fixture
   const dice = random.integer(1, 100)
   if (dice <= 60) {
     const batch = randomBatch(model, random)
@@ -47,9 +47,9 @@ async function act(bench: LogFixture, model: LogModel, random: SimulationRandom)
     const last = first + random.integer(0, 40)
     expectEqual(await store.read(first, last, ALL), model.range(first, last), `read(${first}, ${last})`)
   } else {
-    const restored = dice <= 95 ? await bench.restart() : await bench.crash()
+    const restored = dice <= 95 ? await fixture.restart() : await fixture.crash()
     expectEqual(restored, model.restored(), dice <= 95 ? 'open() after a restart' : 'open() after a crash')
-    await bench.expectLog(model.entries, 'the log after a restart')
+    await fixture.expectLog(model.entries, 'the log after a restart')
   }
 }
 

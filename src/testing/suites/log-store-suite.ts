@@ -34,8 +34,8 @@ export async function testLogStore(
     title: 'LogStore',
     cases: [...LOG_STORE_CASES, ...LOG_COMMIT_CASES, randomLogCase(options.seed)],
     prepare: () => {
-      const bench = new LogFixture(factory())
-      return { subject: bench, finish: () => bench.finish() }
+      const fixture = new LogFixture(factory())
+      return { subject: fixture, finish: () => fixture.finish() }
     },
     run,
   })

@@ -26,8 +26,8 @@ export async function testSnapshotStore(factory: () => StoreFactory<SnapshotStor
     title: 'SnapshotStore',
     cases: SNAPSHOT_STORE_CASES,
     prepare: () => {
-      const bench = new SnapshotFixture(factory())
-      return { subject: bench, finish: () => bench.finish() }
+      const fixture = new SnapshotFixture(factory())
+      return { subject: fixture, finish: () => fixture.finish() }
     },
     run,
   })

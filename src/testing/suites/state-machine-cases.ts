@@ -2,7 +2,7 @@
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
 import { findFault } from '../states/find-fault.js'
-import { tell } from '../states/tell.js'
+import { warnOnce } from '../states/tell.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'
@@ -15,78 +15,78 @@ const applying: readonly StateMachineCase[] = [
   rule({
     name: 'all nodes hold the same state',
     contract: 'what apply does is decided by its commands, and a snapshot holds the whole state',
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
-      const { fault, doubts } = await findFault(bench.tried(log))
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
+      const { fault, doubts } = await findFault(fixture.underTest(log))
       if (fault !== null) throw new Error(fault)
-      tell(doubts)
+      warnOnce(doubts)
     },
   }),
   rule({
     name: 'apply reads no clock and draws no random numbers',
     contract: DETERMINISTIC,
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
-      const { impurities } = await bench.applied(log)
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
+      const { impurities } = await fixture.applied(log)
       if (impurities.size > 0) throw new Error(`apply read ${[...impurities].join(' and ')}`)
     },
   }),
   rule({
     name: 'two instances that apply one log give the same results and hold the same state',
     contract: DETERMINISTIC,
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
-      const [one, other] = [bench.create(), bench.create()]
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
+      const [one, other] = [fixture.create(), fixture.create()]
       for (const [at, command] of log.entries()) {
         const results = [await other.apply(command), await one.apply(command)] as const
-        bench.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
+        fixture.expectEqual(`the result of command ${at + 1} on a second instance`, ...results)
       }
-      await bench.expectSame('a second instance that applied the same log', other, { replica: one })
+      await fixture.expectSame('a second instance that applied the same log', other, { replica: one })
     },
   }),
   rule({
     name: 'apply changes nothing of its command',
     contract: KEEPS_NOTHING,
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
-      const replica = bench.create()
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
+      const replica = fixture.create()
       for (const command of log) {
-        const [given, pristine] = [bench.decode(command), bench.decode(command)]
+        const [given, pristine] = [fixture.decode(command), fixture.decode(command)]
         await replica.applyDecoded(given)
         if (isDeepStrictEqual(given, pristine)) continue
-        throw new Error(`apply changed its command to ${bench.print(given)}, it was ${bench.print(pristine)}`)
+        throw new Error(`apply changed its command to ${fixture.print(given)}, it was ${fixture.print(pristine)}`)
       }
     },
   }),
   rule({
     name: 'apply keeps no bytes of its command',
     contract: `${KEEPS_NOTHING}: the buffer that a command was decoded from may be used again`,
-    input: (bench) => bench.fc.record({ log: bench.log(), next: bench.log(4) }),
-    body: async (bench, { log, next }) => {
-      const [replica, twin] = [bench.create(), await bench.applied(log)]
+    input: (fixture) => fixture.fc.record({ log: fixture.log(), next: fixture.log(4) }),
+    body: async (fixture, { log, next }) => {
+      const [replica, twin] = [fixture.create(), await fixture.applied(log)]
       for (const command of log) {
-        const given = bench.decode(command)
+        const given = fixture.decode(command)
         await replica.applyDecoded(given)
         scribble(given)
       }
       const what = 'after the bytes of each command were overwritten once it was applied'
-      await bench.expectSame(what, replica, { replica: twin, next })
+      await fixture.expectSame(what, replica, { replica: twin, next })
     },
   }),
   rule({
     name: 'a result stays as it is when later commands are applied',
     contract: 'the result of apply is handed to the caller of propose: it is a value, not a view of the state',
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
       const results: unknown[] = []
-      const replica = bench.create()
+      const replica = fixture.create()
       const printed: string[] = []
       for (const command of log) {
         const result = await replica.apply(command)
         results.push(result)
-        printed.push(bench.fc.stringify(result))
+        printed.push(fixture.fc.stringify(result))
         results.forEach((earlier, at) => {
-          const now = bench.fc.stringify(earlier)
+          const now = fixture.fc.stringify(earlier)
           if (now === printed[at]) return
           const change = `the result of command ${at + 1} was ${printed[at]}, it became ${now}`
           throw new Error(`${change} when command ${results.length} was applied`)

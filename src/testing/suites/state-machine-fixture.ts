@@ -5,8 +5,8 @@ import type { LogIndex } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
-import type { TriedMachine } from '../states/find-fault.js'
-import { watchImpurity, whileWatched } from '../states/impurity-watch.js'
+import type { MachineUnderTest } from '../states/find-fault.js'
+import { detectImpurity, withPatchedSources } from '../states/impurity-watch.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import { isBytes, kindOf } from '../../values.js'
 
@@ -22,7 +22,7 @@ const FIRST_INDEX = 1_001
 /** Maximum length of a state in a message. */
 const MAX_PRINTED = 500
 
-export interface BenchOptions<Command, SM extends StateMachine<Command, unknown>> {
+export interface FixtureOptions<Command, SM extends StateMachine<Command, unknown>> {
   readonly fc: FastCheck
   readonly create: () => SM
   readonly command: Arbitrary<Command>
@@ -36,9 +36,9 @@ export interface BenchOptions<Command, SM extends StateMachine<Command, unknown>
 /** Creates replicas and checks properties over them. Each case has its own fixture. */
 export class StateMachineFixture<Command, SM extends StateMachine<Command, unknown> = StateMachine<Command, unknown>> {
   readonly fc: FastCheck
-  readonly #options: BenchOptions<Command, SM>
+  readonly #options: FixtureOptions<Command, SM>
 
-  constructor(options: BenchOptions<Command, SM>) {
+  constructor(options: FixtureOptions<Command, SM>) {
     this.#options = options
     this.fc = options.fc
   }
@@ -49,13 +49,13 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
   }
 
   /** Converts a log into the input of `findFault`. */
-  tried(log: readonly Command[]): TriedMachine {
+  underTest(log: readonly Command[]): MachineUnderTest {
     const { create, digest } = this.#options
     const logged = log.map((command, at) => ({
       decode: () => this.decode(command),
       context: contextOf(FIRST_INDEX + at),
     }))
-    return { create, log: logged, digest: digest as TriedMachine['digest'] }
+    return { create, log: logged, digest: digest as MachineUnderTest['digest'] }
   }
 
   /** Returns a copy of the command, as if decoded from the log. */
@@ -84,7 +84,7 @@ export class StateMachineFixture<Command, SM extends StateMachine<Command, unkno
   async check<Input>(contract: string, input: Arbitrary<Input>, body: (input: Input) => Promise<void>): Promise<void> {
     const { fc } = this
     const { seed, numRuns } = this.#options
-    const details = await whileWatched(() => fc.check(fc.asyncProperty(input, body), { seed, numRuns }))
+    const details = await withPatchedSources(() => fc.check(fc.asyncProperty(input, body), { seed, numRuns }))
     if (!details.failed) return
     const { counterexample, errorInstance, numShrinks } = details
     const seen = textOf(errorInstance)
@@ -130,18 +130,18 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
   readonly stateMachine: SM
   /** Clocks and sources of randomness that `apply` has read. */
   readonly impurities: Set<string> = new Set()
-  readonly #bench: StateMachineFixture<Command, SM>
-  readonly #options: BenchOptions<Command, SM>
+  readonly #fixture: StateMachineFixture<Command, SM>
+  readonly #options: FixtureOptions<Command, SM>
   #lastApplied: LogIndex = 0
 
-  constructor(bench: StateMachineFixture<Command, SM>, options: BenchOptions<Command, SM>) {
-    this.#bench = bench
+  constructor(fixture: StateMachineFixture<Command, SM>, options: FixtureOptions<Command, SM>) {
+    this.#fixture = fixture
     this.#options = options
     this.stateMachine = options.create()
   }
 
   apply(command: Command): Promise<unknown> {
-    return this.applyDecoded(this.#bench.decode(command))
+    return this.applyDecoded(this.#fixture.decode(command))
   }
 
   /** Applies the command object itself, without copying it. */
@@ -149,7 +149,7 @@ export class Replica<Command, SM extends StateMachine<Command, unknown>> {
     this.#lastApplied += 1
     const context = contextOf(this.#lastApplied)
     try {
-      return await watchImpurity(this.impurities, () => this.stateMachine.apply(command, context))
+      return await detectImpurity(this.impurities, () => this.stateMachine.apply(command, context))
     } catch (error) {
       const message = `apply threw '${textOf(error)}', which stops the node: to refuse a command, return a value`
       throw new Error(message, { cause: error })

@@ -4,18 +4,18 @@ import type { Arbitrary } from '../base/fast-check.js'
 import type { ConformanceCase } from './conformance.js'
 import type { StateMachineFixture } from './state-machine-fixture.js'
 
-export type Bench = StateMachineFixture<unknown>
-export type StateMachineCase = ConformanceCase<Bench>
+export type Fixture = StateMachineFixture<unknown>
+export type StateMachineCase = ConformanceCase<Fixture>
 
 /** Creates a conformance case from one property. */
 export function rule<Input>(options: {
   readonly name: string
   /** A description of what the interface guarantees. */
   readonly contract: string
-  readonly input: (bench: Bench) => Arbitrary<Input>
+  readonly input: (fixture: Fixture) => Arbitrary<Input>
   /** Rejects if the rule is violated for this input. */
-  readonly body: (bench: Bench, input: Input) => Promise<void>
+  readonly body: (fixture: Fixture, input: Input) => Promise<void>
 }): StateMachineCase {
   const { name, contract, input, body } = options
-  return { name, body: (bench) => bench.check(contract, input(bench), (value) => body(bench, value)) }
+  return { name, body: (fixture) => fixture.check(contract, input(fixture), (value) => body(fixture, value)) }
 }

@@ -4,7 +4,7 @@
 import { textOf } from '../../errors.js'
 import type { Arbitrary } from '../base/fast-check.js'
 import { type Replica, concat, expectChunk } from './state-machine-fixture.js'
-import { type Bench, rule, type StateMachineCase } from './state-machine-rule.js'
+import { type Fixture, rule, type StateMachineCase } from './state-machine-rule.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 
 type AnyReplica = Replica<unknown, StateMachine<unknown, unknown>>
@@ -17,51 +17,51 @@ const snapshots: readonly StateMachineCase[] = [
   rule({
     name: 'taking snapshots changes nothing',
     contract: 'snapshot reads the state, and only that',
-    input: (bench) => bench.log(),
-    body: async (bench, log) => {
-      const [replica, twin] = [bench.create(), bench.create()]
+    input: (fixture) => fixture.log(),
+    body: async (fixture, log) => {
+      const [replica, twin] = [fixture.create(), fixture.create()]
       for (const [at, command] of log.entries()) {
         await replica.snapshot()
         const results = [await replica.apply(command), await twin.apply(command)] as const
-        bench.expectEqual(`the result of command ${at + 1} after a snapshot`, ...results)
+        fixture.expectEqual(`the result of command ${at + 1} after a snapshot`, ...results)
       }
-      await bench.expectSame('after a snapshot before each command', replica, { replica: twin })
+      await fixture.expectSame('after a snapshot before each command', replica, { replica: twin })
     },
   }),
   rule({
     name: 'a snapshot holds the state of its call, whatever is applied while it is pulled',
     contract: `${AS_OF_THE_CALL}. The first chunk is pulled in the turn in which the iterable is had`,
-    input: (bench) => bench.fc.record({ before: bench.log(), during: bench.log(6) }),
-    body: async (bench, { before, during }) => {
-      const replica = await bench.applied(before)
+    input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
+    body: async (fixture, { before, during }) => {
+      const replica = await fixture.applied(before)
       const chunks = await snapshotWhileApplying(replica, during, () => {})
-      const restored = bench.create()
+      const restored = fixture.create()
       await restored.restore(streamOf(chunks), before.length)
-      const straight = await bench.applied(before)
+      const straight = await fixture.applied(before)
       const what = 'what was restored from a snapshot during which commands were applied'
-      await bench.expectSame(what, restored, { replica: straight, next: during })
-      await bench.expectSame('the state machine itself after that snapshot', replica, { replica: straight })
+      await fixture.expectSame(what, restored, { replica: straight, next: during })
+      await fixture.expectSame('the state machine itself after that snapshot', replica, { replica: straight })
     },
   }),
   rule({
     name: 'a chunk is a Uint8Array that is not touched any more once it is handed out',
     contract: 'the chunks of a snapshot are written to a store and sent to others later than the next one is pulled',
-    input: (bench) => bench.fc.record({ before: bench.log(), during: bench.log(6) }),
-    body: async (bench, { before, during }) => {
+    input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
+    body: async (fixture, { before, during }) => {
       const given: { readonly chunk: Uint8Array; readonly copy: Uint8Array }[] = []
-      const replica = await bench.applied(before)
+      const replica = await fixture.applied(before)
       await snapshotWhileApplying(replica, during, (chunk) => given.push({ chunk, copy: chunk.slice() }))
       given.forEach(({ chunk, copy }, at) => {
-        bench.expectEqual(`chunk ${at + 1}, looked at when the snapshot was over,`, chunk.slice(), copy)
+        fixture.expectEqual(`chunk ${at + 1}, looked at when the snapshot was over,`, chunk.slice(), copy)
       })
     },
   }),
   rule({
     name: 'a snapshot that is given up leaves everything as it was',
     contract: 'a snapshot may be given up at any chunk: its signal is aborted and `return` of its iterator is called',
-    input: (bench) => bench.fc.record({ log: bench.log(), pulls: bench.fc.nat(3), next: bench.log(4) }),
-    body: async (bench, { log, pulls, next }) => {
-      const replica = await bench.applied(log)
+    input: (fixture) => fixture.fc.record({ log: fixture.log(), pulls: fixture.fc.nat(3), next: fixture.log(4) }),
+    body: async (fixture, { log, pulls, next }) => {
+      const replica = await fixture.applied(log)
       const controller = new AbortController()
       const { iterator, first } = await replica.beginSnapshot(controller.signal)
       let pulled = await first
@@ -70,10 +70,10 @@ const snapshots: readonly StateMachineCase[] = [
       await iterator.return?.()
       // Apply commands before reading the state, because reading it may take a new snapshot, which would end the
       // aborted one.
-      const twin = await bench.applied(log)
+      const twin = await fixture.applied(log)
       const results = [await replica.applyAll(next), await twin.applyAll(next)] as const
-      bench.expectEqual('after a snapshot was given up: the list of results of what followed', ...results)
-      await bench.expectSame('after a snapshot was given up', replica, { replica: twin })
+      fixture.expectEqual('after a snapshot was given up: the list of results of what followed', ...results)
+      await fixture.expectSame('after a snapshot was given up', replica, { replica: twin })
     },
   }),
 ]
@@ -82,26 +82,26 @@ const restores: readonly StateMachineCase[] = [
   rule({
     name: 'restoring a snapshot of any moment gives the state of that moment, and behaves the same afterwards',
     contract: WHOLE,
-    input: (bench) => bench.fc.record({ before: bench.log(), after: bench.log() }),
-    body: async (bench, { before, after }) => {
-      const restored = await restoredFrom(bench, before)
-      const straight = await bench.applied(before)
-      await bench.expectSame('the restored state machine', restored, { replica: straight, next: after })
+    input: (fixture) => fixture.fc.record({ before: fixture.log(), after: fixture.log() }),
+    body: async (fixture, { before, after }) => {
+      const restored = await restoredFrom(fixture, before)
+      const straight = await fixture.applied(before)
+      await fixture.expectSame('the restored state machine', restored, { replica: straight, next: after })
     },
   }),
   rule({
     name: 'restore takes its bytes in chunks of any size',
     contract:
       'the chunks of a restore are split differently by stores and transports: only the concatenated bytes are the same',
-    input: (bench) => {
-      const sizes = bench.fc.array(bench.fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 })
-      return bench.fc.record({ log: bench.log(), sizes })
+    input: (fixture) => {
+      const sizes = fixture.fc.array(fixture.fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 })
+      return fixture.fc.record({ log: fixture.log(), sizes })
     },
-    body: async (bench, { log, sizes }) => {
-      const straight = await bench.applied(log)
-      const restored = bench.create()
+    body: async (fixture, { log, sizes }) => {
+      const straight = await fixture.applied(log)
+      const restored = fixture.create()
       await restored.restore(streamOf(cut(concat(await straight.snapshot()), sizes)), log.length)
-      await bench.expectSame(`what was restored from chunks of ${sizes.join(', ')} bytes`, restored, {
+      await fixture.expectSame(`what was restored from chunks of ${sizes.join(', ')} bytes`, restored, {
         replica: straight,
       })
     },
@@ -109,48 +109,48 @@ const restores: readonly StateMachineCase[] = [
   rule({
     name: 'restore replaces what was there before',
     contract: WHOLE,
-    input: (bench) => bench.fc.record({ old: bench.log(), log: bench.log(), next: bench.log(4) }),
-    body: async (bench, { old, log, next }) => {
-      const restored = await restoredFrom(bench, log, await bench.applied(old))
-      const straight = await bench.applied(log)
-      await bench.expectSame('what was restored over another state', restored, { replica: straight, next })
+    input: (fixture) => fixture.fc.record({ old: fixture.log(), log: fixture.log(), next: fixture.log(4) }),
+    body: async (fixture, { old, log, next }) => {
+      const restored = await restoredFrom(fixture, log, await fixture.applied(old))
+      const straight = await fixture.applied(log)
+      await fixture.expectSame('what was restored over another state', restored, { replica: straight, next })
     },
   }),
   rule({
     name: 'a restore whose chunks fail half way rejects and leaves the state as it was',
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
-    body: async (bench, { old, log, share, next }) => {
-      const replica = await bench.applied(old)
-      const source = await bench.applied(log)
+    body: async (fixture, { old, log, share, next }) => {
+      const replica = await fixture.applied(old)
+      const source = await fixture.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), new Error('the stream broke'))
       const error = await rejectionOf(replica.restore(stream.chunks(), log.length))
       // A restore that has all the data it needs may resolve without reading the rest.
       if (error === null && !stream.hasThrown) return
       if (error === null) throw new Error('restore resolved although its chunks failed')
-      await bench.expectSame('after a restore that rejected', replica, { replica: await bench.applied(old), next })
+      await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
     },
   }),
   rule({
     name: 'a restore that rejects a stream that ends too early leaves the state as it was',
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
-    body: async (bench, { old, log, share, next }) => {
-      const replica = await bench.applied(old)
-      const source = await bench.applied(log)
+    body: async (fixture, { old, log, share, next }) => {
+      const replica = await fixture.applied(old)
+      const source = await fixture.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), null)
       // Truncated bytes may form a valid state. The state machine can't detect that, so the stores check the length.
       if ((await rejectionOf(replica.restore(stream.chunks(), log.length))) === null) return
-      await bench.expectSame('after a restore that rejected', replica, { replica: await bench.applied(old), next })
+      await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
     },
   }),
   rule({
     name: 'the snapshot of a new state machine can be restored',
     contract: WHOLE,
-    input: (bench) => bench.fc.record({ old: bench.log(), next: bench.log(4) }),
-    body: async (bench, { old, next }) => {
-      const restored = await restoredFrom(bench, [], await bench.applied(old))
-      await bench.expectSame('what was restored from an empty state', restored, { replica: bench.create(), next })
+    input: (fixture) => fixture.fc.record({ old: fixture.log(), next: fixture.log(4) }),
+    body: async (fixture, { old, next }) => {
+      const restored = await restoredFrom(fixture, [], await fixture.applied(old))
+      await fixture.expectSame('what was restored from an empty state', restored, { replica: fixture.create(), next })
     },
   }),
 ]
@@ -168,15 +168,15 @@ interface BrokenRestore {
   readonly next: readonly unknown[]
 }
 
-function arbBrokenRestore(bench: Bench): Arbitrary<BrokenRestore> {
-  const { fc } = bench
-  return fc.record({ old: bench.log(), log: bench.log(), share: fc.nat(100), next: bench.log(4) })
+function arbBrokenRestore(fixture: Fixture): Arbitrary<BrokenRestore> {
+  const { fc } = fixture
+  return fc.record({ old: fixture.log(), log: fixture.log(), share: fc.nat(100), next: fixture.log(4) })
 }
 
 /** Restores a snapshot of the state after `log`, on a new state machine or on `target`. */
-async function restoredFrom(bench: Bench, log: readonly unknown[], target?: AnyReplica): Promise<AnyReplica> {
-  const source = await bench.applied(log)
-  const restored = target ?? bench.create()
+async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: AnyReplica): Promise<AnyReplica> {
+  const source = await fixture.applied(log)
+  const restored = target ?? fixture.create()
   await restored.restore(streamOf(await source.snapshot()), log.length)
   return restored
 }

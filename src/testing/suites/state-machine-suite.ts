@@ -5,10 +5,10 @@ import { checkGivenKeys, checkObject, refuse, show } from '../../option-checks.j
 import type { Codec } from '../../interfaces/codec.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
 import { type Run, checkSuite, runCases } from './conformance.js'
-import { checkWhole } from '../base/constraints.js'
+import { checkIntegerOption } from '../base/constraints.js'
 import { type Arbitrary, checkArbitrary, fastCheckFor } from '../base/fast-check.js'
 import type { AnyStateMachine, CommandOf } from '../../interfaces/state-machine-types.js'
-import { type BenchOptions, StateMachineFixture } from './state-machine-fixture.js'
+import { type FixtureOptions, StateMachineFixture } from './state-machine-fixture.js'
 import { STATE_MACHINE_CASES } from './state-machine-cases.js'
 
 /** Options of `testStateMachine`. */
@@ -59,14 +59,14 @@ export async function testStateMachine<SM extends AnyStateMachine>(
   checkArbitrary('command', arbitraries.command)
   const { command, digest = null, codec = null, seed = Math.floor(Math.random() * MAX_SEED) } = arbitraries
   if (!Number.isSafeInteger(seed)) refuse(`seed is ${show(seed)}: use a whole number`)
-  const numRuns = checkWhole('numRuns', arbitraries.numRuns ?? DEFAULT_RUNS, { min: 1 })
+  const numRuns = checkIntegerOption('numRuns', arbitraries.numRuns ?? DEFAULT_RUNS, { min: 1 })
   const fc = fastCheckFor('testStateMachine')
-  const options: BenchOptions<CommandOf<SM>, SM> = { fc, create: factory, command, digest, codec, seed, numRuns }
+  const options: FixtureOptions<CommandOf<SM>, SM> = { fc, create: factory, command, digest, codec, seed, numRuns }
   await runCases({
     title: 'StateMachine',
     cases: STATE_MACHINE_CASES,
     prepare: () => ({
-      subject: new StateMachineFixture(options as unknown as BenchOptions<unknown, StateMachine<unknown, unknown>>),
+      subject: new StateMachineFixture(options as unknown as FixtureOptions<unknown, StateMachine<unknown, unknown>>),
       finish: async () => {},
     }),
     run,

@@ -76,26 +76,26 @@ const OF_CHANNELS: readonly Message[] = [
 export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {
     name: 'delivers every type of message as it was sent',
-    async body(bench) {
-      const [a, b] = await bench.pair()
-      for (const message of EVERY_TYPE) await expectArrival(bench, [a, b], message)
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
+      for (const message of EVERY_TYPE) await expectArrival(fixture, [a, b], message)
     },
   },
   {
     name: 'delivers the messages of channels as they were sent',
-    async body(bench) {
-      const [a, b] = await bench.pair()
-      for (const message of OF_CHANNELS) await expectArrival(bench, [a, b], message)
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
+      for (const message of OF_CHANNELS) await expectArrival(fixture, [a, b], message)
     },
   },
   {
     name: 'keeps the order of messages within a lane',
-    async body(bench) {
-      const [a, b] = await bench.pair()
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
       for (const make of [control, (number: number) => bulk(number, 100)]) {
         const before = b.numbersFrom('a').length
         for (let number = 1; number <= 500; number += 1) a.sendTo(b, make(number))
-        await bench.until(
+        await fixture.until(
           () => b.numbersFrom('a').includes(501),
           'the last of a row of messages arrives',
           () => a.sendTo(b, make(501)),
@@ -103,21 +103,21 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
         const numbers = b.numbersFrom('a').slice(before)
         const isRising = numbers.every((number, place) => number >= (numbers[place - 1] ?? 0))
         expectThat(isRising, `messages of one lane overtook each other: ${numbers.join(' ')}`)
-        await bench.settle(a, b)
+        await fixture.settle(a, b)
       }
     },
   },
   {
     name: 'never delivers within the call of send',
-    async body(bench) {
-      const [a, b] = await bench.pair()
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
       let isSending = false
       let hasNested = false
       b.onReceive = () => {
         hasNested ||= isSending
       }
       const before = b.received.length
-      await bench.until(
+      await fixture.until(
         () => b.received.length > before,
         'a message arrives',
         () => {
@@ -131,16 +131,16 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
   },
   {
     name: 'gives each receiver bytes of its own (H96)',
-    async body(bench) {
-      const [a, b] = await bench.pair()
-      const c = await bench.started('c')
-      await bench.connect(a, c)
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
+      const c = await fixture.started('c')
+      await fixture.connect(a, c)
       const scribble = (_: string, message: Message): void => {
         if (message.type === 'proposeRequest') for (const command of message.commands) command.fill(0xee)
       }
       b.onReceive = scribble
       const message: ProposeRequest = { ...bulk(900, 0), commands: [Uint8Array.from([1, 2, 3])] }
-      await bench.until(
+      await fixture.until(
         () => b.numbersFrom('a').includes(900) && c.numbersFrom('a').includes(900),
         'both receive it',
         () => {
@@ -156,12 +156,12 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
   },
   {
     name: 'carries a message of maxMessageBytes',
-    async body(bench) {
-      const [a, b] = await bench.pair()
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
       const sizeBytes = Math.min(a.transport.maxMessageBytes, LARGEST_TESTED_BYTES)
       const message = bulk(77, sizeBytes - encodedSize(bulk(77, 0)))
       expectEqual(encodedSize(message), sizeBytes, 'the size of the message of this case')
-      await bench.until(
+      await fixture.until(
         () => b.numbersFrom('a').includes(77),
         `a message of ${sizeBytes} bytes arrives`,
         once(() => a.sendTo(b, message)),
@@ -174,21 +174,21 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
   },
   {
     name: 'leaves out a message beyond maxMessageBytes and continues',
-    async body(bench) {
-      const [a, b] = await bench.pair()
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
       if (a.transport.maxMessageBytes > LARGEST_TESTED_BYTES) return
       const tooLarge = bulk(78, a.transport.maxMessageBytes - encodedSize(bulk(78, 0)) + 1)
       const statuses = b.statuses.length
       a.sendTo(b, tooLarge)
-      await bench.settle(a, b)
+      await fixture.settle(a, b)
       expectThat(!b.numbersFrom('a').includes(78), 'a message beyond maxMessageBytes was delivered')
       expectThat(b.statuses.length === statuses, 'a message beyond maxMessageBytes cost the connection')
     },
   },
   {
     name: 'does not let control wait for all of the bulk that was sent before it (H94)',
-    async body(bench) {
-      const [a, b] = await bench.pair()
+    async body(fixture) {
+      const [a, b] = await fixture.pair()
       const count = 60
       const sizeBytes = Math.min(256 * 1024, Math.floor(a.transport.maxMessageBytes / 2))
       let bulkSeen = 0
@@ -198,7 +198,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
         else bulkSeenBefore ??= bulkSeen
       }
       for (let number = 1; number <= count; number += 1) a.sendTo(b, bulk(number, sizeBytes))
-      await bench.until(
+      await fixture.until(
         () => bulkSeenBefore !== null,
         'the control message arrives',
         once(() => a.sendTo(b, control(900))),
@@ -212,14 +212,14 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
 ]
 
 async function expectArrival(
-  bench: TransportFixture,
+  fixture: TransportFixture,
   [a, b]: Awaited<ReturnType<TransportFixture['pair']>>,
   message: Message,
 ): Promise<void> {
   const before = b.received.length
   const arrived = (): Message | undefined =>
     b.received.slice(before).find((each) => each.message.type === message.type)?.message
-  await bench.until(
+  await fixture.until(
     () => arrived() !== undefined,
     `${withArticle(message.type)} arrives`,
     () => a.sendTo(b, message),

@@ -25,7 +25,7 @@ const PATIENCE_MS = 15_000
 const REPEAT_MS = 20
 
 /** One run of a stub node, which only records what it receives. */
-class BenchNode implements TransportLocal {
+class StubNode implements TransportLocal {
   readonly id: NodeId
   readonly clusterId = 'conformance'
   readonly storeId: string
@@ -90,7 +90,7 @@ class BenchNode implements TransportLocal {
   }
 
   /** Sends a message to the peer, passing its address to the transport. */
-  sendTo(peer: BenchNode, message: Message): void {
+  sendTo(peer: StubNode, message: Message): void {
     this.transport.send({ id: peer.id, address: peer.address }, message)
   }
 
@@ -107,7 +107,7 @@ class BenchNode implements TransportLocal {
 /** The nodes of one case. */
 export class TransportFixture {
   readonly #factory: Promise<TransportFactory>
-  readonly #nodes: BenchNode[] = []
+  readonly #nodes: StubNode[] = []
   readonly #waiting = new Set<() => void>()
 
   constructor(factory: Promise<TransportFactory>) {
@@ -117,23 +117,23 @@ export class TransportFixture {
   }
 
   /** Creates a node without starting its transport. */
-  async node(id: NodeId): Promise<BenchNode> {
+  async node(id: NodeId): Promise<StubNode> {
     const factory = await this.#factory
-    const node = new BenchNode(id, await factory.transport(id), () => {
+    const node = new StubNode(id, await factory.transport(id), () => {
       for (const look of [...this.#waiting]) look()
     })
     this.#nodes.push(node)
     return node
   }
 
-  async started(id: NodeId): Promise<BenchNode> {
+  async started(id: NodeId): Promise<StubNode> {
     const node = await this.node(id)
     await node.transport.start(node)
     return node
   }
 
   /** Returns two started nodes that have exchanged a message on each lane, in both directions. */
-  async pair(): Promise<readonly [BenchNode, BenchNode]> {
+  async pair(): Promise<readonly [StubNode, StubNode]> {
     const [a, b] = [await this.started('a'), await this.started('b')]
     await this.connect(a, b)
     await this.connect(b, a)
@@ -141,7 +141,7 @@ export class TransportFixture {
   }
 
   /** Sends on both lanes until a message has arrived on each. */
-  async connect(from: BenchNode, to: BenchNode): Promise<void> {
+  async connect(from: StubNode, to: StubNode): Promise<void> {
     const before = to.received.length
     await this.until(
       () => {
@@ -181,7 +181,7 @@ export class TransportFixture {
   }
 
   /** Waits until everything in flight has arrived, using a round trip of later messages on both lanes. */
-  async settle(from: BenchNode, to: BenchNode): Promise<void> {
+  async settle(from: StubNode, to: StubNode): Promise<void> {
     await this.connect(from, to)
     await this.connect(to, from)
   }

@@ -3,7 +3,7 @@
 import { type Run, runCases, checkSuite } from './conformance.js'
 import { TransportFixture, type TransportFactory } from './transport-fixture.js'
 import { TRANSPORT_MESSAGE_CASES } from './transport-cases.js'
-import { TRANSPORT_LIFE_CASES } from './transport-life-cases.js'
+import { TRANSPORT_LIFECYCLE_CASES } from './transport-life-cases.js'
 
 /**
  * Tests your own Transport against the contract that RaftNode relies on: one test for each rule.
@@ -24,10 +24,10 @@ export async function testTransport(factory: () => Promise<TransportFactory>, ru
   checkSuite(factory, run)
   await runCases({
     title: 'Transport',
-    cases: [...TRANSPORT_MESSAGE_CASES, ...TRANSPORT_LIFE_CASES],
+    cases: [...TRANSPORT_MESSAGE_CASES, ...TRANSPORT_LIFECYCLE_CASES],
     prepare: () => {
-      const bench = new TransportFixture(factory())
-      return { subject: bench, finish: () => bench.finish() }
+      const fixture = new TransportFixture(factory())
+      return { subject: fixture, finish: () => fixture.finish() }
     },
     run,
   })

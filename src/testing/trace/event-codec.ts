@@ -6,7 +6,7 @@ import type { StepBody } from './format.js'
 
 type Fields = Readonly<Record<string, unknown>>
 
-const PIECE_BYTES = 8_192
+const CHUNK_BYTES = 8_192
 
 /** Returns the event as plain JSON, preserving field order. */
 export function encodeEvent(event: CoreEvent): unknown {
@@ -33,8 +33,8 @@ export function encodeEntry(entry: LogEntry): unknown {
 /** Encodes base64 without Buffer, which browsers lack. The chunks are small enough to spread into a function call. */
 function encodeBytes(bytes: Uint8Array): string {
   let characters = ''
-  for (let from = 0; from < bytes.length; from += PIECE_BYTES) {
-    characters += String.fromCharCode(...bytes.subarray(from, from + PIECE_BYTES))
+  for (let from = 0; from < bytes.length; from += CHUNK_BYTES) {
+    characters += String.fromCharCode(...bytes.subarray(from, from + CHUNK_BYTES))
   }
   return btoa(characters)
 }

@@ -10,7 +10,7 @@ import { type StepBody, type TraceFields, type TraceHeader, WORLD } from './form
  * Record kinds that are omitted, because the trace has a more detailed line for them or they carry no information, such
  * as process wake-ups.
  */
-const LEFT_OUT: ReadonlySet<string> = new Set([
+const OMITTED_KINDS: ReadonlySet<string> = new Set([
   'step',
   'send',
   'receive',
@@ -59,7 +59,7 @@ export class TraceWriter {
 
   /** Records any other event. */
   record(atMs: number, node: string, kind: string, fields: TraceFields): void {
-    if (LEFT_OUT.has(kind)) return
+    if (OMITTED_KINDS.has(kind)) return
     if (kind === 'crash' || kind === 'start') this.#cores.delete(node)
     if (node === WORLD) this.#write(atMs, node, worldBody(kind, fields))
     else this.#write(atMs, node, { step: nameOf(kind, fields), ...fields, state: this.#stateOf(node) })

@@ -28,7 +28,7 @@ export interface LinkFaults {
 }
 
 /** A network without faults, in one data centre. */
-export const CALM_LINKS: LinkFaults = Object.freeze({
+export const HEALTHY_LINKS: LinkFaults = Object.freeze({
   lossRatio: 0,
   bulkLossRatio: 0,
   duplicateRatio: 0,
@@ -42,4 +42,4 @@ export const CALM_LINKS: LinkFaults = Object.freeze({
  * A fault of a node's address, as seen by nodes that dial it: nothing answers (`silent`), the name doesn't resolve
  * (`unknown`), or another node answers (`taken`).
  */
-export type AddressTrouble = 'silent' | 'unknown' | 'taken'
+export type AddressFault = 'silent' | 'unknown' | 'taken'

@@ -4,7 +4,7 @@ import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 
 /** Maps each affected machine to its maximum packet size, in bytes. */
-export class NarrowPorts extends Map<NodeId, number> {
+export class MtuLimits extends Map<NodeId, number> {
   /** Returns whether a message, or a socket write of that many bytes, is too large to pass between the two nodes. */
   blocks(from: NodeId, to: NodeId, sent: Message | number): boolean {
     if (!this.has(from) && !this.has(to)) return false

@@ -5,7 +5,7 @@ import type { Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import type { Timeline } from './timeline.js'
 
-export class SlowLines {
+export class BandwidthLimits {
   readonly #timeline: Timeline
   readonly #lines = new Map<NodeId, { readonly kbitPerSecond: number; readonly untilMs: number }>()
   /** For each directed link, the time at which its last message finishes transmitting. */

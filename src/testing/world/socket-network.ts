@@ -9,8 +9,13 @@ import { TCP_PLATFORM, type TcpPlatform } from '../../transports/tcp/platform.js
 import { TCP_RULES } from '../../transports/tcp/rules.js'
 import { TcpTransport } from '../../transports/tcp/transport.js'
 import type { ProcessGate } from './process-gate.js'
-import { CALM_LINKS, type LinkFaults } from './link-faults.js'
-import { type NetworkWatch, VirtualNetwork, type VirtualNetworkOptions, VirtualTransport } from './virtual-network.js'
+import { HEALTHY_LINKS, type LinkFaults } from './link-faults.js'
+import {
+  type NetworkListener,
+  VirtualNetwork,
+  type VirtualNetworkOptions,
+  VirtualTransport,
+} from './virtual-network.js'
 import { SocketWorld } from './virtual-sockets.js'
 
 const MAX_FRAME_BYTES = 16 * 1024 * 1024
@@ -18,7 +23,7 @@ const MAX_FRAME_BYTES = 16 * 1024 * 1024
 export class SocketNetwork extends VirtualNetwork {
   readonly #options: VirtualNetworkOptions
   readonly #sockets: SocketWorld
-  #links: LinkFaults = CALM_LINKS
+  #links: LinkFaults = HEALTHY_LINKS
 
   constructor(options: VirtualNetworkOptions) {
     super(options)
@@ -106,7 +111,7 @@ interface SocketTransportOptions {
   readonly id: NodeId
   readonly gate: ProcessGate
   readonly platform: TcpPlatform
-  readonly watch: NetworkWatch
+  readonly watch: NetworkListener
 }
 
 /** The built-in TCP transport of one incarnation of a process. */
@@ -156,7 +161,7 @@ class SocketTransport extends VirtualTransport {
       get hello() {
         return local.hello
       },
-      accept: (hello) => this.#judged(hello, () => local.accept(hello)),
+      accept: (hello) => this.#reportHello(hello, () => local.accept(hello)),
       receive: (from, message) => {
         if (watch.loses?.(from, local.id, message) === true) return
         const sender = network.listenerAt(from)
@@ -173,7 +178,7 @@ class SocketTransport extends VirtualTransport {
   }
 
   /** Reports the outcome of a hello, if the process that sent it is still running. */
-  #judged(bytes: Uint8Array, accept: () => NodeId): NodeId {
+  #reportHello(bytes: Uint8Array, accept: () => NodeId): NodeId {
     const { network, watch } = this.#options
     const hello = decodeHello(bytes)
     const other = network.listenerAt(hello.nodeId)

@@ -6,15 +6,15 @@ import type { NodeId } from '../../core/types.js'
 import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { copyMessage } from './copy-message.js'
-import { type AddressTrouble, CALM_LINKS, type LinkFaults } from './link-faults.js'
-import { NarrowPorts } from './narrow-ports.js'
+import { type AddressFault, HEALTHY_LINKS, type LinkFaults } from './link-faults.js'
+import { MtuLimits } from './narrow-ports.js'
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { SlowLines } from './slow-lines.js'
+import { BandwidthLimits } from './slow-lines.js'
 import type { Timeline } from './timeline.js'
 
 /** Response types. A node must not mistake a late response for the response to a different request. */
-const ANSWERS: readonly Message['type'][] = ['requestVoteResponse', 'appendEntriesResponse', 'proposeResponse']
+const RESPONSE_TYPES: readonly Message['type'][] = ['requestVoteResponse', 'appendEntriesResponse', 'proposeResponse']
 
 /** Maximum number of in-flight messages. Further ones are dropped, as by a full queue. */
 const MAX_IN_FLIGHT = 100_000
@@ -28,10 +28,10 @@ export interface VirtualNetworkOptions {
   /** Copies a message from one process to another, so that it is never shared by reference. @defaultValue a copy */
   readonly carry?: ((message: Message) => Message) | undefined
   /** Listener that is notified before each network event. */
-  readonly watch?: NetworkWatch | undefined
+  readonly watch?: NetworkListener | undefined
 }
 
-export interface NetworkWatch {
+export interface NetworkListener {
   onSend?(from: VirtualTransport, to: NodeId, message: Message): void
   /** Returns whether to drop a message that is about to be delivered. */
   loses?(from: NodeId, to: NodeId, message: Message): boolean
@@ -65,7 +65,7 @@ interface Connection {
 
 /** All links between the processes of a simulation. */
 export class VirtualNetwork {
-  readonly lines: SlowLines
+  readonly lines: BandwidthLimits
   readonly #options: VirtualNetworkOptions
   readonly #carry: (message: Message) => Message
   readonly #current = new Map<NodeId, VirtualTransport>()
@@ -74,15 +74,15 @@ export class VirtualNetwork {
   /** The time at which each clogged link reopens. Messages sent before then arrive together at that time. */
   readonly #clogs = new Map<string, number>()
   /** Active address faults and their expiry times. */
-  readonly #astray = new Map<NodeId, { readonly trouble: AddressTrouble; readonly untilMs: number }>()
-  readonly narrowPorts: NarrowPorts = new NarrowPorts()
+  readonly #addressFaults = new Map<NodeId, { readonly trouble: AddressFault; readonly untilMs: number }>()
+  readonly narrowPorts: MtuLimits = new MtuLimits()
   /** Delay after which a peer detects that a machine has lost power, as with TCP keepalive probes. Null for never. */
   keepAliveMs: number | null = null
-  #links: LinkFaults = CALM_LINKS
+  #links: LinkFaults = HEALTHY_LINKS
   #inFlight = 0
 
   constructor(options: VirtualNetworkOptions) {
-    this.lines = new SlowLines(options.timeline)
+    this.lines = new BandwidthLimits(options.timeline)
     this.#options = options
     this.#carry = options.carry ?? copyMessage
   }
@@ -131,13 +131,13 @@ export class VirtualNetwork {
   }
 
   /** Makes new connections to the node fail for `forMs`. Open connections are unaffected. */
-  misleadTo(node: NodeId, trouble: AddressTrouble, forMs: number): void {
-    this.#astray.set(node, { trouble, untilMs: this.#options.timeline.nowMs + forMs })
+  setAddressFault(node: NodeId, trouble: AddressFault, forMs: number): void {
+    this.#addressFaults.set(node, { trouble, untilMs: this.#options.timeline.nowMs + forMs })
   }
 
   /** Returns the active fault of the node's address, or null. */
-  troubleAt(node: NodeId): AddressTrouble | null {
-    const astray = this.#astray.get(node)
+  troubleAt(node: NodeId): AddressFault | null {
+    const astray = this.#addressFaults.get(node)
     return astray !== undefined && astray.untilMs > this.#options.timeline.nowMs ? astray.trouble : null
   }
 
@@ -160,7 +160,7 @@ export class VirtualNetwork {
     this.narrowPorts.clear()
     this.#cuts.clear()
     this.#clogs.clear()
-    this.#astray.clear()
+    this.#addressFaults.clear()
     this.lines.heal()
   }
 
@@ -194,7 +194,7 @@ export class VirtualNetwork {
       this.#disconnect(transport, peer, { tells: isPowerLoss ? [] : [peer] })
       if (!isPowerLoss || this.keepAliveMs === null) continue
       this.#options.timeline.after(this.keepAliveMs, () => {
-        if (!this.#isConnected(peer, transport.id)) this.#tell(peer, transport.id, 'reset')
+        if (!this.#isConnected(peer, transport.id)) this.#notifyLater(peer, transport.id, 'reset')
       })
     }
     this.#leave(transport)
@@ -251,7 +251,7 @@ export class VirtualNetwork {
     this.#inFlight += 1
     const current = this.#current.get(to)
     const connection = current === undefined ? null : (from.connections.get(current) ?? null)
-    const isAnswer = ANSWERS.includes(message.type)
+    const isAnswer = RESPONSE_TYPES.includes(message.type)
     const arrivalMs = this.#arrivalMs(linkOf(from.id, to), { isCopy, isAnswer })
     this.#options.timeline.schedule(arrivalMs + this.lines.carry(from.id, to, message), () => {
       this.#inFlight -= 1
@@ -308,9 +308,9 @@ export class VirtualNetwork {
     const connection: Connection = { ends: [from, target], isOpen: true }
     from.connections.set(target, connection)
     target.connections.set(from, connection)
-    this.#tell(from, target.id, 'up')
+    this.#notifyLater(from, target.id, 'up')
     this.#options.watch?.onPeerStatus?.(target, from.id, 'up')
-    target.tell(from.id, 'up')
+    target.reportPeerStatus(from.id, 'up')
     return true
   }
 
@@ -332,17 +332,17 @@ export class VirtualNetwork {
     if (connection !== undefined) connection.isOpen = false
     one.connections.delete(other)
     other.connections.delete(one)
-    for (const end of tells) this.#tell(end, end === one ? other.id : one.id, 'reset')
+    for (const end of tells) this.#notifyLater(end, end === one ? other.id : one.id, 'reset')
   }
 
-  #tell(end: VirtualTransport, peer: NodeId, status: 'up' | 'reset'): void {
+  #notifyLater(end: VirtualTransport, peer: NodeId, status: 'up' | 'reset'): void {
     const { timeline, random, watch } = this.#options
     const delayMs = status === 'up' ? 0 : random.between(...this.#links.latencyMs)
     timeline.after(delayMs, () => {
       end.gate.enter('message', () => {
         if (end.local === null) return
         watch?.onPeerStatus?.(end, peer, status)
-        end.tell(peer, status)
+        end.reportPeerStatus(peer, status)
       })
     })
   }
@@ -396,7 +396,7 @@ export class VirtualTransport implements Transport {
   }
 
   /** @internal */
-  tell(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
+  reportPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (status === 'up') this.reached.add(peer)
     else this.reached.delete(peer)
     this.#local?.peerStatus(peer, status)

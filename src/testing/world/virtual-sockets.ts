@@ -17,7 +17,7 @@ const RESEND_MS = 200
 const KERNEL_BYTES = 64 * 1024
 
 /** On a slow link, a long write arrives in chunks of this many bytes. */
-const PIECE_BYTES = 8 * 1024
+const CHUNK_BYTES = 8 * 1024
 
 /** The process that owns one end of a connection. */
 interface Host {
@@ -44,7 +44,7 @@ export class SocketWorld {
   readonly #listening = new Map<NodeId, Listening>()
   readonly #sockets = new Set<VirtualSocket>()
   /** Machines without power. */
-  readonly #dark = new Set<NodeId>()
+  readonly #poweredOff = new Set<NodeId>()
   /** Arrival time of the last in-flight byte. */
   #lastDueMs = 0
 
@@ -59,7 +59,7 @@ export class SocketWorld {
   listen(host: Host, port: number, onSocket: (socket: TcpSocket) => void): TcpServer {
     const listening = { host, onSocket }
     this.#listening.set(host.id, listening)
-    this.#dark.delete(host.id)
+    this.#poweredOff.delete(host.id)
     const close = (): Promise<void> => {
       if (this.#listening.get(host.id) === listening) this.#listening.delete(host.id)
       return Promise.resolve()
@@ -81,7 +81,7 @@ export class SocketWorld {
    */
   crash(gate: ProcessGate, id: NodeId, isPowerLoss: boolean): void {
     if (this.#listening.get(id)?.host.gate === gate) this.#listening.delete(id)
-    if (isPowerLoss) this.#dark.add(id)
+    if (isPowerLoss) this.#poweredOff.add(id)
     for (const socket of [...this.#sockets]) if (socket.host.gate === gate) socket.vanish(!isPowerLoss)
   }
 
@@ -96,12 +96,12 @@ export class SocketWorld {
   }
 
   /** @internal Removes a closed socket. */
-  forget(socket: VirtualSocket): void {
+  remove(socket: VirtualSocket): void {
     this.#sockets.delete(socket)
   }
 
   /** @internal Returns whether the node is listening, and so would reset a connection that it doesn't know. */
-  isAwake(id: NodeId): boolean {
+  isListening(id: NodeId): boolean {
     return this.#listening.has(id)
   }
 
@@ -139,7 +139,12 @@ export class SocketWorld {
       const place = trouble === 'taken' ? this.#neighbourOf(to) : to
       if (trouble === 'taken') onFault('takenAddress')
       const from = socket.host.id
-      if (trouble === 'silent' || network.isCut(from, place) || network.isCut(place, from) || this.#dark.has(place)) {
+      if (
+        trouble === 'silent' ||
+        network.isCut(from, place) ||
+        network.isCut(place, from) ||
+        this.#poweredOff.has(place)
+      ) {
         onFault('hungDial')
         return this.#dial(socket, to, RESEND_MS)
       }
@@ -184,7 +189,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   readonly #world: SocketWorld
   /** Whether the machine lost power. Incoming data gets no response until the machine is back. */
   #hasVanished = false
-  #underWay: Segment[] = []
+  #inFlight: Segment[] = []
   #corked: Uint8Array[] | null = null
 
   constructor(world: SocketWorld, host: Host, remoteAddress: string) {
@@ -195,7 +200,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   }
 
   get writableLength(): number {
-    const bytes = this.#underWay.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
+    const bytes = this.#inFlight.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
     return Math.max(0, bytes - KERNEL_BYTES)
   }
 
@@ -212,7 +217,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
       copy[at] = (copy[at] ?? 0) ^ 1
     }
     const isSlow = this.peer !== null && network.lines.msPerByte(this.host.id, this.peer.host.id) > 0
-    const pieceBytes = isSlow ? PIECE_BYTES : copy.length
+    const pieceBytes = isSlow ? CHUNK_BYTES : copy.length
     for (let at = 0; at < copy.length; at += pieceBytes) {
       const piece = copy.subarray(at, at + pieceBytes)
       this.#send(piece.length, (to) => to.emit('data', piece))
@@ -248,7 +253,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
 
   /** Closes the socket with an error. */
   fail(code: string): void {
-    this.#underWay = []
+    this.#inFlight = []
     this.host.gate.enter('message', () => {
       if (this.isDestroyed) return
       this.isDestroyed = true
@@ -262,10 +267,10 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     const { random, onFault } = this.#world.options
     this.isDestroyed = true
     this.#hasVanished = !isTold
-    this.#world.forget(this)
-    if (this.#underWay.length > 0 && random.chance(0.5)) {
+    this.#world.remove(this)
+    if (this.#inFlight.length > 0 && random.chance(0.5)) {
       onFault('lostTail')
-      this.#underWay = []
+      this.#inFlight = []
     }
     if (isTold) this.#send(0, (to) => to.fail('ECONNRESET'))
   }
@@ -273,33 +278,33 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
   #send(sizeBytes: number, arrive: Segment['arrive']): void {
     const { peer } = this
     if (peer === null) return
-    const afterMs = this.#underWay.at(-1)?.dueMs ?? 0
+    const afterMs = this.#inFlight.at(-1)?.dueMs ?? 0
     const dueMs = this.#world.arrivalMs(this.host.id, peer.host.id, { afterMs, sizeBytes })
     const segment = { dueMs, sizeBytes, arrive }
-    this.#underWay.push(segment)
-    if (this.#underWay.length === 1) this.#deliverAt(dueMs, segment)
+    this.#inFlight.push(segment)
+    if (this.#inFlight.length === 1) this.#deliverAt(dueMs, segment)
   }
 
   /** Schedules the delivery of `first`, which is skipped if the segment was lost with its sender. */
   #deliverAt(atMs: number, first: Segment): void {
     this.#world.options.timeline.schedule(atMs, () => {
       const { peer } = this
-      if (peer === null || this.#underWay[0] !== first) return
+      if (peer === null || this.#inFlight[0] !== first) return
       const { network, timeline, onFault } = this.#world.options
       if (network.isCut(this.host.id, peer.host.id, first.sizeBytes)) {
         onFault('cut')
         return this.#deliverAt(timeline.nowMs + RESEND_MS, first)
       }
-      this.#underWay.shift()
+      this.#inFlight.shift()
       this.#arrive(peer, first)
-      const [next] = this.#underWay
+      const [next] = this.#inFlight
       if (next !== undefined) this.#deliverAt(next.dueMs, next)
     })
   }
 
   #arrive(peer: VirtualSocket, { arrive }: Segment): void {
     // A rebooted machine doesn't know the connection, and responds with a RST.
-    if (peer.#hasVanished) return this.#world.isAwake(peer.host.id) ? this.fail('ECONNRESET') : undefined
+    if (peer.#hasVanished) return this.#world.isListening(peer.host.id) ? this.fail('ECONNRESET') : undefined
     peer.host.gate.enter('message', () => {
       if (!peer.isDestroyed) arrive(peer)
     })
@@ -307,7 +312,7 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
 
   #close(): void {
     this.closed = true
-    this.#world.forget(this)
+    this.#world.remove(this)
     this.emit('close')
   }
 }

@@ -4,7 +4,7 @@
 import { after, immediately, monotonicNow } from '../../timers.js'
 
 /** A pending delivery. */
-interface Parcel {
+interface Delivery {
   /** Delivery time by `monotonicNow`; 0 means as soon as possible. */
   readonly dueAtMs: number
   readonly deliver: () => void
@@ -14,16 +14,16 @@ interface Parcel {
 const soon: (run: () => void) => void = immediately ?? ((run) => void after(0, run))
 
 export class Mailbox {
-  #immediate: { control: Parcel[]; bulk: Parcel[] } = { control: [], bulk: [] }
+  #immediate: { control: Delivery[]; bulk: Delivery[] } = { control: [], bulk: [] }
   #isScheduled = false
   /** Delayed deliveries, sorted by due time and then by insertion order. */
-  readonly #delayed: Parcel[] = []
+  readonly #delayed: Delivery[] = []
   #cancelTimer: (() => void) | null = null
   #timerAtMs = 0
 
-  post(lane: 'control' | 'bulk', parcel: Parcel): void {
-    if (parcel.dueAtMs > 0) return this.#delay(parcel)
-    this.#immediate[lane].push(parcel)
+  post(lane: 'control' | 'bulk', delivery: Delivery): void {
+    if (delivery.dueAtMs > 0) return this.#delay(delivery)
+    this.#immediate[lane].push(delivery)
     if (this.#isScheduled) return
     this.#isScheduled = true
     soon(() => this.#deliverImmediate())
@@ -33,16 +33,16 @@ export class Mailbox {
     const { control, bulk } = this.#immediate
     this.#immediate = { control: [], bulk: [] }
     this.#isScheduled = false
-    for (const parcel of control) parcel.deliver()
-    for (const parcel of bulk) parcel.deliver()
+    for (const delivery of control) delivery.deliver()
+    for (const delivery of bulk) delivery.deliver()
   }
 
-  #delay(parcel: Parcel): void {
+  #delay(delivery: Delivery): void {
     // Search from the end, because most new deliveries are due last.
     let place = this.#delayed.length
-    while (place > 0 && (this.#delayed[place - 1]?.dueAtMs ?? 0) > parcel.dueAtMs) place -= 1
-    this.#delayed.splice(place, 0, parcel)
-    if (place === 0) this.#setTimer(parcel.dueAtMs)
+    while (place > 0 && (this.#delayed[place - 1]?.dueAtMs ?? 0) > delivery.dueAtMs) place -= 1
+    this.#delayed.splice(place, 0, delivery)
+    if (place === 0) this.#setTimer(delivery.dueAtMs)
   }
 
   #setTimer(atMs: number): void {
@@ -59,6 +59,6 @@ export class Mailbox {
     const due = this.#delayed.splice(0, later === -1 ? this.#delayed.length : later)
     const [next] = this.#delayed
     if (next !== undefined) this.#setTimer(next.dueAtMs)
-    for (const parcel of due) parcel.deliver()
+    for (const delivery of due) delivery.deliver()
   }
 }

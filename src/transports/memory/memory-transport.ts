@@ -103,7 +103,7 @@ export class MemoryTransport implements Transport {
     for (const { peer, state } of this.#links.values()) {
       if (state !== 'met' || !links.reaches(this.#id, peer.#id)) continue
       // Queue the reset after the messages already sent, like the end of a stream.
-      mailbox.post('bulk', { dueAtMs: 0, deliver: () => peer.#lose(this) })
+      mailbox.post('bulk', { dueAtMs: 0, deliver: () => peer.#onPeerStopped(this) })
     }
     this.#links.clear()
   }
@@ -116,14 +116,14 @@ export class MemoryTransport implements Transport {
     const known = this.#links.get(peer.#id)
     if (known?.peer === peer) return known
     // The previous incarnation's stop was missed because it was unreachable, so report the reset now.
-    if (known?.state === 'met') this.#tellLater(peer.#id, 'reset')
+    if (known?.state === 'met') this.#reportLater(peer.#id, 'reset')
     const link: Link = { peer, queuedBytes: 0, state: 'new', retryAtMs: 0, lastDueMs: { control: 0, bulk: 0 } }
     this.#links.set(peer.#id, link)
     return link
   }
 
   /** Reports a peer status asynchronously, never from within the node's own call. */
-  #tellLater(id: NodeId, status: 'reset'): void {
+  #reportLater(id: NodeId, status: 'reset'): void {
     const deliver = (): void => {
       if (this.#isRunning) this.#local?.peerStatus(id, status)
     }
@@ -132,11 +132,11 @@ export class MemoryTransport implements Transport {
 
   #arrive(sender: MemoryTransport, bytes: Uint8Array): void {
     if (!this.#isRunning || !this.#exchange.links.reaches(sender.#id, this.#id)) return
-    if (this.#meet(sender)) this.#local?.receive(sender.#id, decodeMessage(bytes))
+    if (this.#handshake(sender)) this.#local?.receive(sender.#id, decodeMessage(bytes))
   }
 
   /** Performs the handshake if needed, and returns whether both nodes have accepted each other's hello. */
-  #meet(sender: MemoryTransport): boolean {
+  #handshake(sender: MemoryTransport): boolean {
     const link = this.#links.get(sender.#id)
     if (link?.peer === sender && link.state === 'met') return true
     // Messages sent before a stop are still delivered, but a stopped node can't complete a new handshake.
@@ -167,7 +167,7 @@ export class MemoryTransport implements Transport {
     }
   }
 
-  #lose(peer: MemoryTransport): void {
+  #onPeerStopped(peer: MemoryTransport): void {
     const link = this.#links.get(peer.#id)
     if (link?.peer !== peer) return
     this.#links.delete(peer.#id)

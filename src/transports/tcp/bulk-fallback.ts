@@ -2,62 +2,62 @@
 // flight, so that control is never delayed for long (H94). It also holds back bulk messages on another connection until
 // these have arrived, because a leader rejects a forwarded proposal that overtook an earlier one (H115).
 import type { Connection } from './connection.js'
-import { MAX_SHARED_BULK_BYTES, MOVE_PATIENCE_MS } from './limits.js'
+import { MAX_SHARED_BULK_BYTES, BULK_SWITCH_TIMEOUT_MS } from './limits.js'
 
 export class BulkFallback {
   readonly #now: () => number
-  readonly #onRoom: () => void
-  #way: Connection | null = null
+  readonly #onCapacity: () => void
+  #connection: Connection | null = null
   /** Bytes sent that the peer has not yet confirmed. */
   #bytes = 0
   #askedAtMs = 0
   #isAsking = false
 
-  /** `onRoom` is called when more data may be sent. */
-  constructor(now: () => number, onRoom: () => void) {
+  /** `onCapacity` is called when more data may be sent. */
+  constructor(now: () => number, onCapacity: () => void) {
     this.#now = now
-    this.#onRoom = onRoom
+    this.#onCapacity = onCapacity
   }
 
   /**
    * Whether no bulk data is in flight on a shared connection: the peer has confirmed it, or the connection has ended.
    */
-  get isOver(): boolean {
-    return this.#bytes === 0 || this.#way === null || !this.#way.isEstablished
+  get isDrained(): boolean {
+    return this.#bytes === 0 || this.#connection === null || !this.#connection.isEstablished
   }
 
   /**
-   * Returns whether a message of this size may be sent on the connection `way` now. `isShared` means that control
+   * Returns whether a message of this size may be sent on the connection `connection` now. `isShared` means that control
    * messages use it too.
    */
-  admits(way: Connection, bytes: number, isShared: boolean): boolean {
-    if (this.isOver) return true
+  admits(connection: Connection, bytes: number, isShared: boolean): boolean {
+    if (this.isDrained) return true
     // An unresponsive connection must not block a newer one indefinitely.
-    if (this.#way !== way) return this.#now() - this.#askedAtMs > MOVE_PATIENCE_MS
+    if (this.#connection !== connection) return this.#now() - this.#askedAtMs > BULK_SWITCH_TIMEOUT_MS
     return !isShared || this.#bytes + bytes <= MAX_SHARED_BULK_BYTES
   }
 
   /** Records a bulk message sent on a connection shared with control messages. */
-  sent(way: Connection, bytes: number): void {
-    if (this.#way !== way) {
-      this.#way = way
+  sent(connection: Connection, bytes: number): void {
+    if (this.#connection !== connection) {
+      this.#connection = connection
       this.#bytes = 0
       this.#isAsking = false
     }
     this.#bytes += bytes
-    if (!this.#isAsking) this.#ask(way)
+    if (!this.#isAsking) this.#requestConfirmation(connection)
   }
 
-  #ask(way: Connection): void {
+  #requestConfirmation(connection: Connection): void {
     const asked = this.#bytes
     this.#isAsking = true
     this.#askedAtMs = this.#now()
-    way.whenReceived(() => {
-      if (this.#way !== way) return
+    connection.whenReceived(() => {
+      if (this.#connection !== connection) return
       this.#bytes -= asked
       this.#isAsking = false
-      if (this.#bytes > 0) this.#ask(way)
-      this.#onRoom()
+      if (this.#bytes > 0) this.#requestConfirmation(connection)
+      this.#onCapacity()
     })
   }
 }

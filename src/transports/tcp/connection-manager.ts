@@ -2,14 +2,21 @@
 // to the node. Peers are kept in a Map keyed by the id in their hello, so that one peer's faults and names never affect
 // another (H103). The node is notified in a microtask, never from within its own call to `send` (H99).
 import { decodeHello } from '../../codec/hello.js'
-import { encodeMessageAfter, messageLane } from '../../codec/message-codec.js'
+import { encodeMessageWithPrefix, messageLane } from '../../codec/message-codec.js'
 import type { AppendEntries, Message } from '../../core/messages.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError, textOf } from '../../errors.js'
 import type { Timer } from '../../interfaces/clock.js'
 import type { Destination, TransportLocal } from '../../interfaces/transport.js'
 import { microtask } from '../../timers.js'
-import { Connection, type ConnectionOwner, type Dialled, type Ending, ITSELF, OwnHello } from './connection.js'
+import {
+  Connection,
+  type ConnectionOwner,
+  type DialTarget,
+  type CloseReason,
+  ITSELF,
+  OwnHelloError,
+} from './connection.js'
 import type { CounterSet } from './counters.js'
 import { FRAME_HEADER_BYTES, sealFrame } from './frame.js'
 import { HalfOpen } from './half-open.js'
@@ -17,34 +24,34 @@ import { MAX_ACCEPTED, SWEEP_MS } from './limits.js'
 import { type HostPort, parseHostPort } from './options.js'
 import { Peer } from './peer.js'
 import type { TcpPlatform, TcpSocket } from './platform.js'
-import { probe, type ProbeAnswer } from './probe.js'
+import { probe, type ProbeResult } from './probe.js'
 import type { Gate } from './security/gate.js'
 import { ModeFallback } from './security/mode-fallback.js'
 
-interface HubContext {
+interface ConnectionManagerContext {
   readonly platform: TcpPlatform
   readonly local: TransportLocal
   readonly maxPayloadBytes: number
   readonly maxQueuedBytes: number
-  readonly ledger: CounterSet
+  readonly counters: CounterSet
   readonly gate: Gate
 }
 
 export class ConnectionManager implements ConnectionOwner {
   readonly platform: TcpPlatform
   readonly maxPayloadBytes: number
-  readonly #context: HubContext
-  readonly #ledger: CounterSet
+  readonly #context: ConnectionManagerContext
+  readonly #counters: CounterSet
   readonly #peers = new Map<NodeId, Peer>()
   /** The peer incarnation (boot count and store id) on each connection. */
-  readonly #runs = new WeakMap<Connection, string>()
+  readonly #incarnations = new WeakMap<Connection, string>()
   readonly #connections = new Set<Connection>()
   /** Connections being drained: incoming messages are still delivered, but nothing is sent. */
   readonly #leaving = new Set<Connection>()
   readonly #halfOpen = new HalfOpen()
-  readonly #nextWays = new ModeFallback()
+  readonly #modeFallback = new ModeFallback()
   /** Connections that hold a slot in `#halfOpen`, each with the remote address that it is counted under. */
-  readonly #places = new Map<Connection, string>()
+  readonly #halfOpenSlots = new Map<Connection, string>()
   readonly #timer: Timer
   /**
    * Cache of the last AppendEntries and its frame, because a leader usually sends the same message to all followers.
@@ -52,13 +59,13 @@ export class ConnectionManager implements ConnectionOwner {
   #lastAppend: { readonly message: AppendEntries; readonly frame: Uint8Array } | null = null
   #acceptedCount = 0
   /** Number of `whoIsAt` calls in progress. */
-  #questionCount = 0
+  #probeCount = 0
   #isStopped = false
 
-  constructor(context: HubContext) {
+  constructor(context: ConnectionManagerContext) {
     this.#context = context
     this.maxPayloadBytes = context.maxPayloadBytes
-    this.#ledger = context.ledger
+    this.#counters = context.counters
     this.platform = context.platform
     this.#timer = this.platform.every(SWEEP_MS, () => this.#sweep())
   }
@@ -69,7 +76,7 @@ export class ConnectionManager implements ConnectionOwner {
     if (frame === null) return
     const peer = to.address === undefined ? this.#peers.get(to.id) : this.#peer(to.id)
     const isTaken = peer?.send(messageLane(message), frame, to) ?? false
-    if (!isTaken) this.#ledger.note('droppedMessages')
+    if (!isTaken) this.#counters.record('droppedMessages')
   }
 
   connect(to: Destination): void {
@@ -78,13 +85,13 @@ export class ConnectionManager implements ConnectionOwner {
 
   /** Resolves to whether the peer `id` currently responds at `address`. */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
-    return (await this.#ask({ id, address, lane: 'control' })).id !== null
+    return (await this.#probe({ id, address, lane: 'control' })).id !== null
   }
 
   /** Resolves to the id of the node at `address`. Rejects with the reason if no node responds. */
   async whoIsAt(address: string): Promise<NodeId> {
-    this.#questionCount += 1
-    const answer = await this.#ask({ id: null, address, lane: 'control' }).finally(() => (this.#questionCount -= 1))
+    this.#probeCount += 1
+    const answer = await this.#probe({ id: null, address, lane: 'control' }).finally(() => (this.#probeCount -= 1))
     if (answer.id !== null) return answer.id
     if (answer.reason === ITSELF) return this.#context.local.id
     throw new Error(answer.reason)
@@ -98,10 +105,10 @@ export class ConnectionManager implements ConnectionOwner {
     const isFull = this.#acceptedCount >= MAX_ACCEPTED || !this.#halfOpen.admit(address, this.platform.now())
     if (isFull) {
       socket.destroy()
-      return this.#ledger.note('rejectedConnections', `a connection from ${address} was refused: too many are open`)
+      return this.#counters.record('rejectedConnections', `a connection from ${address} was refused: too many are open`)
     }
     const connection = new Connection(this.#context.gate.accept(socket), null, this)
-    this.#places.set(connection, address)
+    this.#halfOpenSlots.set(connection, address)
     this.#connections.add(connection)
     this.#acceptedCount += 1
   }
@@ -132,22 +139,22 @@ export class ConnectionManager implements ConnectionOwner {
   }
 
   /** Probes an address with each security mode that the credentials allow, strongest first. */
-  async #ask(target: Dialled): Promise<ProbeAnswer> {
+  async #probe(target: DialTarget): Promise<ProbeResult> {
     const place = dialable(target.address)
     if (place === null) return { id: null, reason: 'the address is not host:port' }
     const { gate } = this.#context
-    let answer: ProbeAnswer = { id: null, reason: 'this node has stopped' }
-    for (const way of gate.ways) {
+    let answer: ProbeResult = { id: null, reason: 'this node has stopped' }
+    for (const way of gate.modes) {
       if (this.#isStopped) break
       // The credentials have changed since the previous attempt.
-      if (!gate.ways.includes(way)) continue
+      if (!gate.modes.includes(way)) continue
       const socket = gate.dial(this.platform.connect(place), way)
       const asked = probe(socket, target, this)
       this.#connections.add(asked.connection)
       answer = await asked.answer
       this.#connections.delete(asked.connection)
       // If nothing is listening, another security mode won't help.
-      if (answer.id !== null || asked.connection.way === null || answer.reason === ITSELF) break
+      if (answer.id !== null || asked.connection.securityMode === null || answer.reason === ITSELF) break
     }
     return answer
   }
@@ -162,15 +169,15 @@ export class ConnectionManager implements ConnectionOwner {
     gate.check(connection.proof, hello, local.clusterId)
     // A name may resolve to this node itself, even through an address that it doesn't recognize as its own, such as a
     // forwarded port.
-    if (this.#questionCount > 0 && Buffer.compare(hello, local.hello) === 0)
-      throw new OwnHello('it is this node itself')
-    const said = local.accept(new Uint8Array(hello))
-    if (said === local.id)
-      throw identityError(`the node at ${connection.remote} has the id '${said}', as this node does`)
-    const expected = connection.dialled?.id ?? said
-    const id = this.platform.rules.whoAnswered(said, expected)
+    if (this.#probeCount > 0 && Buffer.compare(hello, local.hello) === 0)
+      throw new OwnHelloError('it is this node itself')
+    const claimedId = local.accept(new Uint8Array(hello))
+    if (claimedId === local.id)
+      throw identityError(`the node at ${connection.remote} has the id '${claimedId}', as this node does`)
+    const expected = connection.dialled?.id ?? claimedId
+    const id = this.platform.rules.whoAnswered(claimedId, expected)
     if (id === expected) {
-      this.#endOthers(connection, { id, run: runIn(hello) })
+      this.#closeOtherIncarnations(connection, { id, run: incarnationOf(hello) })
       return id
     }
     // The node that responded has proven its identity, so remember this address for it until a better one is known.
@@ -182,10 +189,13 @@ export class ConnectionManager implements ConnectionOwner {
    * Closes this peer's connections from any other store, so that their messages aren't attributed to the new store
    * (H19). Also closes those from an earlier boot of the peer, which might never be detected as dead (H95).
    */
-  #endOthers(connection: Connection, { id, run }: { readonly id: NodeId; readonly run: string | null }): void {
+  #closeOtherIncarnations(
+    connection: Connection,
+    { id, run }: { readonly id: NodeId; readonly run: string | null },
+  ): void {
     if (run === null) return
-    this.#runs.set(connection, run)
-    const isOfAnother = (other: Connection): boolean => other.peer === id && this.#runs.get(other) !== run
+    this.#incarnations.set(connection, run)
+    const isOfAnother = (other: Connection): boolean => other.peer === id && this.#incarnations.get(other) !== run
     for (const other of [...this.#connections, ...this.#leaving].filter(isOfAnother)) {
       this.onEnded(other, { status: 'reset', counter: null, reason: 'another start or store uses its id' })
       other.abandon()
@@ -193,9 +203,9 @@ export class ConnectionManager implements ConnectionOwner {
   }
 
   onEstablished(connection: Connection): void {
-    this.#giveBackPlace(connection)
+    this.#releaseHalfOpenSlot(connection)
     const { peer: id, lane, dialled } = connection
-    if (dialled !== null) this.#nextWays.reached(dialled.address)
+    if (dialled !== null) this.#modeFallback.reached(dialled.address)
     if (id === null || lane === null) return
     const { isNew, replaced } = this.#peer(id).established(lane, connection)
     for (const each of replaced) {
@@ -213,34 +223,35 @@ export class ConnectionManager implements ConnectionOwner {
     this.#context.local.receive(id, message)
   }
 
-  onEnded(connection: Connection, { status, counter, reason, kind }: Ending): void {
-    this.#giveBackPlace(connection)
+  onEnded(connection: Connection, { status, counter, reason, kind }: CloseReason): void {
+    this.#releaseHalfOpenSlot(connection)
     this.#remove(connection)
     const id = connection.peer ?? connection.dialled?.id ?? null
     const peer = id === null ? undefined : this.#peers.get(id)
     // A failed announcement isn't retried, so it must not make a much later dial start with a weaker security mode. It
     // gets no warning either, because after a full cluster restart the first node finds no peers.
     const isWanted = peer?.isWanted !== false
-    const hasOtherWay = isWanted && this.#hasOtherWay(connection, counter)
-    if (counter === 'failedDials' && !isWanted) this.#ledger.note(counter)
+    const hasFallbackMode = isWanted && this.#hasFallbackMode(connection, counter)
+    if (counter === 'failedDials' && !isWanted) this.#counters.record(counter)
     else if (counter !== null) {
       const who = id === null ? 'a stranger' : `'${id}'`
-      this.#ledger.note(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)
+      this.#counters.record(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)
     }
     if (id === null || connection.lane === null) return
-    if (peer?.ended(connection.lane, connection, hasOtherWay) === true) this.#report(id, status)
+    if (peer?.ended(connection.lane, connection, hasFallbackMode) === true) this.#report(id, status)
   }
 
   /**
    * Returns whether to redial the same address immediately with the next security mode. Falls back only if the mode
    * itself failed, because the next one is weaker.
    */
-  #hasOtherWay({ dialled, way, wasEstablished }: Connection, counter: Ending['counter']): boolean {
+  #hasFallbackMode({ dialled, securityMode, wasEstablished }: Connection, counter: CloseReason['counter']): boolean {
     // A null counter means that this node cancelled the attempt itself.
-    if (dialled === null || way === null || wasEstablished || counter === null) return false
-    if (counter !== 'rejectedHellos') return this.#nextWays.failed(dialled.address, way, this.#context.gate.ways)
+    if (dialled === null || securityMode === null || wasEstablished || counter === null) return false
+    if (counter !== 'rejectedHellos')
+      return this.#modeFallback.failed(dialled.address, securityMode, this.#context.gate.modes)
     // The security mode worked, but the wrong node responded.
-    this.#nextWays.reached(dialled.address)
+    this.#modeFallback.reached(dialled.address)
     return false
   }
 
@@ -255,15 +266,15 @@ export class ConnectionManager implements ConnectionOwner {
   #encodeNew(message: Message): Uint8Array | null {
     let frame: Uint8Array<ArrayBuffer>
     try {
-      frame = encodeMessageAfter(message, FRAME_HEADER_BYTES, allocate)
+      frame = encodeMessageWithPrefix(message, FRAME_HEADER_BYTES, allocate)
     } catch (error) {
-      this.#ledger.note('unsendableMessages', textOf(error))
+      this.#counters.record('unsendableMessages', textOf(error))
       return null
     }
     const size = frame.byteLength - FRAME_HEADER_BYTES
     if (size > this.maxPayloadBytes) {
       const sizes = `has ${size} bytes, more than the ${this.maxPayloadBytes} that fit a frame`
-      this.#ledger.note('unsendableMessages', `a message of type ${message.type} ${sizes}: raise maxFrameBytes`)
+      this.#counters.record('unsendableMessages', `a message of type ${message.type} ${sizes}: raise maxFrameBytes`)
       return null
     }
     sealFrame('message', frame)
@@ -278,24 +289,24 @@ export class ConnectionManager implements ConnectionOwner {
       maxQueuedBytes: this.#context.maxQueuedBytes,
       dial: (lane, address) => this.#dial({ id, lane, address }),
       onDropped: (count) => {
-        for (let dropped = 0; dropped < count; dropped += 1) this.#ledger.note('droppedMessages')
+        for (let dropped = 0; dropped < count; dropped += 1) this.#counters.record('droppedMessages')
       },
     })
     this.#peers.set(id, peer)
     return peer
   }
 
-  #dial(target: Dialled): Connection | null {
+  #dial(target: DialTarget): Connection | null {
     const place = dialable(target.address)
     if (place === null) {
-      this.#ledger.note(
+      this.#counters.record(
         'failedDials',
         `'${target.id}' can't be dialled: its address '${target.address}' is not host:port`,
       )
       return null
     }
     const { gate } = this.#context
-    const way = this.#nextWays.next(target.address, gate.ways)
+    const way = this.#modeFallback.next(target.address, gate.modes)
     const connection = new Connection(gate.dial(this.platform.connect(place), way), target, this)
     this.#connections.add(connection)
     return connection
@@ -306,7 +317,7 @@ export class ConnectionManager implements ConnectionOwner {
     for (const connection of this.#connections) connection.sweep()
     const now = this.platform.now()
     for (const [id, peer] of this.#peers) {
-      if (peer.isForgettable(now)) this.#peers.delete(id)
+      if (peer.isEvictable(now)) this.#peers.delete(id)
       else peer.pump()
     }
   }
@@ -315,14 +326,14 @@ export class ConnectionManager implements ConnectionOwner {
     if (this.#connections.delete(connection) && connection.dialled === null) this.#acceptedCount -= 1
   }
 
-  #giveBackPlace(connection: Connection): void {
-    const address = this.#places.get(connection)
+  #releaseHalfOpenSlot(connection: Connection): void {
+    const address = this.#halfOpenSlots.get(connection)
     if (address === undefined) return
-    this.#places.delete(connection)
-    const { way, wasEstablished } = connection
-    const isCostly = way !== null && way !== 'plain'
-    if (wasEstablished) this.#halfOpen.welcome(address)
-    else if (isCostly) this.#halfOpen.rest(address, this.platform.now())
+    this.#halfOpenSlots.delete(connection)
+    const { securityMode, wasEstablished } = connection
+    const isCostly = securityMode !== null && securityMode !== 'plain'
+    if (wasEstablished) this.#halfOpen.releaseForMember(address)
+    else if (isCostly) this.#halfOpen.releaseAfterCooldown(address, this.platform.now())
     else this.#halfOpen.release(address)
   }
 
@@ -361,7 +372,7 @@ function identityError(message: string): RaftError {
 /**
  * Returns the boot count and store id in a hello as one key, or null if the hello is malformed, which the node handles.
  */
-function runIn(hello: Uint8Array): string | null {
+function incarnationOf(hello: Uint8Array): string | null {
   try {
     const { storeId, bootCount } = decodeHello(hello)
     return `${bootCount} ${storeId}`

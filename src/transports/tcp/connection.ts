@@ -17,7 +17,7 @@ import { Refusal } from './security/refusal.js'
 export type LaneName = 'control' | 'bulk'
 
 /** The target of an outgoing connection: peer, address and lane. */
-export interface Dialled {
+export interface DialTarget {
   /** The expected peer id, or null when probing for the node at the address. */
   readonly id: NodeId | null
   readonly address: string
@@ -25,7 +25,7 @@ export interface Dialled {
 }
 
 /** How a connection ended. `reset`: the peer closed it. `closed`: this node closed it, or the network failed. */
-export interface Ending {
+export interface CloseReason {
   readonly status: 'closed' | 'reset'
   /** The counter to increment, if any. */
   readonly counter: keyof TcpCounters | null
@@ -44,7 +44,7 @@ export interface ConnectionOwner {
   onEstablished(connection: Connection): void
   onMessage(connection: Connection, message: Message): void
   /** Called once, whichever side ended the connection, but not after `shutdown` or `abandon`. */
-  onEnded(connection: Connection, ending: Ending): void
+  onEnded(connection: Connection, ending: CloseReason): void
 }
 
 /** Error codes for a network failure, as opposed to a deliberate close by the peer. */
@@ -57,13 +57,13 @@ const CREDENTIALS_CHANGED = 'CREDENTIALS_CHANGED'
 export const ITSELF = 'THIS_NODE_ITSELF'
 
 /** Thrown by `accept` for a hello that this node itself sent. */
-export class OwnHello extends Error {}
+export class OwnHelloError extends Error {}
 
 /** Schedules microtasks more cheaply than queueMicrotask, which creates an async resource for each callback. */
 const SOON = Promise.resolve()
 
 export class Connection {
-  readonly dialled: Dialled | null
+  readonly dialled: DialTarget | null
   /** The remote `host:port`, for error messages. */
   readonly remote: string
   readonly #socket: TcpSocket
@@ -89,9 +89,9 @@ export class Connection {
   /** Number of pongs deferred until the send queue shrinks. The peer counts them, so none may be skipped. */
   #pongsOwed = 0
   /** Pending `whenReceived` callbacks, each with the pong count that triggers it. */
-  #questions: { readonly pongs: number; readonly onReceived: () => void }[] = []
+  #receiptWaiters: { readonly pongs: number; readonly onReceived: () => void }[] = []
 
-  constructor(socket: TcpSocket, dialled: Dialled | null, owner: ConnectionOwner) {
+  constructor(socket: TcpSocket, dialled: DialTarget | null, owner: ConnectionOwner) {
     this.#socket = socket
     this.dialled = dialled
     this.remote = dialled?.address ?? formatRemote(socket)
@@ -101,7 +101,7 @@ export class Connection {
       maxPayloadBytes: () => (this.#state === 'hello' ? MAX_HELLO_BYTES : owner.maxPayloadBytes),
       onFrame: (kind, payload) => this.#onFrame(kind, payload),
     })
-    if (dialled !== null) socket.once('connect', () => this.#sayHello())
+    if (dialled !== null) socket.once('connect', () => this.#sendHello())
     socket.on('data', (chunk: Uint8Array) => this.#onData(chunk))
     socket.once('end', () => this.#onLost('the other side ended it'))
     socket.on('error', (error: NodeJS.ErrnoException) => {
@@ -127,7 +127,7 @@ export class Connection {
   }
 
   /** The security mode being tried or in use; null until the peer has been reached. */
-  get way(): SecurityMode | null {
+  get securityMode(): SecurityMode | null {
     return this.#socket.way ?? null
   }
 
@@ -166,7 +166,7 @@ export class Connection {
    */
   whenReceived(onReceived: () => void): void {
     this.#ping()
-    this.#questions.push({ pongs: this.#pingsSent, onReceived })
+    this.#receiptWaiters.push({ pongs: this.#pingsSent, onReceived })
   }
 
   /** Checks the handshake and idle timeouts, and sends pings. Called every SWEEP_MS. */
@@ -178,19 +178,19 @@ export class Connection {
     this.#answerPings()
     // A side that only receives also pings. On a slow link the sender's own pings queue after its data, so it needs
     // this sign that its bytes are arriving.
-    const owesSign = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
+    const owesPing = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
       this.close({ status: 'closed', counter: 'lateHellos', reason: 'no hello came in time' })
     } else if (this.#silentSweeps >= SILENT_SWEEPS) {
       this.close({ status: 'closed', counter: 'silentPeers', reason: 'nothing was heard for too long' })
-    } else if (this.#silentSweeps >= PING_SWEEPS || this.#questions.length > 0 || owesSign) {
+    } else if (this.#silentSweeps >= PING_SWEEPS || this.#receiptWaiters.length > 0 || owesPing) {
       this.#ping()
     }
   }
 
   /** Closes the connection immediately, dropping any unsent frames. */
-  close(ending: Ending): void {
+  close(ending: CloseReason): void {
     if (this.#state === 'ended') return
     const wasOpen = this.#isOpen
     this.#state = 'ended'
@@ -266,7 +266,7 @@ export class Connection {
     this.#socket.uncork()
   }
 
-  #sayHello(): void {
+  #sendHello(): void {
     if (this.#state === 'ended') return
     this.send(makeFrame(this.#lane === 'bulk' ? 'bulkHello' : 'controlHello', this.#owner.ownHello()))
   }
@@ -319,8 +319,8 @@ export class Connection {
 
   #onPong(): void {
     this.#pongsHeard += 1
-    while ((this.#questions[0]?.pongs ?? Number.POSITIVE_INFINITY) <= this.#pongsHeard) {
-      this.#questions.shift()?.onReceived()
+    while ((this.#receiptWaiters[0]?.pongs ?? Number.POSITIVE_INFINITY) <= this.#pongsHeard) {
+      this.#receiptWaiters.shift()?.onReceived()
     }
   }
 
@@ -342,7 +342,7 @@ export class Connection {
     }
     if (this.dialled === null) {
       this.#state = 'confirming'
-      return this.#sayHello()
+      return this.#sendHello()
     }
     this.send(makeFrame('pong'))
     this.#establish()
@@ -356,13 +356,13 @@ export class Connection {
 
   /** Refuses a hello. Sends only the error code, so that an unknown client learns nothing about this node. */
   #refuse(error: unknown): void {
-    const isOwn = error instanceof OwnHello
+    const isOwn = error instanceof OwnHelloError
     const code = isOwn ? ITSELF : isRaftError(error) ? error.code : 'RAFT_IDENTITY'
     const reason = textOf(error)
     this.#state = 'ended'
     this.#socket.write(makeFrame('refused', new TextEncoder().encode(code)))
     this.#socket.destroySoon()
-    const ending: Ending = { status: 'closed', counter: isOwn ? null : 'rejectedHellos', reason }
+    const ending: CloseReason = { status: 'closed', counter: isOwn ? null : 'rejectedHellos', reason }
     this.#owner.onEnded(this, error instanceof Refusal ? endingOf(error) : ending)
   }
 
@@ -370,7 +370,7 @@ export class Connection {
     // A refusal is invalid here, because this node hasn't sent its hello yet.
     if (this.dialled === null && this.#state === 'hello') return this.#reject('a refusal came before the hello')
     const code = new TextDecoder().decode(payload).replace(/[^A-Z_]/g, '?')
-    if (code === CREDENTIALS_CHANGED) return this.#follow()
+    if (code === CREDENTIALS_CHANGED) return this.#onPeerCredentialsChanged()
     if (code === ITSELF && this.dialled?.id === null)
       return this.close({ status: 'closed', counter: null, reason: code })
     const reason = `it refused our hello with ${code}; its log says why, and what to do`
@@ -381,7 +381,7 @@ export class Connection {
    * Closes gracefully after the peer changed its credentials. The peer still reads the data already sent on this
    * connection.
    */
-  #follow(): void {
+  #onPeerCredentialsChanged(): void {
     void this.shutdown()
     this.#owner.onEnded(this, { status: 'closed', counter: null, reason: 'the peer has other credentials now' })
   }
@@ -396,6 +396,6 @@ export class Connection {
   }
 }
 
-function endingOf({ counter, message, kind }: Refusal): Ending {
+function endingOf({ counter, message, kind }: Refusal): CloseReason {
   return { status: 'closed', counter, reason: message, kind }
 }

@@ -75,7 +75,7 @@ export class CounterSet {
    * Increments a counter and emits `warning`, if given, unless one of the same kind was emitted recently. `kind` must
    * come from a fixed set and never include remote input.
    */
-  note(counter: Counter, warning?: string, kind: string = counter): void {
+  record(counter: Counter, warning?: string, kind: string = counter): void {
     this.#counts[counter] += 1
     if (warning === undefined || this.#onWarning === null) return
     const last = this.#warned.get(kind)
@@ -85,8 +85,8 @@ export class CounterSet {
       return
     }
     this.#warned.set(kind, { atMs: now, unsaid: 0 })
-    const unsaid = last?.unsaid ?? 0
+    const suppressed = last?.unsaid ?? 0
     // Escape the text, because it may contain names from hellos and certificates.
-    this.#onWarning(oneLine(unsaid > 0 ? `${warning} (and ${unsaid} more like it)` : warning))
+    this.#onWarning(oneLine(suppressed > 0 ? `${warning} (and ${suppressed} more like it)` : warning))
   }
 }

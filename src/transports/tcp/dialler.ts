@@ -2,7 +2,7 @@
 // attempt only briefly, and the first attempt that succeeds cancels the others.
 import type { Connection } from './connection.js'
 import type { Timer } from '../../interfaces/clock.js'
-import { NEXT_PLACE_MS } from './limits.js'
+import { NEXT_ADDRESS_MS } from './limits.js'
 import type { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
@@ -43,7 +43,7 @@ export class Dialler {
     let nextAtMs = Number.POSITIVE_INFINITY
     for (const address of places.all) {
       if ([...this.#attempts].some(({ dialled }) => dialled?.address === address)) continue
-      const turnAtMs = this.isBusy ? this.#lastBegunAtMs + NEXT_PLACE_MS : now
+      const turnAtMs = this.isBusy ? this.#lastBegunAtMs + NEXT_ADDRESS_MS : now
       const dueAtMs = Math.max(places.dueAtMs(address), turnAtMs)
       if (dueAtMs <= now) this.#begin(address, now)
       else nextAtMs = Math.min(nextAtMs, dueAtMs)
@@ -63,13 +63,13 @@ export class Dialler {
   }
 
   /**
-   * Handles the end of a dialled connection or attempt. With `hasOtherWay`, the address is retried in another security
+   * Handles the end of a dialled connection or attempt. With `hasFallbackMode`, the address is retried in another security
    * mode without backoff.
    */
-  ended(connection: Connection, hasOtherWay: boolean): void {
+  ended(connection: Connection, hasFallbackMode: boolean): void {
     const isGivenUp = !this.#attempts.delete(connection) && !connection.wasEstablished
     if (isGivenUp || connection.dialled === null) return
-    if (!hasOtherWay) this.#context.places.failed(connection.dialled.address, connection.livedMs)
+    if (!hasFallbackMode) this.#context.places.failed(connection.dialled.address, connection.livedMs)
     // The next address can be tried immediately.
     this.#lastBegunAtMs = Number.NEGATIVE_INFINITY
     this.stopWaiting()

@@ -2,7 +2,7 @@
 // a thread of the process's shared pool. If a lookup gets no response, the previous result is used; the hello verifies
 // that the right node is there.
 import dns, { type LookupOptions } from 'node:dns'
-import { KNOWN_NAME_MS, LOST_LOOKUP_MS, MAX_KNOWN_NAMES, UNKNOWN_NAME_MS } from './limits.js'
+import { CACHED_LOOKUP_TIMEOUT_MS, LOST_LOOKUP_MS, MAX_KNOWN_NAMES, UNCACHED_LOOKUP_TIMEOUT_MS } from './limits.js'
 
 /** The callback signature that `net.connect` passes to a custom `lookup`. */
 type Done = (error: NodeJS.ErrnoException | null, address: string | dns.LookupAddress[], family?: number) => void
@@ -17,7 +17,7 @@ interface Lookup {
 }
 
 /** The default lookup options of `net.connect`, so that `all` can share a lookup with a dial. */
-const AS_FOR_A_DIAL: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
+const DIAL_LOOKUP_OPTIONS: LookupOptions = { all: true, hints: process.platform === 'win32' ? 0 : dns.ADDRCONFIG }
 
 export class DnsCache {
   readonly #known = new Map<string, Answer>()
@@ -31,7 +31,7 @@ export class DnsCache {
     return new Promise((resolve) => {
       const done: Done = (_, found) =>
         resolve(typeof found === 'string' ? [found] : found.map(({ address }) => address))
-      this.lookup(host, AS_FOR_A_DIAL, done, KNOWN_NAME_MS)
+      this.lookup(host, DIAL_LOOKUP_OPTIONS, done, CACHED_LOOKUP_TIMEOUT_MS)
     })
   }
 
@@ -39,14 +39,14 @@ export class DnsCache {
    * Looks up a name. Calls for one host differ only in `options.all`, because they come from `net.connect` with our
    * options or from `all`.
    */
-  lookup(host: string, options: LookupOptions, done: Done, patienceMs: number = UNKNOWN_NAME_MS): void {
-    const question = options.all === true ? `all of ${host}` : host
-    const { waiting } = this.#underWay(question) ?? this.#begin(question, host, options)
+  lookup(host: string, options: LookupOptions, done: Done, patienceMs: number = UNCACHED_LOOKUP_TIMEOUT_MS): void {
+    const key = options.all === true ? `all of ${host}` : host
+    const { waiting } = this.#pendingLookup(key) ?? this.#begin(key, host, options)
     const giveUp = (): void => {
       waiting.delete(settle)
-      this.#settle(question, settle, tooLate(host))
+      this.#settle(key, settle, lookupTimeoutError(host))
     }
-    const timer = setTimeout(giveUp, this.#known.has(question) ? KNOWN_NAME_MS : patienceMs)
+    const timer = setTimeout(giveUp, this.#known.has(key) ? CACHED_LOOKUP_TIMEOUT_MS : patienceMs)
     // The timer must not keep the process alive after the transport has stopped.
     timer.unref()
     const settle: Done = (...answer) => {
@@ -56,38 +56,38 @@ export class DnsCache {
     waiting.add(settle)
   }
 
-  #underWay(question: string): Lookup | undefined {
-    const lookup = this.#lookups.get(question)
+  #pendingLookup(key: string): Lookup | undefined {
+    const lookup = this.#lookups.get(key)
     return lookup !== undefined && performance.now() - lookup.begunAtMs < LOST_LOOKUP_MS ? lookup : undefined
   }
 
-  #begin(question: string, host: string, options: LookupOptions): Lookup {
+  #begin(key: string, host: string, options: LookupOptions): Lookup {
     const lookup: Lookup = { begunAtMs: performance.now(), waiting: new Set() }
-    this.#lookups.set(question, lookup)
+    this.#lookups.set(key, lookup)
     // Call it through the module object, so that an application's replacement of `dns.lookup` is used.
     dns.lookup(host, options, (error: NodeJS.ErrnoException | null, ...answer: Answer) => {
-      if (this.#lookups.get(question) === lookup) this.#lookups.delete(question)
-      if (error === null) this.#remember(question, answer)
-      for (const each of lookup.waiting) this.#settle(question, each, error)
+      if (this.#lookups.get(key) === lookup) this.#lookups.delete(key)
+      if (error === null) this.#remember(key, answer)
+      for (const each of lookup.waiting) this.#settle(key, each, error)
       lookup.waiting.clear()
     })
     return lookup
   }
 
-  #settle(question: string, done: Done, error: NodeJS.ErrnoException | null): void {
-    const known = this.#known.get(question)
+  #settle(key: string, done: Done, error: NodeJS.ErrnoException | null): void {
+    const known = this.#known.get(key)
     if (known === undefined) done(error, [])
     else done(null, ...known)
   }
 
-  #remember(question: string, answer: Answer): void {
-    this.#known.delete(question)
-    this.#known.set(question, answer)
+  #remember(key: string, answer: Answer): void {
+    this.#known.delete(key)
+    this.#known.set(key, answer)
     const [oldest] = this.#known.keys()
     if (this.#known.size > MAX_KNOWN_NAMES && oldest !== undefined) this.#known.delete(oldest)
   }
 }
 
-function tooLate(host: string): NodeJS.ErrnoException {
+function lookupTimeoutError(host: string): NodeJS.ErrnoException {
   return Object.assign(new Error(`no answer about the name ${host} came in time`), { code: 'ETIMEOUT' })
 }

@@ -27,7 +27,7 @@ const NOTHING = new Uint8Array(0)
 /** Precomputed CRC of the first four header bytes, for each frame kind. */
 const FIRST_CRCS = KINDS.map((_, number) => crc32(Uint8Array.of(MAGIC >>> 8, MAGIC & 0xff, VERSION, number)))
 /** CRC-32 lookup table for four bits at a time. */
-const HALF_BYTES = Uint32Array.from({ length: 16 }, (_, half) => {
+const NIBBLE_CRCS = Uint32Array.from({ length: 16 }, (_, half) => {
   let value = half
   for (let bit = 0; bit < 4; bit += 1) value = value & 1 ? (value >>> 1) ^ 0xedb8_8320 : value >>> 1
   return value
@@ -178,7 +178,7 @@ export class FrameParser {
 function headerCrc(number: number, length: number): number {
   const swapped = (length >>> 24) | ((length >>> 8) & 0xff00) | ((length << 8) & 0xff_0000) | (length << 24)
   let crc = ~(FIRST_CRCS[number] as number) ^ swapped
-  for (let half = 0; half < 8; half += 1) crc = (crc >>> 4) ^ (HALF_BYTES[crc & 0xf] as number)
+  for (let half = 0; half < 8; half += 1) crc = (crc >>> 4) ^ (NIBBLE_CRCS[crc & 0xf] as number)
   return ~crc >>> 0
 }
 

@@ -2,7 +2,7 @@
 // stays silent therefore can't lock members out for longer than the hello deadline (H91). After a failed TLS handshake,
 // the slot stays occupied for a while, because each attempt costs this node more than the client. Clients from many
 // addresses can crowd out each other, but not an address that a member has connected from.
-import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_REST_MS } from './limits.js'
+import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_COOLDOWN_MS } from './limits.js'
 
 export class HalfOpen {
   readonly #byAddress = new Map<string, number>()
@@ -10,15 +10,15 @@ export class HalfOpen {
   readonly #known = new Set<string>()
   #count = 0
   /** Slots in cooldown, in order of release. */
-  #resting: { readonly address: string; readonly untilMs: number }[] = []
+  #coolingDown: { readonly address: string; readonly untilMs: number }[] = []
 
   /**
-   * Acquires a slot, or returns false if none is free. Each slot must be freed with `release`, `welcome` or `rest`.
+   * Acquires a slot, or returns false if none is free. Each slot must be freed with `release`, `releaseForMember` or `releaseAfterCooldown`.
    * `nowMs` is monotonic.
    */
   admit(address: string, nowMs: number): boolean {
-    while (this.#resting[0] !== undefined && this.#resting[0].untilMs <= nowMs) {
-      const [rested] = this.#resting.splice(0, 1)
+    while (this.#coolingDown[0] !== undefined && this.#coolingDown[0].untilMs <= nowMs) {
+      const [rested] = this.#coolingDown.splice(0, 1)
       if (rested !== undefined) this.release(rested.address)
     }
     const sameAddress = this.#byAddress.get(address) ?? 0
@@ -37,7 +37,7 @@ export class HalfOpen {
   }
 
   /** Releases the slot of a connection that proved to be a member's, and remembers its address. */
-  welcome(address: string): void {
+  releaseForMember(address: string): void {
     this.release(address)
     this.#known.delete(address)
     this.#known.add(address)
@@ -46,11 +46,11 @@ export class HalfOpen {
   }
 
   /**
-   * Releases a slot after a cooldown of at least REFUSED_REST_MS. The cooldown grows with the number of slots in
+   * Releases a slot after a cooldown of at least REFUSED_COOLDOWN_MS. The cooldown grows with the number of slots in
    * cooldown, which bounds the total cost of failed handshakes.
    */
-  rest(address: string, nowMs: number): void {
-    const restMs = REFUSED_REST_MS * (1 + this.#resting.length / MAX_HALF_OPEN_PER_ADDRESS)
-    this.#resting.push({ address, untilMs: nowMs + restMs })
+  releaseAfterCooldown(address: string, nowMs: number): void {
+    const restMs = REFUSED_COOLDOWN_MS * (1 + this.#coolingDown.length / MAX_HALF_OPEN_PER_ADDRESS)
+    this.#coolingDown.push({ address, untilMs: nowMs + restMs })
   }
 }

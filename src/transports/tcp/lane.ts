@@ -5,7 +5,13 @@
 import type { Connection, LaneName } from './connection.js'
 import { BulkFallback } from './bulk-fallback.js'
 import { Dialler } from './dialler.js'
-import { FORGET_AFTER_MS, MAX_SHARED_BULK_BYTES, NEXT_PLACE_MS, ONE_PACKET_BYTES, TWIN_MS } from './limits.js'
+import {
+  EVICT_AFTER_MS,
+  MAX_SHARED_BULK_BYTES,
+  NEXT_ADDRESS_MS,
+  ONE_PACKET_BYTES,
+  SIMULTANEOUS_DIAL_MS,
+} from './limits.js'
 import type { PeerAddresses } from './peer-addresses.js'
 import type { TcpPlatform } from './platform.js'
 
@@ -24,7 +30,7 @@ export interface LaneContext {
 export class Lane {
   readonly #context: LaneContext
   readonly #dialler: Dialler
-  readonly #detour: BulkFallback
+  readonly #bulkFallback: BulkFallback
   #dialled: Connection | null = null
   #accepted: Connection | null = null
   #active: Connection | null = null
@@ -41,7 +47,7 @@ export class Lane {
    */
   #isInUse = false
   /** Version of the peer's addresses that the connections were last checked against. */
-  #placesVersion = 0
+  #addressesVersion = 0
   /** Time since which the lane has had frames to send but no connection of its own; null if it has one. */
   #wantingSinceMs: number | null = null
   /** Whether an established connection of this lane has ended, possibly because large packets get lost. */
@@ -51,14 +57,14 @@ export class Lane {
     this.#context = context
     const { platform, places, dial } = context
     this.#dialler = new Dialler({ platform, places, dial, isWanted: () => this.#isWaiting })
-    this.#detour = new BulkFallback(
+    this.#bulkFallback = new BulkFallback(
       () => platform.now(),
       () => this.pump(),
     )
   }
 
   /** The connection to use for a response when the peer's address is unknown. */
-  get wayBack(): Connection | null {
+  get replyConnection(): Connection | null {
     return this.#heard ?? this.#active
   }
 
@@ -76,9 +82,9 @@ export class Lane {
   /**
    * Returns whether the lane can be evicted: it has no connections or attempts, and has been unused for a long time.
    */
-  isForgettable(nowMs: number): boolean {
+  isEvictable(nowMs: number): boolean {
     const isIdle = this.#dialled === null && this.#accepted === null && this.#dialler.isIdle
-    return isIdle && nowMs - this.#lastUsedMs > FORGET_AFTER_MS
+    return isIdle && nowMs - this.#lastUsedMs > EVICT_AFTER_MS
   }
 
   /** Returns whether this lane currently sends on `connection`, which belongs to the other lane. */
@@ -88,9 +94,9 @@ export class Lane {
 
   /** Sends a frame, or queues it while no connection is usable. Dials if the lane has no connection of its own. */
   send(frame: Uint8Array): void {
-    if (this.#context.places.version !== this.#placesVersion) this.#leaveWrongPlace()
+    if (this.#context.places.version !== this.#addressesVersion) this.#closeStaleAddresses()
     const own = this.#active
-    if (own !== null && this.#mayPass(own)) {
+    if (own !== null && this.#canSendDirectly(own)) {
       this.#isInUse = true
       this.#lent = null
       if (own.queuedBytes + frame.byteLength > this.#context.maxQueuedBytes) this.#context.onDropped(1)
@@ -102,10 +108,10 @@ export class Lane {
       this.#wantingSinceMs ??= this.#lastUsedMs
       this.#dialler.seek()
     }
-    if (!this.#isWaiting && this.#leave(frame)) return
+    if (!this.#isWaiting && this.#trySend(frame)) return
     const isFull = this.#queuedBytes + frame.byteLength > this.#context.maxQueuedBytes
     // Drop the frame if the queue is full, or if there is no connection and no address to dial.
-    if (isFull || (this.#dialler.isIdle && !this.#hasWay)) return this.#context.onDropped(1)
+    if (isFull || (this.#dialler.isIdle && !this.#hasConnection)) return this.#context.onDropped(1)
     this.#queue.push(frame)
     this.#queuedBytes += frame.byteLength
   }
@@ -114,9 +120,9 @@ export class Lane {
    * Returns whether the fast path applies: no frames are queued or in flight on another connection, and the connection
    * isn't shared.
    */
-  #mayPass(own: Connection): boolean {
+  #canSendDirectly(own: Connection): boolean {
     const isAlone = own.lane === this.#context.name && !this.#context.other().borrows(own)
-    return isAlone && !this.#isWaiting && this.#detour.isOver
+    return isAlone && !this.#isWaiting && this.#bulkFallback.isDrained
   }
 
   /** Sends a frame on `connection`, or drops it if that connection's queue is full. */
@@ -149,9 +155,9 @@ export class Lane {
 
   /**
    * Removes a closed connection or failed attempt. If no attempt remains, the queued frames are dropped as stale. With
-   * `hasOtherWay`, the same address is redialled immediately in another security mode.
+   * `hasFallbackMode`, the same address is redialled immediately in another security mode.
    */
-  ended(connection: Connection, hasOtherWay: boolean): void {
+  ended(connection: Connection, hasFallbackMode: boolean): void {
     if (this.#isInUse) this.#lastUsedMs = this.#context.platform.now()
     this.#isInUse = false
     this.#hasLostOne ||= connection.wasEstablished
@@ -159,8 +165,8 @@ export class Lane {
     if (this.#accepted === connection) this.#accepted = null
     if (this.#dialled === connection) this.#dialled = null
     if (this.#active === connection) this.#active = this.#accepted ?? this.#dialled
-    this.#dialler.ended(connection, hasOtherWay)
-    if (!this.#isWaiting || this.#hasWay) return
+    this.#dialler.ended(connection, hasFallbackMode)
+    if (!this.#isWaiting || this.#hasConnection) return
     this.#dialler.seek()
     if (!this.#dialler.isBusy) this.#dropQueue()
   }
@@ -169,7 +175,7 @@ export class Lane {
   pump(): void {
     let count = 0
     for (const frame of this.#queue) {
-      if (!this.#leave(frame)) break
+      if (!this.#trySend(frame)) break
       this.#queuedBytes -= frame.byteLength
       count += 1
     }
@@ -178,7 +184,7 @@ export class Lane {
   }
 
   /** Cancels the dial timer after the peer's addresses have changed, so that a new address can be tried immediately. */
-  onNewPlaces(): void {
+  onAddressesChanged(): void {
     this.#dialler.stopWaiting()
   }
 
@@ -194,13 +200,13 @@ export class Lane {
   }
 
   /** Whether either lane has a usable connection to the peer. */
-  get #hasWay(): boolean {
+  get #hasConnection(): boolean {
     return this.#active !== null || this.#borrowed !== null
   }
 
   /** The other lane's connection, used while this lane has none. */
   get #borrowed(): Connection | null {
-    return this.#context.platform.rules.mayBorrow() ? this.#context.other().wayBack : null
+    return this.#context.platform.rules.mayBorrow() ? this.#context.other().replyConnection : null
   }
 
   /**
@@ -211,7 +217,7 @@ export class Lane {
     const replaced: Connection[] = []
     if (this.#accepted !== null) replaced.push(this.#accepted)
     // Keep a recent outgoing connection, because both sides may have dialled simultaneously.
-    if (this.#dialled !== null && this.#dialled.livedMs > TWIN_MS) {
+    if (this.#dialled !== null && this.#dialled.livedMs > SIMULTANEOUS_DIAL_MS) {
       replaced.push(this.#dialled)
       this.#dialled = null
     }
@@ -221,9 +227,9 @@ export class Lane {
   }
 
   /** Closes connections and attempts to addresses that the peer no longer has. Data sent there would be lost anyway. */
-  #leaveWrongPlace(): void {
+  #closeStaleAddresses(): void {
     const { places } = this.#context
-    this.#placesVersion = places.version
+    this.#addressesVersion = places.version
     this.#dialler.endAttempts((address) => !places.has(address))
     const at = this.#dialled?.dialled?.address
     if (at === undefined || places.has(at)) return
@@ -231,15 +237,15 @@ export class Lane {
   }
 
   /** Sends a frame if a connection can take it now, and returns whether it did. */
-  #leave(frame: Uint8Array): boolean {
+  #trySend(frame: Uint8Array): boolean {
     const way = this.#active ?? this.#borrowed
     if (way === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
     this.#lent = way === this.#active ? null : way
     if (this.#context.name === 'bulk') {
       const isShared = this.#lent !== null || this.#context.other().borrows(way)
-      if (!this.#detour.admits(way, frame.byteLength, isShared)) return false
+      if (!this.#bulkFallback.admits(way, frame.byteLength, isShared)) return false
       this.sendOn(way, frame)
-      if (isShared) this.#detour.sent(way, frame.byteLength)
+      if (isShared) this.#bulkFallback.sent(way, frame.byteLength)
     } else {
       this.sendOn(way, frame)
     }
@@ -254,7 +260,7 @@ export class Lane {
   #isWorthWaiting({ byteLength }: Uint8Array): boolean {
     if (byteLength <= (this.#hasLostOne ? ONE_PACKET_BYTES : MAX_SHARED_BULK_BYTES) || this.#wantingSinceMs === null)
       return false
-    return this.#context.platform.now() - this.#wantingSinceMs < NEXT_PLACE_MS
+    return this.#context.platform.now() - this.#wantingSinceMs < NEXT_ADDRESS_MS
   }
 
   #dropQueue(): void {

@@ -7,7 +7,7 @@
 export const MAX_HALF_OPEN: number = 64
 export const MAX_HALF_OPEN_PER_ADDRESS: number = 8
 /** Minimum cooldown of a slot after a failed TLS handshake, in ms. This allows about 100 attempts a second in total. */
-export const REFUSED_REST_MS: number = 100
+export const REFUSED_COOLDOWN_MS: number = 100
 /** Maximum number of incoming connections: two lanes for each of 64 members, doubled for connections being replaced. */
 export const MAX_ACCEPTED: number = 256
 /**
@@ -34,15 +34,15 @@ export const KEEP_ALIVE_MS: number = 15_000
 /** Grace period for flushing queued data on stop, in ms. */
 export const STOP_GRACE_MS: number = 500
 /** Time after which a peer without connections is evicted, in ms. */
-export const FORGET_AFTER_MS: number = 60_000
+export const EVICT_AFTER_MS: number = 60_000
 
 /** How often credential files are checked, ms. */
-export const LOOK_AT_FILES_MS: number = 1000
+export const CREDENTIAL_POLL_MS: number = 1000
 
 /** DNS lookup timeout for a cached name, in ms. After it, the cached addresses are used. */
-export const KNOWN_NAME_MS: number = 500
+export const CACHED_LOOKUP_TIMEOUT_MS: number = 500
 /** DNS lookup timeout for an uncached name, in ms. After it, the dial fails. */
-export const UNKNOWN_NAME_MS: number = 5000
+export const UNCACHED_LOOKUP_TIMEOUT_MS: number = 5000
 /** Time after which a pending DNS lookup is considered lost and a new one may start, in ms. */
 export const LOST_LOOKUP_MS: number = 30_000
 /** Maximum number of names in the DNS cache. The least recently resolved is evicted. */
@@ -64,19 +64,19 @@ export const ONE_PACKET_BYTES: number = 500
  * Maximum time that bulk waits for the peer to confirm data sent on the other lane before it switches connections, in
  * ms.
  */
-export const MOVE_PATIENCE_MS: number = 1000
+export const BULK_SWITCH_TIMEOUT_MS: number = 1000
 
 /** Maximum number of addresses tried for one peer. Those listed first are kept. */
-export const MAX_PLACES: number = 8
+export const MAX_PEER_ADDRESSES: number = 8
 /**
  * Maximum number of addresses remembered because the peer responded there when another node was dialled. The most
  * recent are kept.
  */
-export const MAX_FOUND_PLACES: number = 2
+export const MAX_DISCOVERED_ADDRESSES: number = 2
 /** Time to wait for one address to respond before also dialling the next, in ms. */
-export const NEXT_PLACE_MS: number = 500
+export const NEXT_ADDRESS_MS: number = 500
 /**
  * Window in which an outgoing and an incoming connection count as a simultaneous dial, in ms. A peer dials only when a
  * lane has no connection, and gives up after the hello timeout, so any older connection must be dead at its end.
  */
-export const TWIN_MS: number = 6000
+export const SIMULTANEOUS_DIAL_MS: number = 6000

@@ -8,7 +8,7 @@ import { DnsCache } from './dns-cache.js'
 import { formatHostPort, type HostPort, isLoopbackHost, parseHostPort } from './options.js'
 
 /** How long to wait for a missing name or route, as during boot, and the polling interval, in ms. */
-const PATIENCE_MS = 30_000
+const ROUTE_TIMEOUT_MS = 30_000
 const PAUSE_MS = 500
 /** Source addresses that the system uses to reach its own loopback interface. */
 const OWN_LOOPBACK: readonly string[] = ['127.0.0.1', '::1']
@@ -27,7 +27,7 @@ export async function ownAddressTowards(
   const remote = places.filter(({ host }) => !isLoopbackHost(host))
   if (remote.length === 0) return null
   const names = new DnsCache()
-  const until = performance.now() + PATIENCE_MS
+  const until = performance.now() + ROUTE_TIMEOUT_MS
   for (let isFirst = true; ; isFirst = false) {
     const routed = (await Promise.all(remote.map((place) => sourcesTowards(place, names)))).flat()
     const own = routed.length > 0 ? routed.filter((host) => !OWN_LOOPBACK.includes(host)) : addressesOfMachine()
@@ -40,7 +40,7 @@ export async function ownAddressTowards(
       `this machine finds no way to ${remote.map(formatHostPort).join(', ')}, so it can't tell at which address the members reach it ` +
       `(it has ${likeliest.join(', ') || 'only loopback'})`
     if (performance.now() >= until) refuse(`${problem}: check the name in join, or give listen`)
-    if (isFirst) onWarning(`Waiting up to ${PATIENCE_MS / 1000} s: ${problem}. With listen it would start at once`)
+    if (isFirst) onWarning(`Waiting up to ${ROUTE_TIMEOUT_MS / 1000} s: ${problem}. With listen it would start at once`)
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
   }
 }

@@ -1,7 +1,7 @@
 // The candidate addresses of one peer, shared by both lanes. Addresses are only hints, and the hello verifies the
 // peer's identity, so every candidate is tried, each with its own backoff.
 import { Backoff } from './backoff.js'
-import { FORGET_AFTER_MS, MAX_FOUND_PLACES, MAX_PLACES } from './limits.js'
+import { EVICT_AFTER_MS, MAX_DISCOVERED_ADDRESSES, MAX_PEER_ADDRESSES } from './limits.js'
 import type { TcpPlatform } from './platform.js'
 
 export class PeerAddresses {
@@ -12,7 +12,7 @@ export class PeerAddresses {
   #found: readonly string[] = []
   #foundAtMs = Number.NEGATIVE_INFINITY
   /** The address at which the peer was last reached. */
-  #right: string | null = null
+  #lastReached: string | null = null
   readonly #backoffs = new Map<string, Backoff>()
   #version = 0
 
@@ -29,12 +29,12 @@ export class PeerAddresses {
     return true
   }
 
-  /** The addresses to dial, most likely first; at most MAX_PLACES. */
+  /** The addresses to dial, most likely first; at most MAX_PEER_ADDRESSES. */
   get all(): readonly string[] {
     const named = this.#address === null ? [] : [this.#address, ...this.#others]
-    const places = new Set([...named, ...this.#found].slice(0, MAX_PLACES))
-    if (this.#right === null || !places.has(this.#right)) return [...places]
-    return [...new Set([this.#right, ...places])]
+    const places = new Set([...named, ...this.#found].slice(0, MAX_PEER_ADDRESSES))
+    if (this.#lastReached === null || !places.has(this.#lastReached)) return [...places]
+    return [...new Set([this.#lastReached, ...places])]
   }
 
   /** Changes whenever the result of `has` changes. */
@@ -48,14 +48,14 @@ export class PeerAddresses {
 
   /** Records that the peer responded at `address` when another node was dialled. */
   found(address: string): void {
-    this.#found = [address, ...this.#found.filter((each) => each !== address)].slice(0, MAX_FOUND_PLACES)
+    this.#found = [address, ...this.#found.filter((each) => each !== address)].slice(0, MAX_DISCOVERED_ADDRESSES)
     this.#foundAtMs = this.#platform.now()
     this.#version += 1
     this.#backoffs.get(address)?.reset()
   }
 
   reached(address: string): void {
-    this.#right = address
+    this.#lastReached = address
   }
 
   failed(address: string, livedMs: number): void {
@@ -73,8 +73,8 @@ export class PeerAddresses {
   }
 
   /** Returns whether this state can be evicted, because no address was discovered recently. */
-  isForgettable(nowMs: number): boolean {
-    return nowMs - this.#foundAtMs > FORGET_AFTER_MS
+  isEvictable(nowMs: number): boolean {
+    return nowMs - this.#foundAtMs > EVICT_AFTER_MS
   }
 
   #backoffOf(address: string): Backoff {

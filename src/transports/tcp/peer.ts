@@ -19,7 +19,7 @@ const NONE: readonly string[] = []
 
 export class Peer {
   readonly #lanes: Readonly<Record<LaneName, Lane>>
-  readonly #places: PeerAddresses
+  readonly #addresses: PeerAddresses
   #isUp = false
 
   constructor({ platform, maxQueuedBytes, dial, onDropped }: PeerContext) {
@@ -30,7 +30,7 @@ export class Peer {
         other: () => this.#other(name),
         dial: (address) => dial(name, address),
       })
-    this.#places = places
+    this.#addresses = places
     this.#lanes = { control: lane('control', MAX_CONTROL_QUEUED_BYTES), bulk: lane('bulk', maxQueuedBytes) }
   }
 
@@ -43,26 +43,26 @@ export class Peer {
   send(name: LaneName, frame: Uint8Array, { address, otherAddresses = NONE }: Destination): boolean {
     const lane = this.#lanes[name]
     if (address !== undefined) {
-      this.#name(address, otherAddresses)
+      this.#setAddresses(address, otherAddresses)
       lane.send(frame)
       return true
     }
     // The response to entries is a control message, but the peer that sent them may have opened only the bulk lane.
-    const connection = lane.wayBack ?? this.#other(name).wayBack
+    const connection = lane.replyConnection ?? this.#other(name).replyConnection
     if (connection === null) return false
     lane.sendOn(connection, frame)
     return true
   }
 
   connect(address: string, otherAddresses: readonly string[] = NONE): void {
-    this.#name(address, otherAddresses)
+    this.#setAddresses(address, otherAddresses)
     this.#lanes.control.connect()
   }
 
   /** Records that this peer responded at `address` when another node was dialled there. */
   foundAt(address: string): void {
-    this.#places.found(address)
-    this.#eachLane((lane) => lane.onNewPlaces())
+    this.#addresses.found(address)
+    this.#eachLane((lane) => lane.onAddressesChanged())
   }
 
   /** Adopts a new connection. Returns whether it brought the peer up, and the connections that it replaces. */
@@ -84,11 +84,11 @@ export class Peer {
   }
 
   /**
-   * Handles a closed connection, and returns whether it took the peer down. With `hasOtherWay`, the same address is
+   * Handles a closed connection, and returns whether it took the peer down. With `hasFallbackMode`, the same address is
    * redialled immediately.
    */
-  ended(lane: LaneName, connection: Connection, hasOtherWay: boolean): boolean {
-    this.#lanes[lane].ended(connection, hasOtherWay)
+  ended(lane: LaneName, connection: Connection, hasFallbackMode: boolean): boolean {
+    this.#lanes[lane].ended(connection, hasFallbackMode)
     // A failed attempt doesn't affect the established connections.
     if (!connection.wasEstablished) return false
     this.pump()
@@ -102,17 +102,17 @@ export class Peer {
     this.#eachLane((lane) => lane.pump())
   }
 
-  isForgettable(nowMs: number): boolean {
+  isEvictable(nowMs: number): boolean {
     const { control, bulk } = this.#lanes
-    return control.isForgettable(nowMs) && bulk.isForgettable(nowMs) && this.#places.isForgettable(nowMs)
+    return control.isEvictable(nowMs) && bulk.isEvictable(nowMs) && this.#addresses.isEvictable(nowMs)
   }
 
   clear(): void {
     this.#eachLane((lane) => lane.clear())
   }
 
-  #name(address: string, otherAddresses: readonly string[]): void {
-    if (this.#places.name(address, otherAddresses)) this.#eachLane((lane) => lane.onNewPlaces())
+  #setAddresses(address: string, otherAddresses: readonly string[]): void {
+    if (this.#addresses.name(address, otherAddresses)) this.#eachLane((lane) => lane.onAddressesChanged())
   }
 
   /** Marks the peer as up, and returns whether it was down. */

@@ -33,7 +33,7 @@ export class TcpTransport implements Transport {
   readonly maxMessageBytes: number
   readonly #options: ResolvedTcpOptions
   readonly #platform: TcpPlatform
-  readonly #ledger: CounterSet
+  readonly #counters: CounterSet
   readonly #keyring: Keyring
   #credentials: TcpCredentials
   #gate: Gate | null = null
@@ -41,7 +41,7 @@ export class TcpTransport implements Transport {
   #opening: Promise<Listener> | null = null
   #listener: Listener | null = null
   #isStarted = false
-  #hub: ConnectionManager | null = null
+  #connections: ConnectionManager | null = null
   #stopping: Promise<void> | null = null
 
   /** Validates the options, without any I/O. @throws RaftError RAFT_INVALID_OPTION */
@@ -49,16 +49,16 @@ export class TcpTransport implements Transport {
     this.#options = resolveOptions(options)
     this.maxMessageBytes = this.#options.maxFrameBytes - FRAME_HEADER_BYTES
     this.#platform = platformOf(options)
-    this.#ledger = new CounterSet(this.#options.onWarning, () => this.#platform.now())
+    this.#counters = new CounterSet(this.#options.onWarning, () => this.#platform.now())
     this.#credentials = this.#options.credentials
     this.#keyring = new Keyring(this.#credentials, {
       platform: this.#platform,
-      ledger: this.#ledger,
+      counters: this.#counters,
       onWarning: (warning) => this.#warn(warning),
       onChange: (credentials) => {
         if (this.#local !== null) checkOwn(credentials, this.#local)
         this.#gate?.replace(credentials)
-        this.#hub?.onNewCredentials()
+        this.#connections?.onNewCredentials()
       },
     })
   }
@@ -79,7 +79,7 @@ export class TcpTransport implements Transport {
 
   /** Counts of the connections and messages rejected or dropped so far. */
   get counters(): TcpCounters {
-    return this.#ledger.counters
+    return this.#counters.counters
   }
 
   /**
@@ -115,12 +115,12 @@ export class TcpTransport implements Transport {
     if (this.#isStopping() || gate === null) throw stopped()
     checkOwn(gate.credentials, local)
     this.#local = local
-    this.#hub = new ConnectionManager({
+    this.#connections = new ConnectionManager({
       platform: this.#platform,
       local,
       maxPayloadBytes: this.maxMessageBytes,
       maxQueuedBytes: this.#options.maxQueuedBytes,
-      ledger: this.#ledger,
+      counters: this.#counters,
       gate,
     })
   }
@@ -130,12 +130,12 @@ export class TcpTransport implements Transport {
    * counted and dropped.
    */
   send(to: Destination, message: Message): void {
-    this.#hub?.send(to, message)
+    this.#connections?.send(to, message)
   }
 
   /** Dials once, unless there is a connection. A peer that is down is counted in `failedDials`, without a warning. */
   announceTo(to: Destination): void {
-    this.#hub?.connect(to)
+    this.#connections?.connect(to)
   }
 
   /**
@@ -143,7 +143,7 @@ export class TcpTransport implements Transport {
    * messages. Never rejects.
    */
   async answersAt(id: NodeId, address: string): Promise<boolean> {
-    return (await this.#hub?.answersAt(id, address)) ?? false
+    return (await this.#connections?.answersAt(id, address)) ?? false
   }
 
   /**
@@ -151,8 +151,8 @@ export class TcpTransport implements Transport {
    * no messages. Rejects with the reason if no node responds.
    */
   async whoIsAt(address: string): Promise<NodeId> {
-    if (this.#hub === null) throw stopped()
-    return this.#hub.whoIsAt(address)
+    if (this.#connections === null) throw stopped()
+    return this.#connections.whoIsAt(address)
   }
 
   /**
@@ -207,11 +207,11 @@ export class TcpTransport implements Transport {
 
   async #open(): Promise<Listener> {
     try {
-      const gate = new Gate(await this.#keyring.open(), this.#ledger)
+      const gate = new Gate(await this.#keyring.open(), this.#counters)
       this.#gate = gate
       const listener = await Listener.open(this.#options, this.#platform, (socket) => {
-        if (this.#hub === null) socket.destroy()
-        else this.#hub.admit(socket)
+        if (this.#connections === null) socket.destroy()
+        else this.#connections.admit(socket)
       })
       this.#listener = listener
       if (this.isInsecure) this.#warnOfInsecurity(listener.address)
@@ -237,7 +237,7 @@ export class TcpTransport implements Transport {
 
   async #end(): Promise<void> {
     const opening = this.#opening
-    const closing = this.#hub?.stop()
+    const closing = this.#connections?.stop()
     // A failed bind leaves nothing to close, and its caller already got the error.
     const listener = await opening?.catch(() => null)
     this.#keyring.close()

@@ -8,7 +8,7 @@ import { fuzzOnThread } from './fuzz-thread.js'
 import type { FoundFault, FuzzResult } from './harness/fuzz-target.js'
 
 /** Longer inputs are not printed; reproduce them from their seed. */
-const MOST_PRINTED_BYTES = 512
+const MAX_PRINTED_BYTES = 512
 
 async function main(argv: readonly string[]): Promise<number> {
   const { targets, lists, firstSeed: given, inputs, forMs, wantsHelp } = await parseFuzzArguments(argv)
@@ -41,7 +41,7 @@ function lineOf({ target, inputs, taken, peakBytes }: FuzzResult): string {
 }
 
 function textOf({ target, seed, what, input }: FoundFault): string {
-  const smallest = input.length === 0 || input.length > MOST_PRINTED_BYTES ? [] : [`  smallest: ${hexOf(input)}`]
+  const smallest = input.length === 0 || input.length > MAX_PRINTED_BYTES ? [] : [`  smallest: ${hexOf(input)}`]
   const repeat = `  repeat:   npm run fuzz -- --target ${target} --seed ${seed} --inputs 1`
   return [`  FAULT in ${target}: ${JSON.stringify(what)}`, ...smallest, repeat].join('\n')
 }

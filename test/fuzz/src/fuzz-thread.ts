@@ -5,7 +5,7 @@ import type { WorkerSettings } from './fuzz-worker.js'
 
 /** An input that takes longer than this counts as a hang. */
 const HANG_MS = 30_000
-const MOST_HEAP_MB = 1024
+const MAX_HEAP_MB = 1024
 
 /**
  * Fuzzes one target on a worker thread. Never rejects: a thread crash is reported as a failure of the current input.
@@ -20,7 +20,7 @@ export async function fuzzOnThread(
   const workerData: WorkerSettings = { target, lists, firstSeed, inputs, forMs, current }
   const worker = new Worker(new URL('./fuzz-worker.js', import.meta.url), {
     workerData,
-    resourceLimits: { maxOldGenerationSizeMb: MOST_HEAP_MB },
+    resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB },
   })
   const died = (what: string): FuzzResult => {
     const seed = Atomics.load(current, 0)

@@ -45,7 +45,7 @@ async function stop(...ids: string[]): Promise<void> {
 }
 
 /** Starts the members on free loopback ports and writes one value. */
-async function found(ids = IDS, options: () => Partial<ClusterOptions> = () => ({})): Promise<void> {
+async function bootstrapCluster(ids = IDS, options: () => Partial<ClusterOptions> = () => ({})): Promise<void> {
   const addresses = await freeAddresses(ids.length)
   members = Object.fromEntries(ids.map((id, at) => [id, addresses[at] ?? '']))
   const all = await Promise.all(ids.map((id) => start(id, options())))
@@ -84,7 +84,7 @@ describe('a process with a corrupt log', () => {
   ])(
     'a process with a corrupt log (%s) quarantines it unchanged, then recovers its data and its vote',
     async (_, id, damage) => {
-      await found()
+      await bootstrapCluster()
       await stop(id)
       await damage(`node-${id}`)
       const damaged = await readFile(await newest(`node-${id}`, 'wal'))
@@ -100,7 +100,7 @@ describe('a process with a corrupt log', () => {
   )
 
   it('processes whose logs are all corrupt do not bootstrap a new cluster, and log how to undo the quarantine', async () => {
-    await found()
+    await bootstrapCluster()
     await stop(...IDS)
     for (const id of IDS) await cut(`node-${id}`)
 
@@ -126,7 +126,7 @@ describe('a process with a corrupt log', () => {
   })
 
   it('an initial member with an empty disk does not bootstrap with quarantined peers, and logs why', async () => {
-    await found()
+    await bootstrapCluster()
     await stop(...IDS)
     await rm(join(directory, 'node-a'), { recursive: true })
     for (const id of ['b', 'c']) await cut(`node-${id}`)
@@ -159,7 +159,7 @@ describe('a process with a corrupt log', () => {
   })
 
   it('openCluster fails with RAFT_CORRUPTION if a quarantined directory already exists, and names both directories', async () => {
-    await found(['a', 'b'])
+    await bootstrapCluster(['a', 'b'])
     await stop('a', 'b')
     await cut('node-b')
     await mkdir(join(directory, 'node-b.damaged-1'))
@@ -202,7 +202,7 @@ describe('a process with custom states', () => {
   const counting = () => ({ states: { sum: new Counter() } })
 
   async function stopWithSnapshot(): Promise<void> {
-    await found(IDS, counting)
+    await bootstrapCluster(IDS, counting)
     const b = running.get('b')!
     await b.state<number, number>('sum').propose(5, PATIENT)
     await b.node.takeSnapshot(PATIENT)

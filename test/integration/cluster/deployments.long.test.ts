@@ -4,24 +4,24 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { Fleet } from './deployments/fleet.mjs'
+import { AppProcesses } from './deployments/fleet.mjs'
 
-const FOUNDERS = ['a', 'b', 'c']
+const INITIAL_MEMBERS = ['a', 'b', 'c']
 
-async function founded(options: { readonly aliveMs?: number } = {}): Promise<Fleet> {
+async function startDeployment(options: { readonly aliveMs?: number } = {}): Promise<AppProcesses> {
   const directory = await mkdtemp(join(tmpdir(), 'helios-deployments-'))
-  const fleet = new Fleet(directory, options)
+  const fleet = new AppProcesses(directory, options)
   onTestFinished(async () => {
     fleet.end()
     // A killed process may still write its last file.
     await rm(directory, { recursive: true, force: true, maxRetries: 5 })
   })
-  await fleet.found(FOUNDERS)
+  await fleet.bootstrap(INITIAL_MEMBERS)
   await fleet.newWrite()
   return fleet
 }
 
-async function expectNoHarm(fleet: Fleet): Promise<void> {
+async function expectNoLostOrRejectedWrites(fleet: AppProcesses): Promise<void> {
   expect({ lost: await fleet.lost(), refusals: fleet.refusals }).toEqual({ lost: 0, refusals: [] })
 }
 
@@ -31,13 +31,16 @@ async function msOf(work: () => Promise<unknown>): Promise<number> {
   return Math.round(performance.now() - began)
 }
 
-function figuresOf({ writes, longestPauseMs, longestCloseMs }: Fleet): string {
+function figuresOf({ writes, longestPauseMs, longestCloseMs }: AppProcesses): string {
   return `writes=${writes} longestPauseMs=${Math.round(longestPauseMs)} longestCloseMs=${Math.round(longestCloseMs)}`
 }
 
-type Deployment = (fleet: Fleet, changes: readonly { readonly old: string; readonly fresh: string }[]) => Promise<void>
+type Deployment = (
+  fleet: AppProcesses,
+  changes: readonly { readonly old: string; readonly fresh: string }[],
+) => Promise<void>
 
-const oneMore: Deployment = async (fleet, changes) => {
+const startThenStop: Deployment = async (fleet, changes) => {
   for (const { old, fresh } of changes) {
     await fleet.add(fresh)
     await fleet.close(old)
@@ -45,7 +48,7 @@ const oneMore: Deployment = async (fleet, changes) => {
 }
 
 /** Each new process reuses its predecessor's address, as on a machine with a fixed port. */
-const oneLess: Deployment = async (fleet, changes) => {
+const stopThenStart: Deployment = async (fleet, changes) => {
   for (const { old, fresh } of changes) {
     await fleet.close(old)
     await fleet.add(fresh, { address: fleet.addressOf(old) })
@@ -59,13 +62,13 @@ const allAtOnce: Deployment = async (fleet, changes) => {
 
 describe('application deployments', { timeout: 600_000 }, () => {
   test('ten consecutive deployments with new node ids neither reject nor lose a write', async () => {
-    const fleet = await founded({ aliveMs: 4_000 })
-    const three = [oneMore, oneLess, allAtOnce]
-    for (const [at, deploy] of [...three, ...three, ...three, oneMore].entries()) {
+    const fleet = await startDeployment({ aliveMs: 4_000 })
+    const three = [startThenStop, stopThenStart, allAtOnce]
+    for (const [at, deploy] of [...three, ...three, ...three, startThenStop].entries()) {
       const changes = fleet.running.map((old, place) => ({ old, fresh: `v${at + 1}-${place}` }))
       await deploy(fleet, changes)
     }
-    await expectNoHarm(fleet)
+    await expectNoLostOrRejectedWrites(fleet)
     const { voters, others } = await fleet.until('the earlier ones to be forgotten', (view) =>
       view.others.every((id) => /^v[789]-/.test(id)),
     )
@@ -74,50 +77,50 @@ describe('application deployments', { timeout: 600_000 }, () => {
   })
 
   test('a spare process becomes a voter when the leader is killed', async () => {
-    const fleet = await founded()
+    const fleet = await startDeployment()
     await fleet.add('spare')
     const { id: killed } = await fleet.until('a spare', ({ others }) => others.includes('spare'))
     await fleet.kill(killed)
     const ms = await msOf(() =>
       fleet.until('the spare to vote', ({ voters, bears }) => voters.includes('spare') && bears === 1),
     )
-    await expectNoHarm(fleet)
+    await expectNoLostOrRejectedWrites(fleet)
     console.log(`a killed leader with a spare: untilOneMayFailMs=${ms} ${figuresOf(fleet)}`)
     expect((await fleet.until('a leader')).voters).toEqual(fleet.running)
   })
 
   test('after a full shutdown, the cluster accepts writes again without the process that stopped last', async () => {
-    const fleet = await founded()
+    const fleet = await startDeployment()
     await fleet.add('spare')
     for (const id of fleet.running) await fleet.close(id)
     const ms = await msOf(async () => {
-      await Promise.all(FOUNDERS.map((id) => fleet.start(id, { until: 'isServed' })))
+      await Promise.all(INITIAL_MEMBERS.map((id) => fleet.start(id, { until: 'isServed' })))
       await fleet.newWrite()
     })
-    await expectNoHarm(fleet)
+    await expectNoLostOrRejectedWrites(fleet)
     console.log(`a stop of all: fromStartToWriteMs=${ms} longestCloseMs=${Math.round(fleet.longestCloseMs)}`)
   })
 
   test('a rolling restart leaves the configuration unchanged', async () => {
-    const fleet = await founded()
-    await expectNoHarm(fleet)
+    const fleet = await startDeployment()
+    await expectNoLostOrRejectedWrites(fleet)
     const before = fleet.configurations
-    for (const id of FOUNDERS) {
+    for (const id of INITIAL_MEMBERS) {
       await fleet.close(id)
       await fleet.start(id)
     }
-    await expectNoHarm(fleet)
+    await expectNoLostOrRejectedWrites(fleet)
     console.log(`a rolling restart: configurationEntries=${fleet.configurations - before} ${figuresOf(fleet)}`)
     expect(before).toBeGreaterThan(0)
     expect(fleet.configurations).toBe(before)
   })
 
   test('a cluster scaled from three to five processes tolerates two kills', async () => {
-    const fleet = await founded()
+    const fleet = await startDeployment()
     await Promise.all([fleet.add('d'), fleet.add('e')])
     const { id: leader } = await fleet.until('five voters', ({ bears }) => bears === 2)
     await Promise.all([leader, leader === 'a' ? 'b' : 'a'].map((id) => fleet.kill(id)))
-    await expectNoHarm(fleet)
+    await expectNoLostOrRejectedWrites(fleet)
     console.log(`two of five killed: ${figuresOf(fleet)}`)
   })
 })

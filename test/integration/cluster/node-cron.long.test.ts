@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, follow, freePorts, removeLater } from '../docs/samples.js'
+import { cleanUp, killOnCleanUp, freePorts, removeLater } from '../docs/samples.js'
 
 interface Event {
   readonly id: string
@@ -28,7 +28,7 @@ const program = fileURLToPath(new URL('node-cron.mjs', import.meta.url))
 
 afterEach(cleanUp)
 
-class Office {
+class CronProcesses {
   readonly events: Event[] = []
   readonly #children = new Map<string, ChildProcess>()
   readonly #members: string
@@ -42,7 +42,7 @@ class Office {
   start(id: string): void {
     const args = [program, id, this.#members, this.#directory]
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'ignore'] })
-    follow(child)
+    killOnCleanUp(child)
     this.#children.set(id, child)
     createInterface({ input: child.stdout }).on('line', (line) => {
       this.events.push({ id, ...(JSON.parse(line) as object) })
@@ -84,7 +84,7 @@ async function untilClockShows(ms: number): Promise<void> {
 const isRun = ({ begun }: Event): boolean => begun !== undefined
 
 it('node-cron never starts a run twice across kills, and reports interrupted and missed runs', async () => {
-  const office = new Office(await freePorts(3))
+  const office = new CronProcesses(await freePorts(3))
   for (const id of IDS) office.start(id)
   await office.next(isRun)
 

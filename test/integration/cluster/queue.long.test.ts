@@ -6,23 +6,25 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { poll } from '../../support/poll.js'
-import { Fleet } from './deployments/fleet.mjs'
+import { AppProcesses } from './deployments/fleet.mjs'
 import { buildRelease, hasRevision, ROOT } from '../upgrade/release.mjs'
 
-const FOUNDERS = ['a', 'b', 'c']
+const INITIAL_MEMBERS = ['a', 'b', 'c']
 const JOBS = 10_000
 /** The first release with `openCluster`. It has no queues. */
 const EARLIER = 'c9dd51dd'
 
-async function founded(options: { readonly release?: string } = {}): Promise<{ fleet: Fleet; file: string }> {
+async function startDeployment(
+  options: { readonly release?: string } = {},
+): Promise<{ fleet: AppProcesses; file: string }> {
   const directory = await mkdtemp(join(tmpdir(), 'helios-queue-'))
-  const fleet = new Fleet(directory)
+  const fleet = new AppProcesses(directory)
   onTestFinished(async () => {
     fleet.end()
     // A killed process may still write its last file.
     await rm(directory, { recursive: true, force: true, maxRetries: 5 })
   })
-  await fleet.found(FOUNDERS, options)
+  await fleet.bootstrap(INITIAL_MEMBERS, options)
   return { fleet, file: join(directory, 'runs') }
 }
 
@@ -35,19 +37,19 @@ function linesOf(file: string): { what: string; id: string; by: string; at: numb
 }
 
 /** Injects a fault, and resolves with the id of the killed process, if any. */
-type Harm = (fleet: Fleet, work: (id: string) => Promise<void>) => Promise<string | null>
+type Fault = (fleet: AppProcesses, work: (id: string) => Promise<void>) => Promise<string | null>
 
 const killing =
-  (isLeader: boolean): Harm =>
+  (isLeader: boolean): Fault =>
   async (fleet) => {
     const { id: leader } = await fleet.until('a leader')
-    const killed = FOUNDERS.find((id) => (id === leader) === isLeader) ?? ''
+    const killed = INITIAL_MEMBERS.find((id) => (id === leader) === isLeader) ?? ''
     await fleet.kill(killed)
     return killed
   }
 
-const deploying: Harm = async (fleet, work) => {
-  for (const old of FOUNDERS) {
+const deploying: Fault = async (fleet, work) => {
+  for (const old of INITIAL_MEMBERS) {
     await fleet.add(`new-${old}`)
     await work(`new-${old}`)
     await fleet.close(old)
@@ -59,18 +61,18 @@ test.each([
   ['a worker is killed', killing(false)],
   ['the leader is killed', killing(true)],
   ['all processes are replaced', deploying],
-])('all 10,000 jobs complete when %s', { timeout: 600_000 }, async (what, harm) => {
-  const { fleet, file } = await founded()
+])('all 10,000 jobs complete when %s', { timeout: 600_000 }, async (what, injectFault) => {
+  const { fleet, file } = await startDeployment()
   const work = (id: string): Promise<void> => fleet.ask(id, 'work', { file, jobMs: 40 })
   const done = async (): Promise<number> =>
     (await fleet.ask<{ done: number }>(fleet.running.at(-1) ?? '', 'counts')).done
   for (let from = 0; from < JOBS; from += 500) {
     await fleet.ask('a', 'add', { ids: Array.from({ length: 500 }, (_, at) => `job-${from + at}`) })
   }
-  await Promise.all(FOUNDERS.map(work))
+  await Promise.all(INITIAL_MEMBERS.map(work))
   await poll(async () => (await done()) >= JOBS / 10)
-  const harmedAt = Date.now()
-  const killed = await harm(fleet, work)
+  const faultAt = Date.now()
+  const killed = await injectFault(fleet, work)
   expect(await done()).toBeLessThan(JOBS)
   await poll(async () => (await done()) === JOBS)
 
@@ -79,7 +81,7 @@ test.each([
   const first = new Map(begun.toReversed().map((line) => [line.id, line]))
   const again = begun.filter((line) => first.get(line.id) !== line)
   const longestPauseMs = Math.max(...begun.map(({ at }, place) => at - (begun[place - 1]?.at ?? at)))
-  const againAfterMs = Math.max(0, ...again.map(({ at }) => at - harmedAt))
+  const againAfterMs = Math.max(0, ...again.map(({ at }) => at - faultAt))
   console.log(
     `${what}: done=${JOBS} begunTwice=${again.length} longestPauseMs=${longestPauseMs} againAfterMs=${againAfterMs}`,
   )
@@ -92,7 +94,7 @@ test.skipIf(!hasRevision(EARLIER))(
   'queue.add fails with RAFT_VERSION, naming the outdated member, until all members are upgraded',
   { timeout: 600_000 },
   async () => {
-    const { fleet, file } = await founded({ release: buildRelease(EARLIER).folder })
+    const { fleet, file } = await startDeployment({ release: buildRelease(EARLIER).folder })
     const upgrade = async (id: string): Promise<void> => {
       await fleet.close(id)
       await fleet.start(id, { release: ROOT })

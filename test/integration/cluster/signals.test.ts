@@ -6,13 +6,13 @@ import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 import { afterEach, describe, expect, it } from 'vitest'
 import { poll } from '../../support/poll.js'
-import { cleanUp, follow } from '../docs/samples.js'
+import { cleanUp, killOnCleanUp } from '../docs/samples.js'
 
 afterEach(cleanUp)
 
 async function started(how = '') {
   const child = spawn(process.execPath, [fileURLToPath(new URL('signals.mjs', import.meta.url)), how])
-  follow(child)
+  killOnCleanUp(child)
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk: Buffer) => (printed += chunk.toString()))
   const ended = once(child, 'close').then(([code, signal]) => ({ by: (signal ?? code) as unknown, printed }))

@@ -11,7 +11,7 @@ import { hasMachines, Machine, Network, stopMachines } from '../support/machines
 const TWO = { a: 'a:7100', b: 'b:7100' }
 const VOTE = ['node', join(root, 'dist/try-out/try-main.js'), 'vote', '--directory', 'data', '--alive-ms', '2000']
 const JOIN = [...VOTE, '--secret-file', '/secret/cluster', '--join', 'servers:7100']
-const FOUND = [...VOTE, '--secret-file', '/secret/cluster', '--members', 'a=a:7100,b=b:7100,vote=vote:7100']
+const BOOTSTRAP = [...VOTE, '--secret-file', '/secret/cluster', '--members', 'a=a:7100,b=b:7100,vote=vote:7100']
 const secret = 'known to the processes of these tests'
 
 let machines: Record<'a' | 'b' | 'vote', Machine>
@@ -56,19 +56,19 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
   it('with a tiebreaker, one server keeps writing and becomes leader when the other is killed', async () => {
     await startServers(TWO)
     machines.vote.start(JOIN)
-    await machines.vote.says(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
+    await machines.vote.waitForOutput(/'vote' votes\. 3 of 3 voters answer: one more may fail/)
     // The tiebreaker restarts on another port.
     await machines.vote.stop('SIGTERM')
     machines.vote.output = ''
     machines.vote.start(JOIN)
-    await machines.vote.says(/'vote' votes\. 3 of 3/)
+    await machines.vote.waitForOutput(/'vote' votes\. 3 of 3/)
 
     const [killed, left] = (await statusOf('a')).role === 'leader' ? (['a', 'b'] as const) : (['b', 'a'] as const)
     const before = await ask<number>(killed, '/write')
     await machines[killed].stop('SIGKILL')
     for (const more of [1, 2, 3]) expect(await ask(left, '/write')).toBe(before + more)
     await poll(async () => (await statusOf(left)).role === 'leader')
-    await machines.vote.says(new RegExp(`none may fail\\. Missing: '${killed}'`))
+    await machines.vote.waitForOutput(new RegExp(`none may fail\\. Missing: '${killed}'`))
   })
 
   it('helios-raft vote refuses to join a cluster with custom states, and names them', async () => {
@@ -85,7 +85,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
 
   it('a tiebreaker bootstraps with the servers, keeps voting while they gain custom states one by one, then leaves', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
-    const ended = machines.vote.run(FOUND)
+    const ended = machines.vote.run(BOOTSTRAP)
     await startServers(members)
     for (const [id, other] of [
       ['a', 'b'],
@@ -99,7 +99,10 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect(await ended).toEqual({ code: 1, output: expect.stringMatching(/\(orders\).* It has left\./) })
     await machines.a.ready(8080, '/state')
     // A supervisor starts it again.
-    expect(await machines.vote.run(FOUND)).toEqual({ code: 1, output: expect.stringContaining('It has not joined') })
+    expect(await machines.vote.run(BOOTSTRAP)).toEqual({
+      code: 1,
+      output: expect.stringContaining('It has not joined'),
+    })
     expect(await membersOf('a')).toEqual(['a', 'b'])
   })
 

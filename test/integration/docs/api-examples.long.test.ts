@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { noteRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/checked.js'
 import { cleanUp, root, run, samplesOf } from './samples.js'
 
 const FOLDER = 'docs/reference/api'
@@ -17,7 +17,7 @@ describe('API reference examples', () => {
   it('the API reference has more than 30 examples', () => {
     expect(examples.length).toBeGreaterThan(30)
     // Every example starts with this import.
-    noteRun(NODE_PAGE, `${IMPORT}\n`)
+    recordRun(NODE_PAGE, `${IMPORT}\n`)
   })
 
   it.each(examples)('$name', async ({ page, code }) => {
@@ -26,7 +26,7 @@ describe('API reference examples', () => {
     const due = [...code.matchAll(/^ *console\.log\(.*\) \/\/ (.+)$/gm)].map(([, printed]) => `${printed}\n`)
     const { code: exitCode, printed } = await run(directory, ['example.mjs'])
     expect([exitCode, printed.replace(/^.* \[WARN\] .*\n/gm, '')]).toEqual([0, due.join('')])
-    noteRun(page, code)
+    recordRun(page, code)
   })
 })
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
-import { cleanUp, follow, importSample, removeLater } from './samples.js'
+import { cleanUp, killOnCleanUp, importSample, removeLater } from './samples.js'
 
 const HOUR_MS = 3_600_000
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0
@@ -20,7 +20,7 @@ async function startRedis(): Promise<{ readonly path: string }> {
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-redis-')))
   const path = join(directory, 'socket')
   const server = spawn('redis-server', ['--port', '0', '--save', '', '--dir', directory, '--unixsocket', path])
-  follow(server)
+  killOnCleanUp(server)
   for (let said = ''; !/ready to accept/i.test(said); ) said += String(await once(server.stdout, 'data'))
   return { path }
 }

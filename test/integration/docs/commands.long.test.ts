@@ -3,14 +3,25 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { expectFaultless } from '../../unit/docs/checked.js'
-import { pages, placeOf } from '../../unit/docs/pages.js'
+import { expectNoFaults } from '../../unit/docs/checked.js'
+import { pages, locationOf } from '../../unit/docs/pages.js'
 import { root } from './samples.js'
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { scripts: Record<string, string> }
 /** Scripts that support `--help`. Others might ignore the flag and run. */
-const TALKATIVE = ['sim', 'bugs', 'modelcheck', 'crash', 'fuzz', 'chaos', 'bench', 'bench:peers', 'replay', 'demo']
-const helps = new Map(TALKATIVE.map((name) => [name, helpOf(name)]))
+const SCRIPTS_WITH_HELP = [
+  'sim',
+  'bugs',
+  'modelcheck',
+  'crash',
+  'fuzz',
+  'chaos',
+  'bench',
+  'bench:peers',
+  'replay',
+  'demo',
+]
+const helps = new Map(SCRIPTS_WITH_HELP.map((name) => [name, helpOf(name)]))
 
 /** Runs through npm, which builds anything missing: a fresh clone has no compiled benchmarks. */
 function helpOf(name: string): string {
@@ -25,7 +36,7 @@ it('every npm script and option that the docs mention exists', () => {
     return [...found].map(([text, name = '', options = '']) => ({ page, text, name, options }))
   })
   const faults = commands.flatMap(({ page, text, name, options }) => {
-    const place = placeOf(page, text)
+    const place = locationOf(page, text)
     if (!(name in scripts)) return [`${place}: package.json has no script '${name}'`]
     const help = helps.get(name)
     const named = options.slice(' -- '.length).match(/--(?!help)[a-z][a-z-]*/g) ?? []
@@ -33,5 +44,5 @@ it('every npm script and option that the docs mention exists', () => {
     return unknown.map((option) => `${place}: npm run ${name} has no ${option}`)
   })
   expect([...helps].filter(([, help]) => !help.includes('npm run'))).toEqual([])
-  expectFaultless('commands exist', commands.length, faults)
+  expectNoFaults('commands exist', commands.length, faults)
 }, 360_000)

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { noteRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/checked.js'
 import { cleanUp, freePorts, removeLater, root, run } from './samples.js'
 
 afterEach(cleanUp)
@@ -116,7 +116,7 @@ it.each(fragments)('$page: $part', async ({ page, part, before, after, printed }
   writeFileSync(join(directory, 'fragment.mjs'), await onLoopback(program))
   const result = await run(directory, ['fragment.mjs'])
   expect(result).toEqual({ code: 0, printed: expect.stringMatching(printed) })
-  noteRun(page, code)
+  recordRun(page, code)
 })
 
 async function onLoopback(program: string): Promise<string> {

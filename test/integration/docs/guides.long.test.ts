@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, describe, expect, it } from 'vitest'
 import { LOCK_DRILL, LOCK_DRILL_PRINTS, SCHEDULER_DRILL } from './drills.js'
-import { cleanUp, follow, freePorts, root, run, samplesOf } from './samples.js'
+import { cleanUp, killOnCleanUp, freePorts, root, run, samplesOf } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -72,7 +72,7 @@ describe('documentation samples', () => {
       cwd: directory,
       stdio: ['pipe', 'pipe', 'inherit'],
     })
-    follow(child)
+    killOnCleanUp(child)
     const greeted = new Set<string>()
     for await (const line of createInterface({ input: child.stdout })) {
       const [, id] = /^([abc]) \| Hello$/.exec(line) ?? []
@@ -315,7 +315,7 @@ class Terminal {
   constructor(id: string, cwd: string) {
     this.id = id
     this.child = spawn(process.execPath, ['node.mjs', id], { cwd, stdio: ['pipe', 'pipe', 'pipe'] })
-    follow(this.child)
+    killOnCleanUp(this.child)
     for (const stream of [this.child.stdout, this.child.stderr]) {
       stream?.on('data', (chunk: Buffer) => {
         this.#printed += chunk.toString()

@@ -68,7 +68,7 @@ class Pod {
     }
     this.machine = new Machine({ network, name, folders })
     // The program hard-codes its directory paths.
-    writeFileSync(join(program, name, 'app.mjs'), this.machine.textThere(blockOf('js')))
+    writeFileSync(join(program, name, 'app.mjs'), this.machine.withLocalPaths(blockOf('js')))
   }
 
   start(): void {
@@ -114,7 +114,7 @@ class Clients {
   }
 
   /** Resolves when every client has completed a request that started after this call. */
-  async goOn(): Promise<void> {
+  async waitForProgress(): Promise<void> {
     const before = [...this.acknowledged]
     await poll(async () => this.failures.length > 0 || before.every((count, at) => this.acknowledged[at]! >= count + 2))
   }
@@ -156,9 +156,9 @@ async function rollDeployment(endpoints: Pod[], clients: Clients): Promise<void>
     const next = new Pod(deployment, `${deployment.metadata.name}-new-${at}`)
     await started([next])
     endpoints[at] = next
-    await clients.goOn()
+    await clients.waitForProgress()
     expect(await old.machine.stop('SIGTERM')).toBe(BY_SIGNAL)
-    await clients.goOn()
+    await clients.waitForProgress()
   }
 }
 
@@ -169,7 +169,7 @@ async function rollCore(core: readonly Pod[], clients: Clients): Promise<void> {
     pod.machine.move()
     publish(core)
     await started([pod])
-    await clients.goOn()
+    await clients.waitForProgress()
   }
 }
 
@@ -202,7 +202,7 @@ it.runIf(hasMachines)(
     for (const pod of endpoints) await pod.ready()
 
     const clients = new Clients(endpoints)
-    await clients.goOn()
+    await clients.waitForProgress()
     clients.longestPauseMs()
     await rollDeployment(endpoints, clients)
     console.log(`The longest pause of a client while the Deployment was rolled: ${clients.longestPauseMs()} ms`)

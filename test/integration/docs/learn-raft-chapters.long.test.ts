@@ -4,8 +4,8 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { noteRun } from '../../unit/docs/checked.js'
-import { cleanUp, commandsOf, freePorts, root, run, samplesOf, typed } from './samples.js'
+import { recordRun } from '../../unit/docs/checked.js'
+import { cleanUp, commandsOf, freePorts, root, run, samplesOf, runShell } from './samples.js'
 
 const FOLDER = 'docs/tutorial/learn-raft'
 const pages = readdirSync(join(root, FOLDER)).map((name) => join(FOLDER, name))
@@ -51,7 +51,7 @@ describe('Learn Raft here', () => {
       .replace(/^async function run[^]*?^}$/m, () => ownRun)
       .replace(/a: '.*', b: .*, c: .* }/, `a: '127.0.0.1:${port}' }`)
     writeFileSync(join(directory, 'node.mjs'), program)
-    const child = typed(
+    const child = runShell(
       "printf '%s\\n' 'set colour red' 'set colour blue' 'get colour' 'delete colour' | node node.mjs a",
       directory,
     )
@@ -61,7 +61,7 @@ describe('Learn Raft here', () => {
     })
     expect(await once(child, 'close')).toEqual([0, null])
     expect(printed.split('\n').filter((line) => !line.startsWith('a is '))).toEqual(['null', 'red', 'blue', 'blue', ''])
-    noteRun(page, `${ownRun}\n`)
+    recordRun(page, `${ownRun}\n`)
   })
 
   it.each(['2-log.md', '3-safety.md'])(

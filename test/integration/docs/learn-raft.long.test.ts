@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { cleanUp, commandsOf, root, typed } from './samples.js'
+import { cleanUp, commandsOf, root, runShell } from './samples.js'
 
 const FOLDER = 'docs/tutorial/learn-raft'
 const commands = readdirSync(join(root, FOLDER))
@@ -31,7 +31,7 @@ describe('Learn Raft here', () => {
 })
 
 async function outputOf(command: string): Promise<string> {
-  const child = typed(`NO_COLOR=1 ${command}`, root)
+  const child = runShell(`NO_COLOR=1 ${command}`, root)
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream?.on('data', (chunk: Buffer) => {

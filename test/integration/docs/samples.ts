@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { delimiter, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect } from 'vitest'
-import { note } from '../../unit/docs/checked.js'
+import { recordCheck } from '../../unit/docs/checked.js'
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []
@@ -36,7 +36,7 @@ export async function cleanUp(): Promise<void> {
 }
 
 /** Registers a child process for `cleanUp` to kill if it is still running. */
-export function follow(child: ChildProcess): void {
+export function killOnCleanUp(child: ChildProcess): void {
   children.push(child)
 }
 
@@ -56,14 +56,14 @@ export function samplesOf(page: string, into?: string): string {
   const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/```js\n(\/\/ (\S+\.mjs)\n[^]*?)```/g)]
   expect(blocks.length).toBeGreaterThan(0)
   for (const [, body = '', name = ''] of blocks) writeFileSync(join(directory, name), body)
-  note({ page, directory })
+  recordCheck({ page, directory })
   return directory
 }
 
 /** Imports one sample of a page, so that tests can use its exports. */
 export async function importSample(page: string, name: string): Promise<unknown> {
   const sample = pathToFileURL(join(samplesOf(page), name)).href
-  note({ loaded: sample })
+  recordCheck({ loaded: sample })
   return import(sample)
 }
 
@@ -73,7 +73,7 @@ export async function run(cwd: string, args: readonly string[]): Promise<{ code:
   // Set by an enclosing test runner; the child would report to that runner instead of printing.
   delete env['NODE_TEST_CONTEXT']
   const child = spawn(process.execPath, [...options, ...args], { cwd, env, stdio: ['ignore', 'pipe', 'pipe'] })
-  follow(child)
+  killOnCleanUp(child)
   let printed = ''
   for (const stream of [child.stdout, child.stderr]) {
     stream.on('data', (chunk: Buffer) => {
@@ -93,7 +93,7 @@ export function commandsOf(page: string): readonly string[] {
  * Runs the commands that a reader would type in a clone, in `cwd`. `npx` is stripped, because it would look for the
  * programs in that directory.
  */
-export function typed(commands: string, cwd: string): ChildProcess {
+export function runShell(commands: string, cwd: string): ChildProcess {
   const env = { ...process.env, PATH: join(root, 'node_modules/.bin') + delimiter + process.env['PATH'] }
   const text = commands.replace(/(^|\s)npx /g, '$1')
   // Use a separate process group, because programs started with & outlive their shell.

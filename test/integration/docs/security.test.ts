@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, commandsOf, run, samplesOf, typed } from './samples.js'
+import { cleanUp, commandsOf, run, samplesOf, runShell } from './samples.js'
 
 const PAGE = 'docs/how-to/secure-a-cluster.md'
 afterEach(cleanUp)
@@ -11,7 +11,7 @@ afterEach(cleanUp)
 it('the security guide creates certificates and moves a running cluster from plaintext to TLS with no failed write', async () => {
   const directory = samplesOf(PAGE)
   const [makeCertificates = ''] = commandsOf(PAGE)
-  expect(await once(typed(makeCertificates, directory), 'exit')).toEqual([0, null])
+  expect(await once(runShell(makeCertificates, directory), 'exit')).toEqual([0, null])
   writeFileSync(join(directory, 'main.mjs'), CHANGE_OVER)
   expect(await run(directory, ['main.mjs'])).toEqual({ code: 0, printed: '6 changes, 21 writes\n' })
   writeFileSync(join(directory, 'listen.mjs'), LISTEN)

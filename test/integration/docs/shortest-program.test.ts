@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/free-addresses.js'
-import { noteRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/checked.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []
@@ -39,7 +39,7 @@ describe('the shortest program with a state machine', () => {
     }
     expect(counts.slice(0, 3).sort()).toEqual([1, 2, 3])
     expect(counts.slice(3).sort()).toEqual([4, 5, 6])
-    noteRun('docs/how-to/embed.md', example())
+    recordRun('docs/how-to/embed.md', example())
   })
 
   it('the counter sample prints the error and exits with 1 when apply throws and the application handles no error', async () => {

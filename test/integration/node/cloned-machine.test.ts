@@ -38,7 +38,7 @@ class Machines {
   }
 
   /** @param host - the host name in the members' addresses */
-  static async found(host = '127.0.0.1'): Promise<Machines> {
+  static async bootstrap(host = '127.0.0.1'): Promise<Machines> {
     const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-clone-')))
     onTestFinished(() => machines.#end())
     const listening = await Promise.all(['a', 'b', 'c'].map(async (id) => ({ id, ...(await listen()) })))
@@ -59,7 +59,7 @@ class Machines {
   }
 
   /** Creates b on a different port. */
-  async elsewhere(folder: 'b' | 'copy'): Promise<Process> {
+  async createOnNewPort(folder: 'b' | 'copy'): Promise<Process> {
     return this.#make('b', folder, await listen())
   }
 
@@ -113,8 +113,8 @@ async function listen(address = '127.0.0.1:0'): Promise<Omit<Process, 'node'>> {
 
 describe('a cloned member', () => {
   it('a clone that reaches the original fails with RAFT_IDENTITY before sending anything; the original continues', async () => {
-    const machines = await Machines.found()
-    const copy = await machines.elsewhere('copy')
+    const machines = await Machines.bootstrap()
+    const copy = await machines.createOnNewPort('copy')
     const send = vi.spyOn(copy.transport, 'send')
 
     await expect(copy.node.start()).rejects.toMatchObject({
@@ -129,8 +129,8 @@ describe('a cloned member', () => {
   })
 
   it('a clone stops with RAFT_IDENTITY if the original responds only after start() has resolved', async () => {
-    const machines = await Machines.found()
-    const { node, transport } = await machines.elsewhere('copy')
+    const machines = await Machines.bootstrap()
+    const { node, transport } = await machines.createOnNewPort('copy')
     const whoIsAt = transport.whoIsAt.bind(transport)
     const asks: (() => void)[] = []
     transport.whoIsAt = (address) => new Promise<void>((resolve) => asks.push(resolve)).then(() => whoIsAt(address))
@@ -143,11 +143,11 @@ describe('a cloned member', () => {
   })
 
   it('a clone that cannot reach the original is refused by the other members and never votes', async () => {
-    const machines = await Machines.found()
+    const machines = await Machines.bootstrap()
     // Now b is connected to both peers, and sends to one of them only in reply to a request.
     await machines.node('a').transferLeadership('b', PATIENT)
     await machines.node('b').transferLeadership('a', PATIENT)
-    const copy = await machines.elsewhere('copy')
+    const copy = await machines.createOnNewPort('copy')
     copy.transport.whoIsAt = () => Promise.reject(new Error('there is a cut'))
     await copy.node.start()
     const { currentTerm, lastIndex } = copy.node.status()
@@ -172,12 +172,12 @@ describe('a cloned member', () => {
 
 describe('a member that was not cloned', () => {
   it('a member whose host name resolves to itself starts without a warning', async () => {
-    const machines = await Machines.found('localhost')
+    const machines = await Machines.bootstrap('localhost')
     expect(machines.members.get('b')?.warnings).toEqual([])
   })
 
   it('a member starts at a new address without waiting for a response from its old one', async () => {
-    const machines = await Machines.found()
+    const machines = await Machines.bootstrap()
     await machines.node('b').stop()
     const sockets: Socket[] = []
     const silent = createServer((socket) => sockets.push(socket.on('error', () => {})))
@@ -186,7 +186,7 @@ describe('a member that was not cloned', () => {
       for (const socket of sockets) socket.destroy()
     })
     await once(silent.listen(Number(machines.addresses.get('b')?.split(':')[1]), '127.0.0.1'), 'listening')
-    const { node, transport } = await machines.elsewhere('b')
+    const { node, transport } = await machines.createOnNewPort('b')
     const whoIsAt = vi.spyOn(transport, 'whoIsAt')
 
     await node.start()

@@ -47,7 +47,7 @@ class Machines {
   }
 
   /** Resolves when a, which bootstraps the cluster, is leader and all nodes are ready. */
-  static async found(storage: Storage): Promise<Machines> {
+  static async bootstrap(storage: Storage): Promise<Machines> {
     const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-old-disk-')), storage)
     onTestFinished(() => machines.#end())
     const transports = new Map<string, TcpTransport>()
@@ -91,7 +91,7 @@ class Machines {
 
 const copy = (directory: string): Promise<void> => cp(directory, `${directory}.copy`, { recursive: true })
 
-async function putBack(directory: string): Promise<void> {
+async function rollBack(directory: string): Promise<void> {
   await rm(directory, { recursive: true })
   await rename(`${directory}.copy`, directory)
 }
@@ -101,14 +101,14 @@ describe.each([
   ['level', levelStorage],
 ])('a follower whose %s store is rolled back', (_, storage) => {
   it('the leader repairs a rolled-back follower, and the two keep committing when the other follower stops', async () => {
-    const machines = await Machines.found(storage)
+    const machines = await Machines.bootstrap(storage)
     const leader = machines.node('a')
     const { currentTerm } = leader.status()
     await machines.restart('b', copy)
     const { index } = await leader.propose(5, PATIENT)
     await leader.waitFor(({ peers }) => peers.every(({ matchIndex }) => matchIndex >= index), PATIENT)
 
-    await machines.restart('b', putBack)
+    await machines.restart('b', rollBack)
     await machines.node('c').stop()
 
     expect(await leader.propose(2, PATIENT)).toMatchObject({ result: 7 })
@@ -117,11 +117,11 @@ describe.each([
   })
 
   it('a rolled-back follower gets the result of its new proposal, not of one made before the rollback', async () => {
-    const machines = await Machines.found(storage)
+    const machines = await Machines.bootstrap(storage)
     await machines.restart('b', copy)
     expect(await machines.node('b').propose(5, PATIENT)).toMatchObject({ result: 5 })
 
-    await machines.restart('b', putBack)
+    await machines.restart('b', rollBack)
 
     expect(await machines.node('b').propose(2, PATIENT)).toMatchObject({ result: 7 })
   })

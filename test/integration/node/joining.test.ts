@@ -30,7 +30,10 @@ async function startTcp(id: string, options: Options = {}, tcp: Partial<TcpTrans
   return start(id, { transport, ...options })
 }
 
-async function found(id: string, tcp: Partial<TcpTransportOptions> = {}): Promise<{ node: Node; address: string }> {
+async function bootstrapNode(
+  id: string,
+  tcp: Partial<TcpTransportOptions> = {},
+): Promise<{ node: Node; address: string }> {
   const transport = new TcpTransport({ listen: '127.0.0.1:0', onWarning: () => undefined, ...tcp })
   const address = await transport.listen()
   const node = await start(id, { transport, bootstrap: [{ id, address }] })
@@ -38,33 +41,33 @@ async function found(id: string, tcp: Partial<TcpTransportOptions> = {}): Promis
   return { node, address }
 }
 
-const votes = (node: Node): Promise<unknown> => node.waitFor(({ suffrage }) => suffrage === 'voter')
-const told = (node: Node, text: string): Promise<unknown> =>
+const waitUntilVoter = (node: Node): Promise<unknown> => node.waitFor(({ suffrage }) => suffrage === 'voter')
+const waitForExplanation = (node: Node, text: string): Promise<unknown> =>
   node.waitFor(({ explanation }) => explanation?.includes(text) === true, { timeoutMs: 10_000 })
 
 describe('joining a cluster', () => {
   it('a node joins through the leader, or through a follower that redirects it to the leader', async () => {
-    const { node: a, address } = await found('a')
+    const { node: a, address } = await bootstrapNode('a')
     await a.propose(5)
     const b = await startTcp('b', { join: address })
-    await votes(b)
+    await waitUntilVoter(b)
     const [, second] = a.status().configuration.members
     const c = await startTcp('c', { join: second?.address ?? '' })
-    await votes(c)
+    await waitUntilVoter(c)
     expect(c.status().configuration.members.map(({ id }) => id)).toEqual(['a', 'b', 'c'])
     expect((await c.propose(1)).result).toBe(6)
   })
 
   it('a node that has joined can request membership changes like any other member', async () => {
-    const { address } = await found('a')
+    const { address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: ['127.0.0.1:1', address] })
-    await votes(b)
+    await waitUntilVoter(b)
     const { members } = await b.updateMember('b', { metadata: { zone: 'z' } })
     expect(members.find(({ id }) => id === 'b')?.metadata).toEqual({ zone: 'z' })
   })
 
   it('a node joins with the suffrage and metadata in joinAs, and again on rejoin() after making requests as a member', async () => {
-    const { node: a, address } = await found('a')
+    const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner', metadata: { rack: '7' } } })
     await b.ready()
     expect(a.status().configuration.members[1]).toMatchObject({ suffrage: 'learner', metadata: { rack: '7' } })
@@ -77,7 +80,7 @@ describe('joining a cluster', () => {
   })
 
   it("a joining node can reuse a stopped member's address, and changeMembership still works afterwards", async () => {
-    const { node: a, address } = await found('a')
+    const { node: a, address } = await bootstrapNode('a')
     const joining = { join: address, joinAs: { suffrage: 'learner' } } as const
     const gone = await startTcp('gone', joining)
     await gone.ready()
@@ -99,7 +102,7 @@ describe('joining a cluster', () => {
     const network = new MemoryNetwork()
     const a = await start('a', { transport: network.transport('a'), bootstrap: [{ id: 'a', address: 'a' }] })
     await a.ready()
-    await votes(await start('b', { transport: network.transport('b'), join: 'a' }))
+    await waitUntilVoter(await start('b', { transport: network.transport('b'), join: 'a' }))
   })
 
   it('an interrupted join resumes after a restart, but a node that an operator demoted does not ask for promotion', async () => {
@@ -113,7 +116,7 @@ describe('joining a cluster', () => {
     await halfway.waitFor(({ suffrage }) => suffrage === 'learner')
     await halfway.stop()
     const b = await start('b', { transport: network.transport('b'), ...storage, join: 'a' })
-    await votes(b)
+    await waitUntilVoter(b)
     // Only one change may be in progress: the promotion is complete once a later entry is committed.
     await a.propose(1)
     await a.changeMembership([
@@ -158,34 +161,34 @@ describe('joining a cluster', () => {
     const before = await start('b', { ...listed, transport: transportOf('b') })
     await expect.poll(() => sent.has('heartbeatResponse'), { timeout: 10_000 }).toBe(true)
     await before.stop()
-    await votes(await start('b', { ...listed, transport: transportOf('b') }))
+    await waitUntilVoter(await start('b', { ...listed, transport: transportOf('b') }))
     await expect.poll(() => lines, { timeout: 10_000 }).toContain('Joined the cluster')
   })
 
   it('a node cannot join without the cluster secret, and can with it', async () => {
     const secret = 'what the members of this cluster know'
-    const { node: a, address } = await found('a', { secret })
+    const { node: a, address } = await bootstrapNode('a', { secret })
     const stranger = await startTcp('b', { join: address })
-    await told(stranger, address)
-    await told(stranger, 'again and again:')
+    await waitForExplanation(stranger, address)
+    await waitForExplanation(stranger, 'again and again:')
     expect(a.status().configuration.members).toHaveLength(1)
-    await votes(await startTcp('c', { join: address }, { secret }))
+    await waitUntilVoter(await startTcp('c', { join: address }, { secret }))
   })
 
   it('a node is not added if the leader cannot reach its advertised address', async () => {
-    const { node: a, address } = await found('a')
+    const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address, addresses: { b: '127.0.0.1:1' } })
-    await told(b, "'a' leads and does not reach this node at 127.0.0.1:1: check that address")
+    await waitForExplanation(b, "'a' leads and does not reach this node at 127.0.0.1:1: check that address")
     expect(a.status().configuration.members).toHaveLength(1)
   })
 
   it('a member that rejoins after losing its disk is not added, and its status explains the fix', async () => {
-    const { node: a, address } = await found('a')
+    const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address })
-    await votes(b)
+    await waitUntilVoter(b)
     await b.stop()
     const anew = await startTcp('b', { join: address })
-    await told(anew, "If 'b' is a member already, its disk was lost: remove 'b' from the cluster first")
+    await waitForExplanation(anew, "If 'b' is a member already, its disk was lost: remove 'b' from the cluster first")
     expect(a.status().configuration.members).toHaveLength(2)
   })
 
@@ -193,19 +196,22 @@ describe('joining a cluster', () => {
     const network = new MemoryNetwork()
     const bootstrap = ['a', 'b'].map((id) => ({ id, address: id }))
     const members = await Promise.all(
-      bootstrap.map(({ id }) => start(id, { transport: earlier(network.transport(id)), bootstrap })),
+      bootstrap.map(({ id }) => start(id, { transport: withoutLeaderHints(network.transport(id)), bootstrap })),
     )
     await Promise.all(members.map((member) => member.ready()))
     const leader = members.find(({ isLeader }) => isLeader)?.id ?? ''
     const follower = leader === 'a' ? 'b' : 'a'
     const c = await start('c', { transport: network.transport('c'), join: follower })
-    await told(c, `'${follower}' does not lead its cluster, and runs a release that is too old to say who does`)
-    await votes(await start('d', { transport: network.transport('d'), join: leader }))
+    await waitForExplanation(
+      c,
+      `'${follower}' does not lead its cluster, and runs a release that is too old to say who does`,
+    )
+    await waitUntilVoter(await start('d', { transport: network.transport('d'), join: leader }))
   })
 })
 
 /** Makes a transport respond like older releases, which sent no leader hint. */
-function earlier(transport: Transport): Transport {
+function withoutLeaderHints(transport: Transport): Transport {
   const send = transport.send.bind(transport)
   return Object.assign(transport, {
     send: (to: Parameters<Transport['send']>[0], message: Message) => {

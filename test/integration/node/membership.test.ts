@@ -40,7 +40,7 @@ class Cluster {
     return node
   }
 
-  async found(...ids: readonly string[]): Promise<Node> {
+  async bootstrap(...ids: readonly string[]): Promise<Node> {
     await Promise.all(ids.map((id) => this.start(id, ids)))
     for (const node of this.nodes.values()) await node.waitFor(({ leader }) => leader !== null)
     return this.leader
@@ -56,7 +56,7 @@ class Cluster {
 describe('membership changes', () => {
   it('a cluster grows from one node to three, and every node has the full state', async () => {
     const cluster = new Cluster()
-    const first = await cluster.found('a')
+    const first = await cluster.bootstrap('a')
     await first.propose(1)
     for (const id of ['b', 'c']) {
       const joiner = await cluster.start(id)
@@ -77,7 +77,7 @@ describe('membership changes', () => {
 
   it('membership changes can be requested on a follower, and resolve once they have taken effect', async () => {
     const cluster = new Cluster()
-    const leader = await cluster.found('a', 'b', 'c')
+    const leader = await cluster.bootstrap('a', 'b', 'c')
     const follower = [...cluster.nodes.values()].find((node) => node !== leader)!
     const told: Configuration[] = []
     follower.on('configuration', (configuration) => told.push(configuration))
@@ -106,7 +106,7 @@ describe('membership changes', () => {
 
   it('a leader that removes itself transfers leadership, and no write is lost', async () => {
     const cluster = new Cluster()
-    const leader = await cluster.found('a', 'b', 'c')
+    const leader = await cluster.bootstrap('a', 'b', 'c')
     const writes = Array.from({ length: 50 }, () => leader.propose(1))
     const configuration = await leader.removeMember(leader.id)
     expect(configuration.members.map(({ id }) => id)).not.toContain(leader.id)
@@ -118,7 +118,7 @@ describe('membership changes', () => {
 
   it('changeMembership replaces all members during writes without losing an acknowledged one', async () => {
     const cluster = new Cluster()
-    const leader = await cluster.found('a', 'b', 'c')
+    const leader = await cluster.bootstrap('a', 'b', 'c')
     for (const id of ['d', 'e', 'f']) await cluster.start(id)
     let acknowledged = 0
     let isOver = false
@@ -141,7 +141,7 @@ describe('membership changes', () => {
 
   it('invalid, conflicting, stalled and aborted membership changes fail with specific errors', async () => {
     const cluster = new Cluster()
-    const leader = await cluster.found('a')
+    const leader = await cluster.bootstrap('a')
     await expect(leader.removeMember('a')).rejects.toMatchObject({ code: 'RAFT_INVALID_CONFIGURATION' })
     await expect(leader.promote('x')).rejects.toThrow(/'x' is not a member: add it first/)
     await expect(leader.addMember({ id: 'b', address: '' })).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
@@ -164,7 +164,7 @@ describe('membership changes', () => {
 describe('a member that returns with a different store', () => {
   it('a member with a wiped disk is refused with RAFT_IDENTITY until it is removed and added again', async () => {
     const cluster = new Cluster()
-    const first = await cluster.found('a')
+    const first = await cluster.bootstrap('a')
     for (const id of ['b', 'c']) {
       await cluster.start(id)
       await first.addMember({ id, address: id })

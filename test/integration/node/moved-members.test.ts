@@ -51,7 +51,10 @@ class Machines {
 }
 
 /** Waits until the configuration has the current address of every member except the leader, which no node could ask. */
-async function writtenDown(node: RaftNode<number, number> | undefined, addresses: readonly string[]): Promise<void> {
+async function waitForAddresses(
+  node: RaftNode<number, number> | undefined,
+  addresses: readonly string[],
+): Promise<void> {
   await node?.waitFor(({ configuration, leader }) =>
     configuration.members.every(({ id, address }) => id === leader?.id || address === addresses[IDS.indexOf(id)]),
   )
@@ -67,7 +70,7 @@ describe('restarting all members', () => {
     await stopAll()
     const { nodes, addresses } = await machines.start(ANYWHERE)
     expect(await nodes[1]?.propose(2)).toMatchObject({ result: 7 })
-    await writtenDown(nodes[2], addresses)
+    await waitForAddresses(nodes[2], addresses)
   })
 
   it("members that restart at each other's addresses elect a leader, accept writes and update their addresses", async () => {
@@ -78,7 +81,7 @@ describe('restarting all members', () => {
     const [a = '', b = '', c = ''] = addresses
     const swapped = await machines.start([b, c, a])
     expect(await swapped.nodes[1]?.propose(2)).toMatchObject({ result: 7 })
-    await writtenDown(swapped.nodes[2], swapped.addresses)
+    await waitForAddresses(swapped.nodes[2], swapped.addresses)
   })
 })
 
@@ -90,7 +93,7 @@ describe('restarting one member at a new address', () => {
     await moving?.stop()
     const id = moving?.id ?? ''
     const address = await machines.restart(id)
-    await writtenDown(leader, addresses.with(IDS.indexOf(id), address))
+    await waitForAddresses(leader, addresses.with(IDS.indexOf(id), address))
     expect(await leader?.propose(3)).toMatchObject({ result: 3 })
   })
 })

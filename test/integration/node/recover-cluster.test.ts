@@ -64,7 +64,7 @@ async function survivorOf(trailingEntries: number, damage: (directory: string, f
   await damage(snapshots, join(snapshots, names[0]!))
   return directory
 }
-const spoil = (offset: number) => async (_: string, file: string) => {
+const flipBitAt = (offset: number) => async (_: string, file: string) => {
   const bytes = await readFile(file)
   const at = offset < 0 ? bytes.length + offset : offset
   bytes[at]! ^= 1
@@ -74,8 +74,8 @@ const spoil = (offset: number) => async (_: string, file: string) => {
 describe('recoverCluster', () => {
   it.each([
     ['is lost', (snapshots: string) => rm(snapshots, { recursive: true }), /there is no snapshot/],
-    ['has a damaged header', spoil(20), /is damaged/],
-    ['fails its digest', spoil(-1), /fails its SHA-256/],
+    ['has a damaged header', flipBitAt(20), /is damaged/],
+    ['fails its digest', flipBitAt(-1), /fails its SHA-256/],
   ] as const)(
     'recoverCluster rejects a survivor whose snapshot %s and whose log was compacted',
     async (_, damage, found) => {
@@ -102,8 +102,8 @@ describe('recoverCluster', () => {
   )
 
   it.each([
-    ['has a damaged header', spoil(20)],
-    ['fails its digest', spoil(-1)],
+    ['has a damaged header', flipBitAt(20)],
+    ['fails its digest', flipBitAt(-1)],
   ] as const)(
     'recoverCluster accepts a survivor whose snapshot %s if its log is complete, as startup does',
     async (_, damage) => {

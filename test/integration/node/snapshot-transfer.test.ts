@@ -124,14 +124,14 @@ describe('snapshot transfer', () => {
       await other?.node.waitFor(({ firstIndex }) => firstIndex > 20)
 
       // Before its restart, the node receives only 20 chunks.
-      const deaf = new DeafTransport(addresses[2] ?? '', 20)
+      const deaf = new ChunkDroppingTransport(addresses[2] ?? '', 20)
       const first = await start(2, deaf)
       await deaf.isDeaf
       await first.node.stop()
       const left = await readdir(join(directory, 'c', 'snapshots'))
       expect(left.filter((name) => name.endsWith('.partial'))).toHaveLength(1)
 
-      const second = new DeafTransport(addresses[2] ?? '', Number.POSITIVE_INFINITY)
+      const second = new ChunkDroppingTransport(addresses[2] ?? '', Number.POSITIVE_INFINITY)
       const returned = await start(2, second)
       const all = [...members.slice(0, 2), returned]
       for (let value = 0; value < 5; value++) await one?.node.propose(`after ${value}`)
@@ -144,7 +144,7 @@ describe('snapshot transfer', () => {
 })
 
 /** A TCP transport that drops all snapshot chunks after the first `most`. */
-class DeafTransport implements Transport {
+class ChunkDroppingTransport implements Transport {
   readonly offsets: number[] = []
   readonly isDeaf: Promise<void>
   readonly #transport: TcpTransport

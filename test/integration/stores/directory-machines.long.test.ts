@@ -50,13 +50,13 @@ class Node {
     nodes.push(this)
   }
 
-  async says(): Promise<string> {
+  async nextLine(): Promise<string> {
     return String((await this.#lines.next()).value)
   }
 
   async write(): Promise<string> {
     this.child.stdin?.write('write\n')
-    return await this.says()
+    return await this.nextLine()
   }
 
   async end(): Promise<void> {
@@ -81,38 +81,38 @@ describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', 
 
   test('the first machine holds the directory lock until its process dies, then another can acquire it', async () => {
     const first = new Node()
-    expect(await first.says()).toBe('open 0')
+    expect(await first.nextLine()).toBe('open 0')
     expect(await first.write()).toBe('wrote 1')
-    expect(await new Node().says()).toMatch(/^RAFT_LOCKED .* in use by process/)
+    expect(await new Node().nextLine()).toMatch(/^RAFT_LOCKED .* in use by process/)
     expect(await first.write()).toBe('wrote 2')
     await first.end()
-    expect(await new Node().says()).toBe('open 2')
+    expect(await new Node().nextLine()).toBe('open 2')
   })
 
   test('a shared directory has only one owner even if its file system does not support sockets', async () => {
     const share = { NO_SOCKETS: '1' }
     const first = new Node(share)
-    expect(await first.says()).toBe('open 0')
-    expect(await new Node(share).says()).toMatch(/^RAFT_LOCKED .* in use by process/)
+    expect(await first.nextLine()).toBe('open 0')
+    expect(await new Node(share).nextLine()).toMatch(/^RAFT_LOCKED .* in use by process/)
     await first.end()
-    expect(await new Node(share).says()).toBe('open 0')
+    expect(await new Node(share).nextLine()).toBe('open 0')
   })
 })
 
 test('an owner that was suspended while another machine took over its log stops writing and reports why', async () => {
   await writeFile(join(directory, 'node.mjs'), program('wal'))
   const first = new Node()
-  expect(await first.says()).toBe('open 0')
+  expect(await first.nextLine()).toBe('open 0')
   expect(await first.write()).toBe('wrote 1')
   first.child.kill('SIGSTOP')
   const second = new Node()
-  expect(await second.says()).toBe('open 1')
+  expect(await second.nextLine()).toBe('open 1')
   expect(await second.write()).toBe('wrote 2')
   first.child.stdin?.write('write\n')
   first.child.kill('SIGCONT')
-  const said = [await first.says(), await first.says()].sort()
+  const said = [await first.nextLine(), await first.nextLine()].sort()
   expect(said).toEqual([expect.stringMatching(/^RAFT_.* may belong to another process now/), 'lost RAFT_LOCKED'])
   expect(await second.write()).toBe('wrote 3')
   await second.end()
-  expect(await new Node().says()).toBe('open 3')
+  expect(await new Node().nextLine()).toBe('open 3')
 })

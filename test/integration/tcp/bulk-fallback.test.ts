@@ -5,12 +5,12 @@ import {
   bulk,
   control,
   frame,
-  helloOfStart,
+  helloWithBootCount,
   KIND,
   Node,
   onFakeTimersOnly,
-  Stranger,
-  StrangeServer,
+  RawSocket,
+  RawServer,
   until,
 } from './support.js'
 
@@ -23,21 +23,21 @@ async function started(id: string, options?: ConstructorParameters<typeof Node>[
   return node
 }
 
-async function accepted(node: Node, id: string, lane?: 'control' | 'bulk'): Promise<Stranger> {
-  const each = await Stranger.accepted(node, id, lane)
+async function accepted(node: Node, id: string, lane?: 'control' | 'bulk'): Promise<RawSocket> {
+  const each = await RawSocket.accepted(node, id, lane)
   cleanups.push(() => each.socket.destroy())
   await until(() => node.statuses.includes(`${id} up`), `${id} is up`)
   return each
 }
 
 /** Starts a server that accepts and never responds, so a dial neither succeeds nor fails. */
-async function silentServer(): Promise<StrangeServer> {
-  const server = await StrangeServer.listen()
+async function silentServer(): Promise<RawServer> {
+  const server = await RawServer.listen()
   cleanups.push(() => server.close())
   return server
 }
 
-const messagesOf = ({ kinds }: Stranger): number => kinds.filter((kind) => kind === KIND.message).length
+const messagesOf = ({ kinds }: RawSocket): number => kinds.filter((kind) => kind === KIND.message).length
 
 async function turns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((resolve) => setImmediate(resolve))
@@ -120,10 +120,10 @@ describe('TcpTransport, with one connection for both lanes', () => {
 
 describe('TcpTransport and half-open connections', () => {
   /** Connects as a peer whose hello includes its boot count, as a real node's does. */
-  async function starts(node: Node, bootCount: number): Promise<Stranger> {
-    const stranger = await Stranger.to(node.address)
+  async function starts(node: Node, bootCount: number): Promise<RawSocket> {
+    const stranger = await RawSocket.to(node.address)
     cleanups.push(() => stranger.socket.destroy())
-    stranger.socket.write(helloOfStart('b', bootCount))
+    stranger.socket.write(helloWithBootCount('b', bootCount))
     await until(() => stranger.kinds.length === 1, 'the node has said hello')
     stranger.socket.write(frame(KIND.pong))
     return stranger
@@ -132,8 +132,8 @@ describe('TcpTransport and half-open connections', () => {
   it("connections to a peer's previous incarnation are closed when the peer restarts (H95)", async () => {
     const a = await started('a')
     a.accept = () => 'b'
-    const old = await StrangeServer.listen((stranger) => {
-      stranger.socket.once('data', () => stranger.socket.write(helloOfStart('b', 1)))
+    const old = await RawServer.listen((stranger) => {
+      stranger.socket.once('data', () => stranger.socket.write(helloWithBootCount('b', 1)))
     })
     cleanups.push(() => old.close())
     const to = { id: 'b', address: old.address }
@@ -148,7 +148,7 @@ describe('TcpTransport and half-open connections', () => {
 
   it('a connection that a peer opens long after ours replaces ours, which is presumed half-open (H95)', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
-    const [a, server] = [await started('a'), await StrangeServer.answering('b')]
+    const [a, server] = [await started('a'), await RawServer.answering('b')]
     cleanups.push(() => server.close())
     const to = { id: 'b', address: server.address }
     a.transport.send(to, control(1))

@@ -16,6 +16,6 @@ export async function tlsFor(node: string, authority: KeyAndCertificate, options
 }
 
 /** Returns a `tls` option with which a node claims to be another one. */
-export function asIf(node: string, tls: TcpTlsOptions): TcpTlsOptions {
+export function claimingToBe(node: string, tls: TcpTlsOptions): TcpTlsOptions {
   return { ...tls, nodeIds: () => [node, 'a', 'b', 'c'] }
 }

@@ -35,7 +35,7 @@ interface Member {
   readonly warnings: string[]
 }
 
-export class WrittenCluster {
+export class ClusterUnderWrites {
   readonly members: readonly Member[]
   readonly #acknowledged: number[] = []
   readonly #refused: unknown[] = []
@@ -47,7 +47,7 @@ export class WrittenCluster {
   }
 
   /** Resolves when the cluster has a leader and writes are succeeding. */
-  static async start(credentialsOf: (id: Id) => TcpCredentials): Promise<WrittenCluster> {
+  static async start(credentialsOf: (id: Id) => TcpCredentials): Promise<ClusterUnderWrites> {
     const parts = IDS.map((id) => {
       const warnings: string[] = []
       const onWarning = (warning: string): void => void warnings.push(warning)
@@ -75,7 +75,7 @@ export class WrittenCluster {
       }
       return { id, transport, warnings, machine, node: new RaftNode<number, number>(options) }
     })
-    const cluster = new WrittenCluster(members)
+    const cluster = new ClusterUnderWrites(members)
     await Promise.all(members.map(({ node }) => node.start()))
     await Promise.all(members.map(({ node }) => node.ready()))
     cluster.#writers = Promise.all(members.map(({ node }, at) => cluster.#write(node, at)))

@@ -9,7 +9,7 @@ import { X509Certificate } from 'node:crypto'
 import { type TcpCredentials, TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { makeAuthority, tlsFor } from './certificates.js'
-import { control, Member, StrangeServer, until } from './support.js'
+import { control, Member, RawServer, until } from './support.js'
 
 const [authority, other] = [await makeAuthority({ cluster: 'c' }), await makeAuthority({ cluster: 'c' })]
 const [A, B, C] = [await tlsFor('a', authority), await tlsFor('b', authority), await tlsFor('c', authority)]
@@ -144,7 +144,7 @@ describe('TcpTransport credential updates', () => {
 
   it('a security mode removed by updateCredentials is not tried as a fallback by a dial in progress', async () => {
     const a = await started('a', { tls: A, secret: SECRET })
-    const silent = await StrangeServer.listen()
+    const silent = await RawServer.listen()
     cleanups.push(() => silent.close())
     const answer = a.transport.answersAt('b', silent.address)
     await until(() => (silent.accepted[0]?.received.length ?? 0) > 0, 'a asks by certificate')

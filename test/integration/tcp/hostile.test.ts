@@ -2,7 +2,7 @@
 // frames, queues and connections are bounded.
 import { encodeMessage } from 'helios-raft'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, hello, KIND, Node, Stranger, StrangeServer, until } from './support.js'
+import { bulk, control, frame, hello, KIND, Node, RawSocket, RawServer, until } from './support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -13,20 +13,20 @@ async function started(id: string, options?: ConstructorParameters<typeof Node>[
   return node
 }
 
-async function stranger(node: Node, from?: string): Promise<Stranger> {
-  const each = await Stranger.to(node.address, from)
+async function stranger(node: Node, from?: string): Promise<RawSocket> {
+  const each = await RawSocket.to(node.address, from)
   cleanups.push(() => each.socket.destroy())
   return each
 }
 
-async function accepted(node: Node, id: string, lane?: 'control' | 'bulk'): Promise<Stranger> {
-  const each = await Stranger.accepted(node, id, lane)
+async function accepted(node: Node, id: string, lane?: 'control' | 'bulk'): Promise<RawSocket> {
+  const each = await RawSocket.accepted(node, id, lane)
   cleanups.push(() => each.socket.destroy())
   return each
 }
 
-async function server(id: string | null): Promise<StrangeServer> {
-  const each = await (id === null ? StrangeServer.listen() : StrangeServer.answering(id))
+async function server(id: string | null): Promise<RawServer> {
+  const each = await (id === null ? RawServer.listen() : RawServer.answering(id))
   cleanups.push(() => each.close())
   return each
 }
@@ -151,13 +151,13 @@ describe('TcpTransport and unknown clients', () => {
     const whole = hello('b')
     // Twice the number of handshake slots per address.
     for (let cut = 0; cut < 16; cut++) {
-      const stranger = await Stranger.to(a.address)
+      const stranger = await RawSocket.to(a.address)
       stranger.socket.write(whole.subarray(0, cut))
       if (cut % 2 === 0) stranger.socket.resetAndDestroy()
       else stranger.socket.end()
       await until(() => stranger.isClosed, 'it is gone')
     }
-    await Stranger.accepted(a, 'b')
+    await RawSocket.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
     expect(a.statuses).toEqual(['b up'])
   })

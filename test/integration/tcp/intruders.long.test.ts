@@ -2,20 +2,20 @@
 // cluster.
 import { afterEach, expect, it } from 'vitest'
 import { makeAuthority, tlsFor } from './certificates.js'
-import { IDS, WrittenCluster } from './cluster.js'
-import { intrudersOf, knock } from './intruders.js'
+import { IDS, ClusterUnderWrites } from './cluster.js'
+import { intrudersOf, attemptConnection } from './intruders.js'
 
 const COUNT = 1000
 /**
  * Number of concurrent clients. One that is refused after a handshake holds its slot for a while, so some find no free
  * slot.
  */
-const HANDS = 4
+const CONCURRENCY = 4
 
 const authority = await makeAuthority({ cluster: 'c' })
 const certificates = new Map(await Promise.all(IDS.map(async (id) => [id, await tlsFor(id, authority)] as const)))
 
-let cluster: WrittenCluster | null = null
+let cluster: ClusterUnderWrites | null = null
 afterEach(() => cluster?.stop())
 
 it.each(await intrudersOf(authority))(
@@ -23,15 +23,16 @@ it.each(await intrudersOf(authority))(
   { timeout: 600_000 },
   async (intruder) => {
     const secret = 'a secret of more than sixteen characters'
-    cluster = await WrittenCluster.start((id) => ({ tls: certificates.get(id), secret }))
+    cluster = await ClusterUnderWrites.start((id) => ({ tls: certificates.get(id), secret }))
     const { term, members } = cluster
     const { transport, warnings } = members.find((member) => member.node.isLeader)!
     const begun = performance.now()
     let knocks = 0
     const hand = async (): Promise<void> => {
-      while (transport.counters[intruder.counter] < COUNT) await knock(transport.address, intruder, (knocks += 1))
+      while (transport.counters[intruder.counter] < COUNT)
+        await attemptConnection(transport.address, intruder, (knocks += 1))
     }
-    await Promise.all(Array.from({ length: HANDS }, hand))
+    await Promise.all(Array.from({ length: CONCURRENCY }, hand))
     await cluster.writes(100)
     const { acknowledged, failed, held } = await cluster.end()
     expect(transport.counters[intruder.counter]).toBeGreaterThanOrEqual(COUNT)

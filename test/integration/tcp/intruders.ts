@@ -4,7 +4,7 @@ import { connect, type ConnectionOptions, createSecureContext } from 'node:tls'
 import type { TcpCounters } from 'helios-raft/tcp'
 import type { KeyAndCertificate } from '../../../examples/certificates/src/certificates.js'
 import { makeAuthority, tlsFor } from './certificates.js'
-import { helloOfStart } from './support.js'
+import { helloWithBootCount } from './support.js'
 
 export interface Intruder {
   readonly kind: string
@@ -54,7 +54,7 @@ export async function intrudersOf(authority: KeyAndCertificate): Promise<readonl
  * Connects and immediately sends the hello of node 'b'. Resolves with the received bytes once the connection is closed.
  * Uses a different source address for each `number` if the system has several loopback addresses.
  */
-export async function knock(address: string, { tls }: Intruder, number = 0): Promise<Buffer> {
+export async function attemptConnection(address: string, { tls }: Intruder, number = 0): Promise<Buffer> {
   const localAddress = process.platform === 'linux' ? `127.0.0.${(number % 100) + 1}` : '127.0.0.1'
   const place = { host: '127.0.0.1', port: Number(address.split(':')[1]), localAddress }
   const socket: Socket =
@@ -63,7 +63,7 @@ export async function knock(address: string, { tls }: Intruder, number = 0): Pro
   socket.on('data', (chunk: Buffer) => heard.push(chunk))
   // Some are refused by an alert of TLS, some by a reset.
   socket.on('error', () => undefined)
-  socket.once(tls === undefined ? 'connect' : 'secureConnect', () => socket.write(helloOfStart('b', 1)))
+  socket.once(tls === undefined ? 'connect' : 'secureConnect', () => socket.write(helloWithBootCount('b', 1)))
   if (!socket.closed) await new Promise((resolve) => socket.once('close', resolve))
   return Buffer.concat(heard)
 }

@@ -11,14 +11,14 @@ const NO_IPV6 = 'echo 1 > /proc/sys/net/ipv6/conf/lo/disable_ipv6'
 
 const hasNamespaces = spawnSync('unshare', [...UNSHARE, `${LOOPBACK} && ${NO_IPV6}`]).status === 0
 
-async function found(part: string, network = LOOPBACK): Promise<unknown> {
+async function runInNamespace(part: string, network = LOOPBACK): Promise<unknown> {
   const line = [...UNSHARE, `${network} && exec "$0" "$@"`, process.execPath, PROGRAM, part]
   return JSON.parse((await promisify(execFile)('unshare', line)).stdout)
 }
 
 describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
   it('a bare port listens on both IPv4 and IPv6, and 0.0.0.0 on IPv4 only', async () => {
-    expect(await found('listeners')).toEqual({
+    expect(await runInNamespace('listeners')).toEqual({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1', '::1'] },
       '0.0.0.0:7002': { isBound: true, reachedAt: ['127.0.0.1'] },
       '[::1]:7003': { isBound: true, reachedAt: ['::1'] },
@@ -26,13 +26,13 @@ describe.skipIf(!hasNamespaces)('IPv6 (needs unshare and ip)', () => {
   })
 
   it('a bare port listens on IPv4 when IPv6 is disabled', async () => {
-    expect(await found('listeners', `${LOOPBACK} && ${NO_IPV6}`)).toMatchObject({
+    expect(await runInNamespace('listeners', `${LOOPBACK} && ${NO_IPV6}`)).toMatchObject({
       ':7001': { isBound: true, reachedAt: ['127.0.0.1'] },
       '[::1]:7003': { isBound: false },
     })
   })
 
   it('members with IPv6-only host names form a cluster, and a process can join by IPv6 address', async () => {
-    expect(await found('cluster')).toEqual(['a.internal:7001', 'b.internal:7002', '[::1]:7003'])
+    expect(await runInNamespace('cluster')).toEqual(['a.internal:7001', 'b.internal:7002', '[::1]:7003'])
   })
 })

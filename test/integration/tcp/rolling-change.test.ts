@@ -2,7 +2,7 @@
 import type { TcpCredentials } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it } from 'vitest'
 import { makeAuthority, tlsFor } from './certificates.js'
-import { IDS, type Id, WrittenCluster } from './cluster.js'
+import { IDS, type Id, ClusterUnderWrites } from './cluster.js'
 
 const authority = await makeAuthority()
 const certificates = new Map(await Promise.all(IDS.map(async (id) => [id, await tlsFor(id, authority)] as const)))
@@ -12,7 +12,7 @@ const secret: TcpCredentials = { secret: 'a secret of more than sixteen characte
 /** Not `reset`, which would look like a leader crash. */
 const LOST = new Set(IDS.map((id) => `${id} closed`))
 
-let cluster: WrittenCluster | null = null
+let cluster: ClusterUnderWrites | null = null
 afterEach(() => cluster?.stop())
 
 describe('rolling credential changes under writes', () => {
@@ -21,7 +21,7 @@ describe('rolling credential changes under writes', () => {
     ['from plain connections to a secret', [() => ({}), () => ({ ...secret, insecure: true }), () => secret]],
     ['from a secret to certificates', [() => secret, (id) => ({ ...secret, ...tls(id) }), tls]],
   ])('a cluster under writes moves %s without a leader change or a lost write', async (_, [first, ...steps]) => {
-    cluster = await WrittenCluster.start(first!)
+    cluster = await ClusterUnderWrites.start(first!)
     const { term, members } = cluster
     for (const credentialsOf of steps) {
       for (const { id, transport } of members) {
@@ -38,7 +38,7 @@ describe('rolling credential changes under writes', () => {
   })
 
   it('a cluster under writes rotates its certificates without losing a connection', async () => {
-    cluster = await WrittenCluster.start(tls)
+    cluster = await ClusterUnderWrites.start(tls)
     for (let round = 0; round < 2; round += 1) {
       for (const { id, transport } of cluster.members) {
         await transport.updateCredentials({ tls: await tlsFor(id, authority) })

@@ -3,9 +3,9 @@
 import { connect } from 'node:tls'
 import type { TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { asIf, makeAuthority, tlsFor } from './certificates.js'
-import { intrudersOf, knock } from './intruders.js'
-import { bulk, control, frame, helloOfStart, KIND, Member, StrangeServer, Stranger, until } from './support.js'
+import { claimingToBe, makeAuthority, tlsFor } from './certificates.js'
+import { intrudersOf, attemptConnection } from './intruders.js'
+import { bulk, control, frame, helloWithBootCount, KIND, Member, RawServer, RawSocket, until } from './support.js'
 
 const authority = await makeAuthority({ cluster: 'c' })
 const [A, B, C] = [await tlsFor('a', authority), await tlsFor('b', authority), await tlsFor('c', authority)]
@@ -40,18 +40,18 @@ describe('TcpTransport with credentials', () => {
 
   it.each(INTRUDERS)('a client with $kind is refused, counted and logged with the reason', async (intruder) => {
     const a = await started('a', { tls: A, secret: SECRET })
-    const heard = await knock(a.address, intruder)
+    const heard = await attemptConnection(a.address, intruder)
     await until(() => a.warnings.length > 0, 'it is told')
     expect(a.warnings).toEqual([expect.stringMatching(intruder.warning)])
     expect(a.transport.counters).toMatchObject({ [intruder.counter]: 1 })
     // A hello that the certificate doesn't cover never reaches the node.
-    expect([a.judged, a.received, a.statuses]).toEqual([[], [], []])
+    expect([a.helloSenders, a.received, a.statuses]).toEqual([[], [], []])
     // The response reveals nothing about this node, its cluster or the reason.
     expect([Buffer.alloc(0), frame(KIND.refused, Buffer.from('RAFT_IDENTITY'))]).toContainEqual(heard)
   })
 
   it('TcpTransport sends nothing to a server whose certificate names another node, and logs why', async () => {
-    const [a, b] = [await started('a', { tls: A }), await started('b', { tls: asIf('b', C) })]
+    const [a, b] = [await started('a', { tls: A }), await started('b', { tls: claimingToBe('b', C) })]
     a.send(b, control(1))
     await until(() => a.warnings.length > 0, 'a has found out')
     expect(a.warnings).toEqual([expect.stringMatching(/'b' at .*c\/c, .* and not 'raft:\/\/c\/b'/)])
@@ -60,7 +60,7 @@ describe('TcpTransport with credentials', () => {
 
   it('an abandoned dial does not downgrade the security mode of the next dial', async () => {
     const [a, b] = [await started('a', { tls: A, insecure: true }), await started('b', { tls: B, insecure: true })]
-    const silent = await StrangeServer.listen()
+    const silent = await RawServer.listen()
     cleanups.push(() => silent.close())
     a.transport.send({ id: 'b', address: silent.address, otherAddresses: [b.address] }, control(1))
     await until(() => silent.accepted[0]?.isClosed === true, 'a has found b elsewhere')
@@ -84,7 +84,7 @@ describe('TcpTransport with credentials', () => {
     b.send(newcomer, control(1))
     await until(() => newcomer.warnings.length > 0, 'it has refused b')
     expect(newcomer.warnings).toEqual([expect.stringMatching(/raft:\/\/c\/b, .* not 'raft:\/\/d\/b'/)])
-    expect(newcomer.judged).toEqual([])
+    expect(newcomer.helloSenders).toEqual([])
   })
 
   it("TcpTransport fails to start with another node's certificate", async () => {
@@ -95,13 +95,13 @@ describe('TcpTransport with credentials', () => {
     vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
     cleanups.push(() => vi.useRealTimers())
     const a = await started('a', { tls: A })
-    const silent = await StrangeServer.listen()
+    const silent = await RawServer.listen()
     cleanups.push(() => silent.close())
-    const begun = await Stranger.to(a.address)
+    const begun = await RawSocket.to(a.address)
     begun.socket.write(Buffer.from([0x16, 3, 1]))
     const port = Number(a.address.split(':')[1])
     const member = connect({ host: '127.0.0.1', port, ...B, checkServerIdentity: () => undefined })
-    const proven = new Stranger(member)
+    const proven = new RawSocket(member)
     await until(() => member.authorized, 'b has proven who it is, and says nothing')
     a.transport.send({ id: 'c', address: silent.address }, control(1))
     await until(() => silent.accepted.length > 0, 'a waits for the server')
@@ -119,7 +119,7 @@ describe('TcpTransport with credentials', () => {
   it('clients that disconnect during the TLS handshake do not leak handshake slots', async () => {
     const a = await started('a', { tls: A })
     for (let count = 0; count < 20; count += 1) {
-      const stranger = await Stranger.to(a.address)
+      const stranger = await RawSocket.to(a.address)
       stranger.socket.write(Buffer.from([0x16, 3, 1, 0, 200, 1]))
       if (count % 2 === 0) stranger.socket.resetAndDestroy()
       else stranger.socket.end()
@@ -152,8 +152,8 @@ describe('TcpTransport with credentials', () => {
     const port = Number(a.address.split(':')[1])
     const socket = connect({ host: '127.0.0.1', port, ...B, checkServerIdentity: () => undefined })
     cleanups.push(() => socket.destroy())
-    const b = new Stranger(socket)
-    socket.write(helloOfStart('b', 1))
+    const b = new RawSocket(socket)
+    socket.write(helloWithBootCount('b', 1))
     await until(() => b.received.length > 0, 'a has said hello')
     socket.write(frame(KIND.pong))
     await until(() => a.statuses.length > 0, 'b is up')

@@ -28,7 +28,7 @@ export function hello(id: string, lane: 'control' | 'bulk' = 'control'): Buffer 
 }
 
 /** Builds a control lane hello from the specification, with the boot count of node `id`. */
-export function helloOfStart(id: string, bootCount: number): Buffer {
+export function helloWithBootCount(id: string, bootCount: number): Buffer {
   const versions = Buffer.from([1, 0, 1, 0, 1])
   const [clusterId, nonce, storeId, bootstrapDigest] = ['c', 'n', 's', '']
   const texts = [clusterId, nonce, id, storeId, bootstrapDigest].map(
@@ -123,16 +123,16 @@ export class Node implements TransportLocal {
 /** A test node that sends a real node's hello, which includes its cluster id. */
 export class Member extends Node {
   /** Ids of the peers whose hellos were passed to `accept`. */
-  readonly judged: string[] = []
+  readonly helloSenders: string[] = []
 
   override get hello(): Uint8Array<ArrayBuffer> {
-    return new Uint8Array(helloOfStart(this.id, 1).subarray(12))
+    return new Uint8Array(helloWithBootCount(this.id, 1).subarray(12))
   }
 
   /** The id follows the magic number, the versions, the cluster id 'c' and the nonce 'n'. */
   override accept(bytes: Uint8Array): string {
     const id = Buffer.from(bytes).toString('latin1', 14, 14 + bytes[13]!)
-    this.judged.push(id)
+    this.helloSenders.push(id)
     return super.accept(new TextEncoder().encode(`hello ${id}`))
   }
 
@@ -146,7 +146,7 @@ export class Member extends Node {
 }
 
 /** A raw socket that the test controls. */
-export class Stranger {
+export class RawSocket {
   readonly socket: Socket
   received: Buffer = Buffer.alloc(0)
   chunks = 0
@@ -164,10 +164,10 @@ export class Stranger {
     })
   }
 
-  static async to(address: string, localAddress = '127.0.0.1'): Promise<Stranger> {
+  static async to(address: string, localAddress = '127.0.0.1'): Promise<RawSocket> {
     const port = Number(address.split(':').at(-1))
     const socket = connect({ host: '127.0.0.1', port, localAddress, noDelay: true })
-    const stranger = new Stranger(socket)
+    const stranger = new RawSocket(socket)
     await until(() => !socket.connecting, 'the stranger is connected')
     return stranger
   }
@@ -175,8 +175,8 @@ export class Stranger {
   /**
    * Connects and completes the handshake as a peer: sends a hello, receives the node's, and confirms it with a pong.
    */
-  static async accepted(node: Node, id: string, lane: 'control' | 'bulk' = 'control'): Promise<Stranger> {
-    const stranger = await Stranger.to(node.address)
+  static async accepted(node: Node, id: string, lane: 'control' | 'bulk' = 'control'): Promise<RawSocket> {
+    const stranger = await RawSocket.to(node.address)
     stranger.socket.write(hello(id, lane))
     await until(() => stranger.received.equals(hello(node.id, lane)), 'the node has said hello')
     stranger.socket.write(frame(KIND.pong))
@@ -204,20 +204,20 @@ export class Stranger {
 }
 
 /** A raw server whose connections the test controls. */
-export class StrangeServer {
-  readonly accepted: Stranger[] = []
+export class RawServer {
+  readonly accepted: RawSocket[] = []
   readonly #server: Server
 
-  private constructor(onAccept: (stranger: Stranger) => void) {
+  private constructor(onAccept: (stranger: RawSocket) => void) {
     this.#server = createServer({ noDelay: true }, (socket) => {
-      const stranger = new Stranger(socket)
+      const stranger = new RawSocket(socket)
       this.accepted.push(stranger)
       onAccept(stranger)
     })
   }
 
-  static async listen(onAccept: (stranger: Stranger) => void = () => undefined): Promise<StrangeServer> {
-    const server = new StrangeServer(onAccept)
+  static async listen(onAccept: (stranger: RawSocket) => void = () => undefined): Promise<RawServer> {
+    const server = new RawServer(onAccept)
     await new Promise<void>((resolve) => {
       server.#server.listen(0, '127.0.0.1', resolve)
     })
@@ -225,8 +225,8 @@ export class StrangeServer {
   }
 
   /** Starts a server that responds to each hello as node `id`, and to each ping. */
-  static answering(id: string): Promise<StrangeServer> {
-    return StrangeServer.listen((stranger) => {
+  static answering(id: string): Promise<RawServer> {
+    return RawServer.listen((stranger) => {
       stranger.socket.once('data', (chunk: Buffer) => {
         stranger.socket.write(hello(id, chunk[3] === KIND.bulkHello ? 'bulk' : 'control'))
         stranger.answerPings()

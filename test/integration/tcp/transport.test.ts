@@ -4,7 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { encodeMessage, type Message } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { bulk, control, frame, KIND, Node, onFakeTimersOnly, Stranger, StrangeServer, until } from './support.js'
+import { bulk, control, frame, KIND, Node, onFakeTimersOnly, RawSocket, RawServer, until } from './support.js'
 
 const cleanups: (() => unknown)[] = []
 
@@ -56,7 +56,7 @@ describe('TcpTransport, listening', () => {
   it('a transport that listens but has not started closes incoming connections', async () => {
     const a = new Node('a')
     cleanups.push(() => a.transport.stop())
-    const early = await Stranger.to(await a.transport.listen())
+    const early = await RawSocket.to(await a.transport.listen())
     await until(() => early.isClosed, 'it is turned away')
   })
 
@@ -98,8 +98,8 @@ describe('TcpTransport, listening', () => {
   it('stop() frees the port and closes every socket, including those still in the handshake', async () => {
     const a = await started('a')
     const { address } = a
-    const halfOpen = await Stranger.to(address)
-    const peer = await Stranger.accepted(a, 'b')
+    const halfOpen = await RawSocket.to(address)
+    const peer = await RawSocket.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
     await a.transport.stop()
     await until(() => halfOpen.isClosed && peer.isClosed, 'both are closed')
@@ -108,7 +108,7 @@ describe('TcpTransport, listening', () => {
   })
 
   it('stop() closes an outgoing connection whose peer never sent a hello', async () => {
-    const server = await StrangeServer.listen()
+    const server = await RawServer.listen()
     const a = await started('a')
     cleanups.push(() => server.close())
     a.transport.send({ id: 'b', address: server.address }, control(1))
@@ -122,7 +122,7 @@ describe('TcpTransport, listening', () => {
 
 describe('TcpTransport, connections', () => {
   it('TcpTransport dials again after a connection is reset during writes', async () => {
-    const server = await StrangeServer.answering('b')
+    const server = await RawServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
     const b = { id: 'b', address: server.address }
@@ -140,7 +140,7 @@ describe('TcpTransport, connections', () => {
   })
 
   it('TcpTransport dials only when it has something to send, and once per lane', async () => {
-    const server = await StrangeServer.answering('b')
+    const server = await RawServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
     for (let number = 0; number < 10; number += 1)
@@ -158,7 +158,7 @@ describe('TcpTransport, connections', () => {
   })
 
   it('TcpTransport sends the exact bytes that the frame format specifies', async () => {
-    const server = await StrangeServer.answering('b')
+    const server = await RawServer.answering('b')
     const a = await started('a')
     cleanups.push(() => server.close())
     a.transport.send({ id: 'b', address: server.address }, control(5))
@@ -179,9 +179,9 @@ describe('TcpTransport, connections', () => {
 
   it("a restarted peer's new connection replaces its old one", async () => {
     const a = await started('a')
-    const first = await Stranger.accepted(a, 'b')
+    const first = await RawSocket.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
-    const second = await Stranger.accepted(a, 'b')
+    const second = await RawSocket.accepted(a, 'b')
     await until(() => first.isClosed, 'the old connection is closed')
     a.transport.send({ id: 'b' }, control(1))
     a.transport.send({ id: 'b', address: '127.0.0.1:1' }, control(2))
@@ -196,10 +196,10 @@ describe('TcpTransport, connections', () => {
     "a killed peer is reported as 'reset' immediately and only once (%s)",
     async (how) => {
       const a = await started('a')
-      const both = [await Stranger.accepted(a, 'b', 'control'), await Stranger.accepted(a, 'b', 'bulk')]
+      const both = [await RawSocket.accepted(a, 'b', 'control'), await RawSocket.accepted(a, 'b', 'bulk')]
       await until(() => a.statuses.length === 1, 'b is up')
       for (const { socket } of both) socket[how]()
-      const c = await Stranger.accepted(a, 'c')
+      const c = await RawSocket.accepted(a, 'c')
       await until(() => a.statuses.includes('c up'), 'something later was told')
       expect(a.statuses.filter((status) => status.startsWith('b'))).toEqual(['b up', 'b reset'])
       c.socket.destroy()
@@ -208,7 +208,7 @@ describe('TcpTransport, connections', () => {
 
   it("a peer that lost one connection is reported as 'up' again when it sends on the other", async () => {
     const a = await started('a')
-    const [lost, living] = [await Stranger.accepted(a, 'b', 'control'), await Stranger.accepted(a, 'b', 'bulk')]
+    const [lost, living] = [await RawSocket.accepted(a, 'b', 'control'), await RawSocket.accepted(a, 'b', 'bulk')]
     lost.socket.destroy()
     await until(() => a.statuses.length === 2, 'the node is told of the loss')
     const message = frame(KIND.message, encodeMessage(bulk(1, 10)))
@@ -274,7 +274,7 @@ describe('TcpTransport, connections', () => {
 
   it('messages sent in one event loop turn are coalesced into a few writes', async () => {
     const a = await started('a')
-    const peer = await Stranger.accepted(a, 'b')
+    const peer = await RawSocket.accepted(a, 'b')
     await until(() => a.statuses.length === 1, 'b is up')
     peer.chunks = 0
     for (let number = 0; number < 200; number += 1) a.transport.send({ id: 'b' }, control(number))

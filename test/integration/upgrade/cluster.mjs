@@ -76,7 +76,7 @@ export class Cluster {
   }
 
   /** Bootstraps the cluster and starts the clients. */
-  async found() {
+  async bootstrap() {
     await Promise.all(this.processes.map((each) => this.#listen(each)))
     this.#settings = { ...this.#settings, bootstrap: this.processes.map(({ id, address }) => ({ id, address })) }
     await Promise.all(this.processes.map((each) => this.#run(each)))

@@ -4,7 +4,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Fleet } from '../cluster/deployments/fleet.mjs'
+import { AppProcesses } from '../cluster/deployments/fleet.mjs'
 import { ROOT } from './release.mjs'
 
 /** A member that lost its disk is replaced after this time. */
@@ -24,7 +24,7 @@ export function hasOpenCluster(release) {
  * leads while the others join
  */
 export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, secondsEach, onStep = () => {} }) {
-  const fleet = new Fleet(directory, { aliveMs: ALIVE_MS })
+  const fleet = new AppProcesses(directory, { aliveMs: ALIVE_MS })
   const steps = []
   const after = async (step, work) => {
     await work()
@@ -41,7 +41,7 @@ export async function upgradeOpenCluster({ directory, earlier, isLeaderFirst, se
     })
   const leader = isLeaderFirst ? 'a' : 'c'
   try {
-    await fleet.found(['a', 'b', 'c'], { release: earlier })
+    await fleet.bootstrap(['a', 'b', 'c'], { release: earlier })
     await fleet.makeLeader(leader)
     await change('a', ROOT)
     await fleet.makeLeader(leader)

@@ -23,7 +23,7 @@ process.stdin
   .resume()
   .unref()
 try {
-  await cluster.found()
+  await cluster.bootstrap()
   while (totals.putBacks < Number(rounds)) await round()
   await cluster.finish()
 } catch (error) {

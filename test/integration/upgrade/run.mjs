@@ -17,7 +17,7 @@ export async function upgrade({ directory, earlier, secondsEach, onChange = () =
     { release: ROOT, isLeaderFirst: false },
   ]
   try {
-    await cluster.found()
+    await cluster.bootstrap()
     for (const { release, isLeaderFirst } of passes) {
       const leader = await cluster.leader()
       const followers = cluster.processes.filter((process) => process !== leader)
@@ -47,7 +47,7 @@ export async function repairEarlier({ directory, earlier }) {
   const [leader, victim, other] = cluster.processes
   const { everyEntries, trailingEntries } = PUT_BACK_SETTINGS.snapshot
   try {
-    await cluster.found()
+    await cluster.bootstrap()
     await cluster.change(leader, ROOT)
     // First it loses so little that log entries repair it, then so much that it needs a snapshot.
     for (const forgotten of [1, 2 * (everyEntries + trailingEntries)]) {

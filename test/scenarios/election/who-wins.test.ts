@@ -9,12 +9,12 @@ const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g']
 /** A peer of the candidate: up with an empty log like the candidate's, down, or up with a log of these terms. */
 type Peer = 'up' | 'down' | readonly number[]
 
-interface Net {
+interface ElectionCase {
   readonly peers: readonly Peer[]
   readonly wins: boolean
 }
 
-const NETS: readonly Net[] = [
+const ELECTION_CASES: readonly ElectionCase[] = [
   { peers: [], wins: true },
   { peers: ['up'], wins: true },
   { peers: ['down'], wins: false },
@@ -32,23 +32,29 @@ const NETS: readonly Net[] = [
 ]
 
 describe('an election', () => {
-  it.each(NETS)('a candidate with an empty log and peers $peers wins the election: $wins', ({ peers, wins }) => {
-    const logs = peers.map((peer, at) => [IDS[at + 1], diskOf(typeof peer === 'string' ? [] : peer, 2)] as const)
-    const disks = Object.fromEntries([['a', diskOf([], 2)], ...logs])
-    const cluster = new CoreCluster({ voters: IDS.slice(0, peers.length + 1), disks })
-    peers.forEach((peer, at) => {
-      if (peer === 'down') cluster.crash(IDS[at + 1] as string)
-    })
-    cluster.campaign('a')
-    cluster.settle()
-    expect(cluster.node('a').state).toMatchObject({ role: wins ? 'leader' : 'preCandidate', currentTerm: wins ? 3 : 2 })
-    // A loser changes no node's term. After a win, every running node follows the winner and adopts its log.
-    for (const { state } of cluster.up) expect(state.currentTerm).toBe(wins ? 3 : 2)
-    for (const { state, log } of wins ? cluster.up : []) {
-      expect(state.leaderId).toBe('a')
-      expect(log.map(({ term }) => term)).toEqual([3])
-    }
-  })
+  it.each(ELECTION_CASES)(
+    'a candidate with an empty log and peers $peers wins the election: $wins',
+    ({ peers, wins }) => {
+      const logs = peers.map((peer, at) => [IDS[at + 1], diskOf(typeof peer === 'string' ? [] : peer, 2)] as const)
+      const disks = Object.fromEntries([['a', diskOf([], 2)], ...logs])
+      const cluster = new CoreCluster({ voters: IDS.slice(0, peers.length + 1), disks })
+      peers.forEach((peer, at) => {
+        if (peer === 'down') cluster.crash(IDS[at + 1] as string)
+      })
+      cluster.campaign('a')
+      cluster.settle()
+      expect(cluster.node('a').state).toMatchObject({
+        role: wins ? 'leader' : 'preCandidate',
+        currentTerm: wins ? 3 : 2,
+      })
+      // A loser changes no node's term. After a win, every running node follows the winner and adopts its log.
+      for (const { state } of cluster.up) expect(state.currentTerm).toBe(wins ? 3 : 2)
+      for (const { state, log } of wins ? cluster.up : []) {
+        expect(state.leaderId).toBe('a')
+        expect(log.map(({ term }) => term)).toEqual([3])
+      }
+    },
+  )
 
   it.each([
     { size: 1, answers: '', role: 'leader' },

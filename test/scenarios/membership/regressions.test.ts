@@ -312,7 +312,7 @@ describe('regressions from other libraries: commit safety', () => {
       vote: (node) => node.receive('c', requestVote({ term: 3, lastLogIndex: 9, lastLogTerm: 2 })),
       persist: (node) => node.persist(1),
     }
-    for (const order of ordersOf(Object.keys(steps))) {
+    for (const order of permutationsOf(Object.keys(steps))) {
       const node = new SoloCore({ terms: [1] })
       node.becomeLeader()
       node.persistence = 'later'
@@ -370,7 +370,9 @@ describe('regressions from other libraries: commit safety', () => {
   })
 })
 
-function ordersOf<T>(things: readonly T[]): readonly (readonly T[])[] {
+function permutationsOf<T>(things: readonly T[]): readonly (readonly T[])[] {
   if (things.length === 0) return [[]]
-  return things.flatMap((thing) => ordersOf(things.filter((other) => other !== thing)).map((rest) => [thing, ...rest]))
+  return things.flatMap((thing) =>
+    permutationsOf(things.filter((other) => other !== thing)).map((rest) => [thing, ...rest]),
+  )
 }

@@ -2,7 +2,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import { BULL_LIMITS } from '../../../src/cluster/state/bullmq/limits.js'
-import { jobOf, PLAN, Replica } from './state.js'
+import { jobOf, OPEN_CLIENT, Replica } from './state.js'
 
 const MIB = 'x'.repeat(2 ** 20)
 const SCHEDULE = {
@@ -29,7 +29,7 @@ function fill(): void {
 }
 
 function take(): void {
-  replica.ask({ ...PLAN, client: 1 })
+  replica.ask({ ...OPEN_CLIENT, client: 1 })
   replica.ask({ type: 'take', client: 1 })
 }
 
@@ -88,7 +88,11 @@ describe('full queues', () => {
 describe('count limits', () => {
   it('new queues are rejected at the queue limit until one is obliterated', () => {
     for (let at = 0; at < BULL_LIMITS.queues; at++) replica.ask({ type: 'pause', isPaused: true }, `q${at}`)
-    const more = () => [replica.add(), replica.ask({ ...PLAN, client: 1 }), replica.ask({ type: 'limit', forMs: 1 })]
+    const more = () => [
+      replica.add(),
+      replica.ask({ ...OPEN_CLIENT, client: 1 }),
+      replica.ask({ type: 'limit', forMs: 1 }),
+    ]
     expect(more()).toEqual(Array.from({ length: 3 }, () => ({ refused: 'queues' })))
     replica.ask({ type: 'obliterate', isForced: false }, 'q0')
     expect(more()).toEqual([['1'], 1, 0])
@@ -98,8 +102,8 @@ describe('count limits', () => {
     for (let at = 0; at < BULL_LIMITS.schedulers; at++) replica.ask({ ...SCHEDULE, id: `s${at}`, everyMs: 5 })
     expect(replica.ask({ ...SCHEDULE, id: 'more', everyMs: 5 })).toEqual({ refused: 'schedulers' })
     expect(replica.ask({ ...SCHEDULE, id: 's9999', everyMs: 6 })).toHaveLength(2)
-    for (let client = 1; client < BULL_LIMITS.clients; client++) replica.ask({ ...PLAN, client })
-    expect([0, 1e6].map((client) => replica.ask({ ...PLAN, client }))).toEqual([1, { refused: 'clients' }])
+    for (let client = 1; client < BULL_LIMITS.clients; client++) replica.ask({ ...OPEN_CLIENT, client })
+    expect([0, 1e6].map((client) => replica.ask({ ...OPEN_CLIENT, client }))).toEqual([1, { refused: 'clients' }])
   })
 
   it('one log entry promotes or obliterates only a bounded number of jobs', () => {

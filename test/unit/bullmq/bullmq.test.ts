@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { FlowProducer, type Job, QueueEvents } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { bullmqBackend } from '../../../src/bullmq/index.js'
-import { WRITTEN_FOR } from '../../../src/bullmq/newer-bullmq.js'
+import { SUPPORTED_BULLMQ_VERSION } from '../../../src/bullmq/newer-bullmq.js'
 import type { Process } from '../cluster/stage.js'
 import {
   a,
@@ -18,17 +18,17 @@ import {
   queue,
   queueIn,
   sleep,
-  stage,
-  useStage,
+  sim,
+  useCluster,
   work,
 } from './on-stage.js'
 
-useStage()
+useCluster()
 
 /** Returns a live list of the types of all BullMQ commands applied from now on. */
 function commands(): string[] {
   const types: string[] = []
-  const { bullmq } = stage.leader.state.parts
+  const { bullmq } = sim.leader.state.parts
   const apply = bullmq.apply.bind(bullmq)
   bullmq.apply = (command, ...rest) => (types.push(command.type), apply(command, ...rest))
   return types
@@ -44,14 +44,14 @@ describe('BullMQ jobs', () => {
       events.on(name, () => void heard.push(name))
     const run = async (job: Job) => (await job.updateProgress(50), await job.log('sent'), job.data.x + 1)
     work(b, run, { name: 'sender' })
-    await stage.settled(events.waitUntilReady())
+    await sim.settled(events.waitUntilReady())
     const job = await add({ x: 1 })
-    expect(await stage.settled(job.waitUntilFinished(events))).toBe(2)
+    expect(await sim.settled(job.waitUntilFinished(events))).toBe(2)
     expect(heard).toEqual(['added', 'active', 'progress', 'completed'])
-    await stage.run(200)
+    await sim.run(200)
     expect(await jobOf(job)).toMatchObject({ returnvalue: 2, progress: 50, attemptsMade: 1, processedBy: 'sender' })
-    expect(await stage.settled(queue.getJobLogs(job.id!))).toEqual({ logs: ['sent'], count: 1 })
-    expect(await stage.settled(queue.getWorkers())).toMatchObject([{ addr: 'b' }])
+    expect(await sim.settled(queue.getJobLogs(job.id!))).toEqual({ logs: ['sent'], count: 1 })
+    expect(await sim.settled(queue.getWorkers())).toMatchObject([{ addr: 'b' }])
     expect(new Set([a, b, c].map(({ state }) => state.parts.bullmq.digest)).size).toBe(1)
   })
 
@@ -60,92 +60,92 @@ describe('BullMQ jobs', () => {
       for (const concurrency of [1, 10])
         work(process, () => sleep(600), { concurrency, lockDuration: 400, stalledInterval: 300, drainDelay: 1 })
     }
-    await stage.run(2_000)
+    await sim.run(2_000)
     const types = commands()
     for (let at = 0; at < 7; at++) {
       await add(at)
-      await stage.run(700)
+      await sim.run(700)
     }
-    expect(await stage.settled(queue.getCompletedCount())).toBe(7)
+    expect(await sim.settled(queue.getCompletedCount())).toBe(7)
     expect(types).toEqual(Array.from({ length: 7 }, () => ['add', 'finish']).flat())
   })
 
   it('a delayed job costs three log entries and starts on time', async () => {
     const began: number[] = []
     for (const process of [a, b, c]) work(process, async () => void began.push(Date.now()))
-    await stage.run(1_000)
+    await sim.run(1_000)
     const types = commands()
     const { timestamp } = await add(1, { delay: 2_500 })
-    await stage.run(4_000)
+    await sim.run(4_000)
     expect(types).toEqual(['add', 'take', 'finish'])
     expect(began[0]! - timestamp).toSatisfy((ms: number) => ms >= 2_500 && ms < 2_600)
   })
 
   it('getJob finds a newly added job on a lagging follower', async () => {
-    const [slow] = stage.followers as [Process]
-    const [here, there] = [queueIn(stage.leader), queueIn(slow)]
-    await stage.settled(Promise.all([here.waitUntilReady(), there.waitUntilReady()]))
-    stage.delay(slow, 60)
-    const { id } = await stage.settled(here.add('mail', 1))
-    expect(await stage.settled(there.getJob(id!))).toMatchObject({ data: 1 })
+    const [slow] = sim.followers as [Process]
+    const [here, there] = [queueIn(sim.leader), queueIn(slow)]
+    await sim.settled(Promise.all([here.waitUntilReady(), there.waitUntilReady()]))
+    sim.delay(slow, 60)
+    const { id } = await sim.settled(here.add('mail', 1))
+    expect(await sim.settled(there.getJob(id!))).toMatchObject({ data: 1 })
   })
 
   it("QueueEvents emits each job's outcome exactly once on a follower that catches up from a snapshot", async () => {
-    const [slow] = stage.followers as [Process]
-    produceIn(stage.leader)
+    const [slow] = sim.followers as [Process]
+    produceIn(sim.leader)
     const events = new QueueEvents('mails', OPTIONS, factoryOf(slow))
     const heard: string[] = []
     events.on('completed', ({ jobId, returnvalue }) => void heard.push(`${jobId} gave ${returnvalue}`))
     events.on('failed', ({ jobId, failedReason }) => void heard.push(`${jobId} threw ${failedReason}`))
-    work(stage.leader, async ({ data }) => (data === 'bad' ? Promise.reject(new Error('no')) : data))
-    await stage.settled(events.waitUntilReady())
+    work(sim.leader, async ({ data }) => (data === 'bad' ? Promise.reject(new Error('no')) : data))
+    await sim.settled(events.waitUntilReady())
     await add('before')
-    await stage.run(300)
-    stage.cutOff(slow)
+    await sim.run(300)
+    sim.cutOff(slow)
     for (const data of ['bad', 'good']) await add(data)
-    await stage.run(3_000)
+    await sim.run(3_000)
     for (const { node } of [a, b, c].filter((each) => each !== slow)) {
       node.reconfigure({ snapshot: { trailingEntries: 0 } })
-      await stage.settled(node.takeSnapshot())
+      await sim.settled(node.takeSnapshot())
     }
     const restored = vi.fn()
     slow.state.events.on('restored', restored)
-    stage.heal(slow)
-    await stage.run(3_000)
+    sim.heal(slow)
+    await sim.run(3_000)
     await add('after')
-    await stage.run(300)
+    await sim.run(300)
     expect(restored).toHaveBeenCalled()
     expect(heard).toEqual(['1 gave before', '2 threw no', '3 gave good', '4 gave after'])
   })
 
   it('jobs run in priority order, and a failed job is retried after its backoff', async () => {
-    await stage.settled(queue.addBulk([2, 1, 0].map((priority) => ({ name: 'n', data: priority, opts: { priority } }))))
+    await sim.settled(queue.addBulk([2, 1, 0].map((priority) => ({ name: 'n', data: priority, opts: { priority } }))))
     await add('bad', { lifo: true, attempts: 2, backoff: 500 })
     const ran: unknown[] = []
     work(b, async ({ data }) => (ran.push(data), data === 'bad' && Promise.reject(new Error('no'))))
-    await stage.run(2_000)
+    await sim.run(2_000)
     expect(ran).toEqual(['bad', 0, 1, 2, 'bad'])
-    expect(await stage.settled(queue.getFailed())).toMatchObject([{ failedReason: 'no', stacktrace: { length: 2 } }])
+    expect(await sim.settled(queue.getFailed())).toMatchObject([{ failedReason: 'no', stacktrace: { length: 2 } }])
   })
 
   it('a job fails if its result or error is too large for a command', async () => {
     const large = 'x'.repeat(2 ** 21)
     work(b, async ({ data }) => (data === 'result' ? large : Promise.reject(new Error(large))))
     const jobs = [await add('result'), await add('error')]
-    await stage.run(1_000)
+    await sim.run(1_000)
     expect((await jobOf(jobs[0]!)).failedReason).toMatch(/commandBytes/)
     expect((await jobOf(jobs[1]!)).failedReason).toHaveLength(65_536)
     await expect(add(large)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
   })
 
   it('addBulk splits many jobs over several log entries, and drain removes them all', async () => {
-    const jobs = await stage.settled(
+    const jobs = await sim.settled(
       queue.addBulk(Array.from({ length: 1_200 }, () => ({ name: 'n', data: 'x'.repeat(900) }))),
     )
     expect(jobs.at(-1)?.id).toBe('1200')
-    expect((await stage.settled(queue.getWaiting(700, 701))).map(({ id }) => id)).toEqual(['701', '702'])
-    await stage.settled(queue.drain())
-    expect(await stage.settled(queue.count())).toBe(0)
+    expect((await sim.settled(queue.getWaiting(700, 701))).map(({ id }) => id)).toEqual(['701', '702'])
+    await sim.settled(queue.drain())
+    expect(await sim.settled(queue.count())).toBe(0)
   })
 
   it('addJobs reports each stored job even if other jobs of the batch are rejected', async () => {
@@ -153,14 +153,14 @@ describe('BullMQ jobs', () => {
     const entries = [entryOf('1'), entryOf('2', { id: 'none', queueKey: 'bull:mails' }), entryOf('3')]
     const onJobAdded = vi.fn()
     const added = queue.getBackend().addJobs([...entries, entryOf('4'.repeat(2 ** 21))], onJobAdded)
-    await expect(stage.settled(added)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
+    await expect(sim.settled(added)).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
     expect(onJobAdded.mock.calls.map(String)).toEqual(['0,1', '2,2'])
   })
 
   it('a job with a deduplication id is added only once within its ttl', async () => {
     const options = { deduplication: { id: 'k', ttl: 1_000 } }
-    const ids = [await add(1, options), await stage.settled(queueIn(b).add('mail', 2, options))].map(({ id }) => id)
-    await stage.run(1_100)
+    const ids = [await add(1, options), await sim.settled(queueIn(b).add('mail', 2, options))].map(({ id }) => id)
+    await sim.run(1_100)
     expect([...ids, (await add(3, options)).id]).toEqual(['1', '1', '3'])
   })
 
@@ -169,40 +169,40 @@ describe('BullMQ jobs', () => {
     await add(1, { ...options, jobId: 'child' })
     const children = [{ name: 'n', queueName: 'mails', opts: { jobId: 'child' } }]
     const flow = new FlowProducer(OPTIONS, factoryOf(a)).add({ name: 'all', queueName: 'mails', children })
-    const { job } = await stage.settled(flow)
+    const { job } = await sim.settled(flow)
     await add(2, options)
     const states = Promise.all([queue.getJobState('child'), job.getState()])
-    expect(await stage.settled(states)).toEqual(['unknown', 'waiting-children'])
+    expect(await sim.settled(states)).toEqual(['unknown', 'waiting-children'])
   })
 
   it('a rate limit applies across all processes', async () => {
     const began: number[] = []
     for (const process of [b, c])
       work(process, async () => void began.push(Date.now()), { limiter: { max: 2, duration: 1_000 } })
-    await stage.settled(queue.addBulk([1, 2, 3, 4, 5].map((data) => ({ name: 'n', data }))))
-    await stage.run(3_000)
+    await sim.settled(queue.addBulk([1, 2, 3, 4, 5].map((data) => ({ name: 'n', data }))))
+    await sim.run(3_000)
     expect(began.map((at) => Math.round((at - began[0]!) / 1_000))).toEqual([0, 0, 1, 1, 2])
   })
 
   it("a scheduler's job runs once per due time, however many processes upsert the scheduler", async () => {
     const dates: number[] = []
     const upserts = [a, b, c].map((each) => queueIn(each).upsertJobScheduler('report', { every: 1_000 }))
-    await stage.settled(Promise.all(upserts))
+    await sim.settled(Promise.all(upserts))
     for (const process of [b, c]) work(process, async ({ id }) => void dates.push(Number(id!.split(':')[2])))
-    await stage.run(3_500)
+    await sim.run(3_500)
     expect(dates.map((at) => at - dates[0]!)).toEqual([0, 1_000, 2_000, 3_000])
   })
 
   it('a manually promoted scheduler job keeps running when the scheduler is upserted again', async () => {
     const upsert = () => queue.upsertJobScheduler('report', { pattern: '0 0 1 1 *' })
     work(b, async () => (await sleep(500), 'ran'))
-    const early = await stage.settled(upsert())
-    await stage.settled(early.promote())
-    await stage.run(200)
-    const next = await stage.settled(upsert())
-    await stage.run(1_000)
+    const early = await sim.settled(upsert())
+    await sim.settled(early.promote())
+    await sim.run(200)
+    const next = await sim.settled(upsert())
+    await sim.run(1_000)
     expect((await jobOf(early)).returnvalue).toBe('ran')
-    expect(await stage.settled(queue.getDelayed())).toMatchObject([{ id: next.id }])
+    expect(await sim.settled(queue.getDelayed())).toMatchObject([{ id: next.id }])
   })
 
   it("a flow's parent job runs after its children in other queues, and receives their results", async () => {
@@ -217,10 +217,10 @@ describe('BullMQ jobs', () => {
       data,
       opts: { ignoreDependencyOnFailure: true },
     }))
-    const { job } = await stage.settled(
+    const { job } = await sim.settled(
       new FlowProducer(OPTIONS, factoryOf(a)).add({ name: 'all', queueName: 'mails', children }),
     )
-    await stage.run(1_000)
+    await sim.run(1_000)
     expect((await jobOf(job)).returnvalue).toEqual([[2, 4], ['none']])
   })
 })
@@ -228,23 +228,23 @@ describe('BullMQ jobs', () => {
 describe('versions', () => {
   it('the state version is raised only when BullMQ is used, and a worker waits until all members support version 3', async () => {
     factoryOf(a)
-    await stage.run(2_000)
+    await sim.run(2_000)
     expect([a.state.wantedVersion, a.state.parts.bullmq.digest]).toEqual([1, ''])
     c.node.reconfigure({ maxVersion: 2 })
     work(b, async () => 'ran')
     produceIn(a)
     await expect(add(1)).rejects.toMatchObject({ code: 'RAFT_VERSION' })
-    await stage.run(100)
+    await sim.run(100)
     expect(errors[0]).toContain('queues of BullMQ can be used once every member')
     c.node.reconfigure({ maxVersion: 3 })
     const job = await add(2)
-    await stage.run(2_000)
+    await sim.run(2_000)
     expect(await jobOf(job)).toMatchObject({ id: '1', returnvalue: 'ran' })
   })
 
   it('calling an unimplemented backend method throws RAFT_VERSION, naming the BullMQ version', async () => {
     produceIn(a)
-    await stage.settled(queue.getVersion())
+    await sim.settled(queue.getVersion())
     const backend = queue.getBackend()
     expect(() => backend.moveToArchive()).toThrow(
       expect.objectContaining({
@@ -254,7 +254,7 @@ describe('versions', () => {
     )
     expect([backend.then, backend.client, backend.maximumBlockTimeout]).toEqual([undefined, undefined, undefined])
     const { devDependencies } = JSON.parse(readFileSync(new URL('../../../package.json', import.meta.url), 'utf8'))
-    expect(WRITTEN_FOR).toBe(devDependencies.bullmq)
+    expect(SUPPORTED_BULLMQ_VERSION).toBe(devDependencies.bullmq)
   })
 
   it('bullmqBackend rejects options, which belong on a Queue or Worker', () => {

@@ -1,7 +1,7 @@
 // Every BullMQ command type with every field it can have, for test/unit/cluster/golden.test.ts.
-import { type ClusterCommand, THIRD_WANTED } from '../../../src/cluster/state/cluster-state.js'
+import { type ClusterCommand, THIRD_VERSION_REQUEST } from '../../../src/cluster/state/cluster-state.js'
 import type { BullRequest } from '../../../src/cluster/state/bullmq/commands.js'
-import { jobOf, PLAN, STARTED } from './state.js'
+import { jobOf, OPEN_CLIENT, STARTED } from './state.js'
 
 const parent = { queue: 'q', id: 'parent', onFailure: 'ignores' } as const
 const key = { id: 'k', ttlMs: 60_000, extends: true, replaces: false, reschedules: true, keepsLast: false }
@@ -10,7 +10,7 @@ const schedule = { type: 'schedule', name: 'n', data: '1', opts: '{}', shown: '{
 
 const REQUESTS: readonly BullRequest[] = [
   { type: 'meta', set: [['concurrency', '9']], unset: ['max'] },
-  { ...PLAN, client: 1, workerName: 'sender', max: 100, durationMs: 60_000 },
+  { ...OPEN_CLIENT, client: 1, workerName: 'sender', max: 100, durationMs: 60_000 },
   {
     type: 'add',
     jobs: [jobOf({ id: 'parent', hasChildren: true }), ...['a', 'b', 'c'].map((id) => jobOf({ id, parent }))],
@@ -56,6 +56,6 @@ const REQUESTS: readonly BullRequest[] = [
 
 export const OF_BULLMQ: readonly ClusterCommand[] = [
   ['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 10_000, foundingId: 'f' }],
-  ['orders', 1, THIRD_WANTED],
+  ['orders', 1, THIRD_VERSION_REQUEST],
   ...REQUESTS.map((request, at): ClusterCommand => ['bullmq', 1, { ...request, queue: 'q', now: STARTED + 100 * at }]),
 ]

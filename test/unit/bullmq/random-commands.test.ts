@@ -4,12 +4,12 @@ import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
 import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
 import { sized } from '../../support/sized.js'
-import { jobOf, PLAN, Replica } from './state.js'
+import { jobOf, OPEN_CLIENT, Replica } from './state.js'
 
 const SEEDS = sized({ quick: 12, long: 300 })
 const STEPS = 400
 
-class Dice {
+class SeededRandom {
   #state: number
 
   constructor(seed: number) {
@@ -30,77 +30,83 @@ class Dice {
   }
 }
 
-function newJob(dice: Dice, { now }: Replica): NewJob {
-  const name = () => ({ queue: dice.of('p', 'q'), id: dice.of('a', 'b', 'c', 'd', 'e', 'f') })
-  const rule = { extends: dice.flag, replaces: dice.flag, reschedules: dice.flag, keepsLast: dice.flag }
+function newJob(random: SeededRandom, { now }: Replica): NewJob {
+  const name = () => ({ queue: random.of('p', 'q'), id: random.of('a', 'b', 'c', 'd', 'e', 'f') })
+  const rule = { extends: random.flag, replaces: random.flag, reschedules: random.flag, keepsLast: random.flag }
   return jobOf({
-    ...dice.of<Partial<NewJob>>(name(), name(), { queue: name().queue }),
-    ...{ timestamp: now, delay: dice.of(0, 0, 40), priority: dice.of(0, 0, 1, 2), isLifo: dice.flag },
-    ...dice.of(
+    ...random.of<Partial<NewJob>>(name(), name(), { queue: name().queue }),
+    ...{ timestamp: now, delay: random.of(0, 0, 40), priority: random.of(0, 0, 1, 2), isLifo: random.flag },
+    ...random.of(
       { hasChildren: true },
-      { parent: { ...name(), onFailure: dice.of(...ON_FAILURE) } },
-      { parent: { ...name(), onFailure: dice.of(...ON_FAILURE) }, hasChildren: dice.flag },
-      { deduplication: { id: dice.of('k', 'l'), ttlMs: dice.of(0, 90), ...rule } },
+      { parent: { ...name(), onFailure: random.of(...ON_FAILURE) } },
+      { parent: { ...name(), onFailure: random.of(...ON_FAILURE) }, hasChildren: random.flag },
+      { deduplication: { id: random.of('k', 'l'), ttlMs: random.of(0, 90), ...rule } },
     ),
   })
 }
 
-function requestOf(dice: Dice, replica: Replica, queue: string): BullRequest {
+function requestOf(random: SeededRandom, replica: Replica, queue: string): BullRequest {
   const table = replica.store.tables.get(queue)
-  const job = dice.of(...(table?.jobs.values() ?? []))
-  const active = dice.of(...(table?.stages.active.slice(0, 9) ?? []))
-  const [id, client] = [job?.id ?? 'none', (queue === 'p' ? 0 : 10) + dice.below(4)]
+  const job = random.of(...(table?.jobs.values() ?? []))
+  const active = random.of(...(table?.stages.active.slice(0, 9) ?? []))
+  const [id, client] = [job?.id ?? 'none', (queue === 'p' ? 0 : 10) + random.below(4)]
   const number = active?.run?.number ?? 0
-  const run = { id: active?.id ?? id, run: dice.of(number, number, undefined), next: dice.of(client, undefined) }
-  const finish = { ...run, type: 'finish', stage: dice.of('completed', 'failed'), value: '1', attempts: 1 } as const
-  const add = { type: 'add', jobs: [newJob(dice, replica), newJob(dice, replica)] } as const
+  const run = { id: active?.id ?? id, run: random.of(number, number, undefined), next: random.of(client, undefined) }
+  const finish = { ...run, type: 'finish', stage: random.of('completed', 'failed'), value: '1', attempts: 1 } as const
+  const add = { type: 'add', jobs: [newJob(random, replica), newJob(random, replica)] } as const
   const scheduler = table?.schedulers.get('s')
   const schedule = { id: 's', name: 'n', data: '1', opts: '{}', shown: '{}', dueAt: replica.now + 30, startAt: 0 }
-  return dice.of<BullRequest>(
+  return random.of<BullRequest>(
     ...[add, add, add, add, finish, finish],
-    { ...finish, keepCount: dice.of(0, 2), keepMs: dice.of(50, undefined), points: 3 },
-    { ...PLAN, client, max: dice.of(0, 0, 2), durationMs: 60 },
-    { ...PLAN, client },
+    { ...finish, keepCount: random.of(0, 2), keepMs: random.of(50, undefined), points: 3 },
+    { ...OPEN_CLIENT, client, max: random.of(0, 0, 2), durationMs: 60 },
+    { ...OPEN_CLIENT, client },
     { type: 'take', client },
     { type: 'take', client, room: 2 },
-    { type: 'rest', client, runs: [number], closes: dice.below(4) === 0 },
-    { ...run, type: 'delay', delay: 20, isAttempt: dice.flag, failedReason: 'why' },
-    { ...run, type: 'retry', isLifo: dice.flag, stacktrace: '[]' },
-    { ...run, type: dice.of('return', 'await'), rests: true },
+    { type: 'rest', client, runs: [number], closes: random.below(4) === 0 },
+    { ...run, type: 'delay', delay: 20, isAttempt: random.flag, failedReason: 'why' },
+    { ...run, type: 'retry', isLifo: random.flag, stacktrace: '[]' },
+    { ...run, type: random.of('return', 'await'), rests: true },
     { type: 'unlock', id: run.id, run: number },
     { type: 'recover', maxStalls: 1 },
-    dice.of<BullRequest>(
-      { type: dice.of('data', 'progress'), id, value: '22' },
+    random.of<BullRequest>(
+      { type: random.of('data', 'progress'), id, value: '22' },
       { type: 'log', id, row: 'r', keep: 2 },
     ),
-    dice.of<BullRequest>(
+    random.of<BullRequest>(
       { type: 'postpone', id, delay: 9 },
-      { type: 'prioritize', id, priority: 1, isLifo: dice.flag },
+      { type: 'prioritize', id, priority: 1, isLifo: random.flag },
     ),
-    { type: 'revive', id, stage: dice.of('failed', 'completed', 'delayed'), resetsMade: true, resetsStarted: false },
-    { type: 'reviveAll', stage: dice.of('failed', 'delayed'), until: replica.now },
-    dice.of<BullRequest>({ type: 'remove', id, withChildren: dice.flag }, { type: dice.of('prune', 'detach'), id }),
-    dice.of<BullRequest>({ type: 'drop', ids: [id], places: [job?.place ?? 0] }, { type: 'free', key: 'k' }),
-    { ...schedule, type: 'schedule', everyMs: dice.of(0, 25), offsetMs: dice.of(0, 5) },
+    { type: 'revive', id, stage: random.of('failed', 'completed', 'delayed'), resetsMade: true, resetsStarted: false },
+    { type: 'reviveAll', stage: random.of('failed', 'delayed'), until: replica.now },
+    random.of<BullRequest>(
+      { type: 'remove', id, withChildren: random.flag },
+      { type: random.of('prune', 'detach'), id },
+    ),
+    random.of<BullRequest>({ type: 'drop', ids: [id], places: [job?.place ?? 0] }, { type: 'free', key: 'k' }),
+    { ...schedule, type: 'schedule', everyMs: random.of(0, 25), offsetMs: random.of(0, 5) },
     { type: 'repeat', id: 's', after: scheduler?.jobId ?? '', dueAt: replica.now + 9, opts: '{}' },
-    dice.of<BullRequest>({ type: 'unschedule', id: 's' }, { type: 'obliterate', isForced: true }),
-    dice.of<BullRequest>({ type: 'pause', isPaused: dice.below(4) === 0 }, { type: 'limit', forMs: dice.of(0, 30) }),
-    { type: 'meta', set: [['concurrency', '3']], unset: dice.of([], ['concurrency']) },
+    random.of<BullRequest>({ type: 'unschedule', id: 's' }, { type: 'obliterate', isForced: true }),
+    random.of<BullRequest>(
+      { type: 'pause', isPaused: random.below(4) === 0 },
+      { type: 'limit', forMs: random.of(0, 30) },
+    ),
+    { type: 'meta', set: [['concurrency', '3']], unset: random.of([], ['concurrency']) },
   )
 }
 
-function commandOf(dice: Dice, replica: Replica): ClusterCommand {
+function commandOf(random: SeededRandom, replica: Replica): ClusterCommand {
   const { processes } = replica.state
-  const { id, process } = processes.of(dice.of('a', 'a', 'b')) ?? { id: processes.of('a') ? 'b' : 'a', process: 0 }
-  if (process === 0 || dice.below(150) === 0)
+  const { id, process } = processes.of(random.of('a', 'a', 'b')) ?? { id: processes.of('a') ? 'b' : 'a', process: 0 }
+  if (process === 0 || random.below(150) === 0)
     return ['processes', { type: 'hello', id, after: process, aliveMs: 9, foundingId: 'f' }]
-  if (dice.below(150) === 0) return ['processes', { type: 'bye', process }]
-  const queue = dice.of('p', 'q')
-  return ['bullmq', process, { ...requestOf(dice, replica, queue), queue, now: replica.now }]
+  if (random.below(150) === 0) return ['processes', { type: 'bye', process }]
+  const queue = random.of('p', 'q')
+  return ['bullmq', process, { ...requestOf(random, replica, queue), queue, now: replica.now }]
 }
 
 /** Returns the violated invariants. Called after every entry. */
-function faultsOf({ store, state }: Replica): string[] {
+function violationsOf({ store, state }: Replica): string[] {
   const faults: string[] = []
   const check = (isSo: unknown, text: string): void => void (isSo || faults.push(text))
   for (const table of store.tables.values()) {
@@ -129,10 +135,10 @@ describe('BullMQ queue state', () => {
   it.each(Array.from({ length: SEEDS }, (_, at) => at + 1))(
     'a replica restored from any snapshot stays identical to one that never restarts, seed %i',
     async (seed) => {
-      const [dice, steady, restarted] = [new Dice(seed), new Replica(), new Replica()]
+      const [random, steady, restarted] = [new SeededRandom(seed), new Replica(), new Replica()]
       for (let step = 0; step < STEPS; step++) {
-        restarted.now = steady.now += dice.below(100) === 0 ? 60_000 : dice.below(8)
-        const command = commandOf(dice, steady)
+        restarted.now = steady.now += random.below(100) === 0 ? 60_000 : random.below(8)
+        const command = commandOf(random, steady)
         if (step % 20 === 0) {
           await restarted.restart(() => restarted.apply(command))
           expect(contentOf(restarted)).toBe(contentOf(steady))
@@ -140,7 +146,7 @@ describe('BullMQ queue state', () => {
         const [one, other] = [steady, restarted].map((each) =>
           JSON.stringify([each.apply(command, true), each.state.digest()]),
         )
-        const faults = faultsOf(steady)
+        const faults = violationsOf(steady)
         if (one !== other || faults.length > 0) expect([step, command, other, faults]).toEqual([step, command, one, []])
       }
     },

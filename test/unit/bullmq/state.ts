@@ -4,7 +4,7 @@ import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cl
 import type { BullAnswer, BullRequest, NewJob } from '../../../src/cluster/state/bullmq/commands.js'
 
 export const STARTED = 1_700_000_000_000
-export const PLAN = { type: 'open', name: 'w', workerName: '', maxStalls: 1, max: 0, durationMs: 0 } as const
+export const OPEN_CLIENT = { type: 'open', name: 'w', workerName: '', maxStalls: 1, max: 0, durationMs: 0 } as const
 
 export function jobOf(more: Partial<NewJob> = {}): NewJob {
   return { queue: 'q', name: 'n', data: '{}', opts: '{}', timestamp: STARTED, ...more }

@@ -2,9 +2,9 @@
 import type { Job } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Process } from '../cluster/stage.js'
-import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, stage, useStage, work } from './on-stage.js'
+import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, sim, useCluster, work } from './on-stage.js'
 
-useStage()
+useCluster()
 
 describe('jobs of a BullMQ worker', () => {
   beforeEach(() => produceIn(a))
@@ -12,59 +12,59 @@ describe('jobs of a BullMQ worker', () => {
   it("a killed worker's job stalls and moves to another worker, and fails on the second stall", async () => {
     work(b, never)
     const job = await add(1)
-    await stage.run(500)
+    await sim.run(500)
     const stalled: string[] = []
     work(c, never, { stalledInterval: 100 }).on('stalled', (id) => void stalled.push(id))
-    await stage.kill(b)
-    await stage.run(4_000)
+    await sim.kill(b)
+    await sim.run(4_000)
     expect([stalled, await jobOf(job)]).toMatchObject([[job.id], { stalledCounter: 1, attemptsStarted: 2 }])
-    work(await stage.start('b'), async () => 'ran')
-    await stage.run(1_000)
-    await stage.kill(c)
-    await stage.run(4_000)
+    work(await sim.start('b'), async () => 'ran')
+    await sim.run(1_000)
+    await sim.kill(c)
+    await sim.run(4_000)
     expect((await jobOf(job)).failedReason).toBe('job stalled more than allowable limit')
   })
 
   it('active jobs stall once when all processes are killed together', async () => {
     for (const process of [a, b, c]) work(process, never, { concurrency: 3 })
-    await stage.run(1_000)
+    await sim.run(1_000)
     const jobs = [await add(1), await add(2), await add(3)]
-    await stage.run(300)
-    for (const process of [a, b, c]) await stage.kill(process)
-    const again = await stage.startAll()
+    await sim.run(300)
+    for (const process of [a, b, c]) await sim.kill(process)
+    const again = await sim.startAll()
     for (const process of again) work(process, async () => 'ran')
     produceIn(again[0]!)
-    await stage.run(2_000)
+    await sim.run(2_000)
     for (const job of jobs)
       expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1, attemptsStarted: 2 })
   })
 
   it.each([0, 1])('a job dispatched to an already dead worker still runs, with maxStalledCount %i', async (allowed) => {
-    const [dead, other] = stage.followers as [Process, Process]
-    produceIn(stage.leader)
+    const [dead, other] = sim.followers as [Process, Process]
+    produceIn(sim.leader)
     work(dead, never, { maxStalledCount: allowed })
-    await stage.run(500)
+    await sim.run(500)
     work(other, async () => 'ran', { maxStalledCount: allowed })
-    await stage.run(500)
-    await stage.kill(dead)
+    await sim.run(500)
+    await sim.kill(dead)
     const job = await add(1)
-    await stage.run(4_000)
+    await sim.run(4_000)
     expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: allowed })
   })
 
   it("a partitioned worker's job runs elsewhere, its late result is ignored, and the worker resumes after healing", async () => {
-    const [cut, other] = stage.followers as [Process, Process]
-    produceIn(stage.leader)
+    const [cut, other] = sim.followers as [Process, Process]
+    produceIn(sim.leader)
     work(cut, async ({ data }) => (await sleep(data), 'cut off'), { lockDuration: 1_000 })
     const job = await add(4_000)
-    await stage.run(300)
+    await sim.run(300)
     const second = work(other, async () => 'other')
-    stage.cutOff(cut)
-    await stage.run(5_000)
-    await stage.settled(second.close())
-    stage.heal(cut)
+    sim.cutOff(cut)
+    await sim.run(5_000)
+    await sim.settled(second.close())
+    sim.heal(cut)
     const later = await add(0)
-    await stage.run(3_000)
+    await sim.run(3_000)
     expect([await jobOf(job), await jobOf(later)]).toMatchObject([{ returnvalue: 'other' }, { returnvalue: 'cut off' }])
     expect(errors).toContain('could not renew lock for job 1')
     expect(errors).toContain('Missing lock for job 1. moveToFinished')
@@ -73,103 +73,103 @@ describe('jobs of a BullMQ worker', () => {
   it('a job stalls if its worker does not renew the lock, even though the process is alive', async () => {
     work(b, never, { skipLockRenewal: true, lockDuration: 1_000 })
     const job = await add(1)
-    await stage.run(300)
+    await sim.run(300)
     work(c, async () => 'ran', { stalledInterval: 100 })
-    await stage.run(500)
-    expect(await stage.settled(job.getState())).toBe('active')
-    await stage.run(800)
+    await sim.run(500)
+    expect(await sim.settled(job.getState())).toBe('active')
+    await sim.run(800)
     expect(await jobOf(job)).toMatchObject({ returnvalue: 'ran', stalledCounter: 1 })
   })
 
   it('on cluster.close() an active job either finishes or moves to another worker without counting as stalled', async () => {
     const closing = work(b, async ({ data }) => (await sleep(data), 'b'), { concurrency: 3 })
     const jobs = [await add(2_000), await add(60_000)]
-    await stage.run(300)
+    await sim.run(300)
     const closed = b.cluster.close()
     jobs.push(await add(0))
-    await stage.settled(closed)
+    await sim.settled(closed)
     work(c, async () => 'c')
-    await stage.run(3_000)
-    const ended = await Promise.all(jobs.map((job) => queue.getJob(job.id!)).map((job) => stage.settled(job)))
+    await sim.run(3_000)
+    const ended = await Promise.all(jobs.map((job) => queue.getJob(job.id!)).map((job) => sim.settled(job)))
     expect(ended.map((job) => [job?.returnvalue, job?.stalledCounter])).toEqual([
       ['b', 0],
       ['c', 0],
       ['c', 0],
     ])
-    await stage.settled(closing.close(true))
+    await sim.settled(closing.close(true))
     expect(errors).toEqual([])
   })
 
   it("jobs beyond a worker's reduced concurrency return to the queue without counting as an attempt", async () => {
     const worker = work(b, never, { concurrency: 3 })
-    await stage.run(1_000)
+    await sim.run(1_000)
     worker.concurrency = 1
-    await stage.settled(queue.addBulk([1, 2, 3].map((data) => ({ name: 'n', data }))))
-    await stage.run(1_000)
-    expect(await stage.settled(queue.getWaiting())).toMatchObject([2, 3].map((data) => ({ data, attemptsStarted: 0 })))
+    await sim.settled(queue.addBulk([1, 2, 3].map((data) => ({ name: 'n', data }))))
+    await sim.run(1_000)
+    expect(await sim.settled(queue.getWaiting())).toMatchObject([2, 3].map((data) => ({ data, attemptsStarted: 0 })))
   })
 
   it('a job stays waiting if the only worker paused after its previous job', async () => {
     const worker = work(a, async () => {})
-    await stage.run(1_000)
+    await sim.run(1_000)
     const added = new Promise((resolve) =>
       worker.once('completed', () => resolve(worker.pause(true).then(() => queue.add('n', 2)))),
     )
     await add(1)
-    const job = (await stage.settled(added)) as Job
-    expect(await stage.settled(job.getState())).toBe('waiting')
+    const job = (await sim.settled(added)) as Job
+    expect(await sim.settled(job.getState())).toBe('waiting')
   })
 
   it('a job can leave the active state even if given values that a command cannot encode', async () => {
     await add(1)
     const worker = work(b, null)
-    const job = await stage.settled(worker.getNextJob('mine'))
+    const job = await sim.settled(worker.getNextJob('mine'))
     for (const child of [{ id: '\ud83d', queue: 'bull:mails' }, null as never])
-      expect(await stage.settled(job.moveToWaitingChildren('mine', { child }))).toBe(false)
+      expect(await sim.settled(job.moveToWaitingChildren('mine', { child }))).toBe(false)
     vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 0.5)
     const fieldsToUpdate = { stacktrace: '["\ud83d"]' }
-    await stage.settled(worker.getBackend().retryJob(job.id!, false, 'mine', { fieldsToUpdate }))
-    expect(await stage.settled(job.getState())).toBe('waiting')
+    await sim.settled(worker.getBackend().retryJob(job.id!, false, 'mine', { fieldsToUpdate }))
+    expect(await sim.settled(job.getState())).toBe('waiting')
   })
 
   it('a job fetched with getNextJob can be completed only with its token', async () => {
     await add(1)
-    const job = await stage.settled(work(b, null).getNextJob('mine'))
-    await expect(stage.settled(job.moveToCompleted(1, 'yours'))).rejects.toMatchObject({ code: -6 })
-    await stage.settled(job.moveToCompleted(1, 'mine'))
-    expect(await stage.settled(job.getState())).toBe('completed')
+    const job = await sim.settled(work(b, null).getNextJob('mine'))
+    await expect(sim.settled(job.moveToCompleted(1, 'yours'))).rejects.toMatchObject({ code: -6 })
+    await sim.settled(job.moveToCompleted(1, 'mine'))
+    expect(await sim.settled(job.getState())).toBe('completed')
   })
 })
 
 it('worker.close() resolves for a worker that never reached a majority', async () => {
-  stage.cutOff(b)
+  sim.cutOff(b)
   const worker = work(b, never)
-  await stage.run(100)
-  await expect(stage.settled(worker.close(), 3_000)).resolves.toBeUndefined()
+  await sim.run(100)
+  await expect(sim.settled(worker.close(), 3_000)).resolves.toBeUndefined()
 })
 
 describe('closing a busy worker without a majority', () => {
   async function closeAlone() {
-    produceIn(stage.leader)
-    const [cut] = stage.followers as [Process]
+    produceIn(sim.leader)
+    const [cut] = sim.followers as [Process]
     const worker = work(cut, async () => (await sleep(500), 'ran'))
     const job = await add(1)
-    await stage.run(300)
-    stage.cutOff(cut)
+    await sim.run(300)
+    sim.cutOff(cut)
     return { cut, job, closed: worker.close() }
   }
 
   it('close() of a partitioned busy worker resolves once the other nodes may consider it dead', async () => {
     const { closed } = await closeAlone()
-    await expect(stage.settled(closed, 6_000)).resolves.toBeUndefined()
+    await expect(sim.settled(closed, 6_000)).resolves.toBeUndefined()
     expect(errors).toEqual([])
   })
 
   it('close() of a partitioned busy worker waits for the job to complete if the partition heals in time', async () => {
     const { cut, job, closed } = await closeAlone()
     const completed = closed.then(() => cut.state.parts.bullmq.store.job({ queue: 'bull:mails', id: job.id! })?.stage)
-    await stage.run(600)
-    stage.heal(cut)
-    expect(await stage.settled(completed)).toBe('completed')
+    await sim.run(600)
+    sim.heal(cut)
+    expect(await sim.settled(completed)).toBe('completed')
   })
 })

@@ -6,24 +6,24 @@ import type { Delivery } from '../../../src/cluster/index.js'
 import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import type { ChannelBatch } from '../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../src/node/channels/limits.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
 const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
 
 /** Reports a connection status to both nodes, because the in-memory network has no connections of its own. */
-function tell(stage: Stage, [one, other]: readonly [string, string], status: 'up' | 'closed'): void {
-  stage.network.local(one).peerStatus(other, status)
-  stage.network.local(other).peerStatus(one, status)
+function setPeerStatus(sim: EngineCluster, [one, other]: readonly [string, string], status: 'up' | 'closed'): void {
+  sim.network.local(one).peerStatus(other, status)
+  sim.network.local(other).peerStatus(one, status)
 }
 
 async function three() {
-  const stage = new Stage()
-  onTestFinished(() => stage.stop())
-  const [a, b, c] = (await stage.startAll()) as [Process, Process, Process]
-  tell(stage, ['a', 'b'], 'up')
-  tell(stage, ['a', 'c'], 'up')
-  tell(stage, ['b', 'c'], 'up')
-  return { stage, a, b, c, news: a.cluster.channel('news') }
+  const sim = new EngineCluster()
+  onTestFinished(() => sim.stop())
+  const [a, b, c] = (await sim.startAll()) as [Process, Process, Process]
+  setPeerStatus(sim, ['a', 'b'], 'up')
+  setPeerStatus(sim, ['a', 'c'], 'up')
+  setPeerStatus(sim, ['b', 'c'], 'up')
+  return { stage: sim, a, b, c, news: a.cluster.channel('news') }
 }
 
 /** Returns an array that grows as messages arrive. */
@@ -35,17 +35,15 @@ function collect(deliveries: AsyncIterable<Delivery<unknown>>): Delivery<unknown
   return all
 }
 
-const heardAt = ({ cluster }: Process, name = 'news'): Delivery<unknown>[] => collect(cluster.channel(name).listen())
+const receivedBy = ({ cluster }: Process, name = 'news'): Delivery<unknown>[] => collect(cluster.channel(name).listen())
 const fromA = (message: unknown, missed = 0): Delivery<unknown> => ({ from: 'a', message, missed })
 
-function batchesTo(stage: Stage, peer: string): ChannelBatch[] {
-  return stage.network.sent.flatMap(({ to, message }) =>
-    to === peer && message.type === 'channelBatch' ? message : [],
-  )
+function batchesTo(sim: EngineCluster, peer: string): ChannelBatch[] {
+  return sim.network.sent.flatMap(({ to, message }) => (to === peer && message.type === 'channelBatch' ? message : []))
 }
 
-function loseBatches(stage: Stage): void {
-  stage.network.isLost = ({ message }) => message.type === 'channelBatch'
+function loseBatches(sim: EngineCluster): void {
+  sim.network.isLost = ({ message }) => message.type === 'channelBatch'
 }
 
 /** Returns a value whose MessagePack encoding has exactly `bytes` bytes. Valid from 65,541 bytes up. */
@@ -53,54 +51,54 @@ const ofSize = (bytes: number, fill = 0): Uint8Array => new Uint8Array(bytes - 5
 
 describe('channels', () => {
   it('send delivers to all processes or to one, and only to listeners of the same channel', async () => {
-    const { stage, a, b, c, news } = await three()
-    const [heard, other] = [[a, b, c].map((each) => heardAt(each)), heardAt(b, 'other')]
+    const { stage: sim, a, b, c, news } = await three()
+    const [heard, other] = [[a, b, c].map((each) => receivedBy(each)), receivedBy(b, 'other')]
     news.send({ stale: '/prices' })
     news.send(1, { to: 'a' })
     news.send(Uint8Array.of(2), { to: 'b' })
     news.send(3, { to: 'nobody' })
-    await stage.run(10)
+    await sim.run(10)
     const all = fromA({ stale: '/prices' })
     expect(heard).toEqual([[all, fromA(1)], [all, fromA(Uint8Array.of(2))], [all]])
     expect(other).toEqual([])
   })
 
   it('each listener gets its own copy of the message as it was when send was called (H96)', async () => {
-    const { stage, a, news } = await three()
-    const [one, other] = [heardAt(a), heardAt(a)]
+    const { stage: sim, a, news } = await three()
+    const [one, other] = [receivedBy(a), receivedBy(a)]
     const message = { list: [1] }
     news.send(message)
     message.list.push(2)
-    await stage.run(10)
+    await sim.run(10)
     expect([one, other]).toEqual([[fromA({ list: [1] })], [fromA({ list: [1] })]])
     expect(one[0]?.message).not.toBe(other[0]?.message)
   })
 
   it('a channel delivers messages without a quorum', async () => {
-    const { stage, b, news } = await three()
-    const heard = heardAt(b)
-    stage.network.isLost = ({ message }) => !message.type.startsWith('channel')
-    await stage.runUntil(() => [...stage.processes.values()].every(({ node }) => !node.isLeader))
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
+    sim.network.isLost = ({ message }) => !message.type.startsWith('channel')
+    await sim.runUntil(() => [...sim.processes.values()].every(({ node }) => !node.isLeader))
     news.send(1)
-    await stage.run(10)
+    await sim.run(10)
     expect(heard).toEqual([fromA(1)])
   })
 
   it('a channel sends nothing while idle, one batch per event loop turn, and nothing more after the ack', async () => {
-    const { stage, news } = await three()
-    await stage.run(1_000)
-    expect(batchesTo(stage, 'b')).toEqual([])
+    const { stage: sim, news } = await three()
+    await sim.run(1_000)
+    expect(batchesTo(sim, 'b')).toEqual([])
     for (let at = 0; at < 100; at++) news.send(at)
-    await stage.run(2_000)
-    expect(batchesTo(stage, 'b').map(({ items }) => items.length)).toEqual([100, 0])
+    await sim.run(2_000)
+    expect(batchesTo(sim, 'b').map(({ items }) => items.length)).toEqual([100, 0])
   })
 
   it('stopping the node flushes pending messages, ends listen loops, and makes send throw RAFT_STOPPED', async () => {
-    const { stage, a, b, news } = await three()
-    const [heard, own] = [heardAt(b), a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()]
+    const { stage: sim, a, b, news } = await three()
+    const [heard, own] = [receivedBy(b), a.cluster.channel('other').listen()[Symbol.asyncIterator]().next()]
     news.send('bye')
-    await stage.settled(a.node.stop({ transferMs: 0 }))
-    await stage.run(10)
+    await sim.settled(a.node.stop({ transferMs: 0 }))
+    await sim.run(10)
     expect(heard).toEqual([fromA('bye')])
     expect(await own).toEqual({ done: true, value: undefined })
     expect(() => news.send(1)).toThrow(expect.objectContaining({ code: 'RAFT_STOPPED' }))
@@ -122,11 +120,11 @@ describe('channels', () => {
   })
 
   it('send accepts a message of the maximum size and rejects one byte more', async () => {
-    const { stage, b, news } = await three()
-    const heard = heardAt(b)
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
     news.send(ofSize(messageBytes))
     expect(() => news.send(ofSize(messageBytes + 1))).toThrow(expect.objectContaining({ code: 'RAFT_TOO_LARGE' }))
-    await stage.run(300)
+    await sim.run(300)
     expect(heard.map(({ message }) => (message as Uint8Array).length)).toEqual([messageBytes - 5])
   })
 
@@ -146,40 +144,40 @@ describe('channels', () => {
 
 describe('lost messages', () => {
   it("lost messages are reported with the channel's next message, or on their own if none follows", async () => {
-    const { stage, a, b, news } = await three()
-    const [heard, other] = [heardAt(b), heardAt(b, 'other')]
-    loseBatches(stage)
+    const { stage: sim, a, b, news } = await three()
+    const [heard, other] = [receivedBy(b), receivedBy(b, 'other')]
+    loseBatches(sim)
     news.send(1)
     news.send(2)
     a.cluster.channel('other').send(1)
-    await stage.run(10)
-    stage.network.heal()
+    await sim.run(10)
+    sim.network.heal()
     news.send(3)
-    await stage.run(100)
+    await sim.run(100)
     expect(heard).toEqual([fromA(3, 2)])
     expect(other).toStrictEqual([{ from: 'a', missed: 1 }])
   })
 
   it('the missed count is exact when batches are lost, duplicated and reordered', async () => {
-    const { stage, a, b } = await three()
+    const { stage: sim, a, b } = await three()
     let round = 0
     const delays = fc.array(fc.array(fc.nat(300), { maxLength: 2 }), { minLength: 1, maxLength: 30 })
     const property = fc.asyncProperty(delays, async (copies) => {
       const name = `round ${(round += 1)}`
-      const heard = heardAt(b, name)
+      const heard = receivedBy(b, name)
       const fates = [...copies]
-      stage.network.isLost = ({ from, to, message }) => {
+      sim.network.isLost = ({ from, to, message }) => {
         const fate = message.type.startsWith('channel') ? fates.shift() : undefined
         for (const ms of fate ?? [])
-          stage.clock.schedule(stage.clock.now() + ms, () => stage.network.inject(from, to, message))
+          sim.clock.schedule(sim.clock.now() + ms, () => sim.network.inject(from, to, message))
         return fate !== undefined
       }
       for (let number = 1; number <= 20; number++) {
         a.cluster.channel(name).send(number, { to: 'b' })
-        await stage.run(10)
+        await sim.run(10)
       }
-      await stage.runUntil(() => heard.reduce((sum, each) => sum + each.missed + ('message' in each ? 1 : 0), 0) >= 20)
-      await stage.run(400)
+      await sim.runUntil(() => heard.reduce((sum, each) => sum + each.missed + ('message' in each ? 1 : 0), 0) >= 20)
+      await sim.run(400)
       let count = 0
       for (const { message, missed } of heard) {
         count += missed
@@ -191,45 +189,45 @@ describe('lost messages', () => {
   })
 
   it("a sender's restart is not reported as message loss", async () => {
-    const { stage, a, b, news } = await three()
-    const heard = heardAt(b)
+    const { stage: sim, a, b, news } = await three()
+    const heard = receivedBy(b)
     news.send(1)
-    await stage.run(10)
-    await stage.kill(a)
-    const again = await stage.start('a')
-    tell(stage, ['a', 'b'], 'up')
+    await sim.run(10)
+    await sim.kill(a)
+    const again = await sim.start('a')
+    setPeerStatus(sim, ['a', 'b'], 'up')
     again.cluster.channel('news').send(2)
-    await stage.run(300)
+    await sim.run(300)
     expect(heard).toEqual([fromA(1), fromA(2)])
   })
 
   it('a restarted process is notified of exactly the messages that it missed while down', async () => {
-    const { stage, b, news } = await three()
+    const { stage: sim, b, news } = await three()
     news.send(1)
-    await stage.run(300)
-    await stage.kill(b)
+    await sim.run(300)
+    await sim.kill(b)
     news.send(2)
-    await stage.run(300)
-    const heard = heardAt(await stage.start('b'))
-    await stage.run(300)
+    await sim.run(300)
+    const heard = receivedBy(await sim.start('b'))
+    await sim.run(300)
     expect(heard).toEqual([{ from: 'a', missed: 1 }])
   })
 })
 
 describe('flow control per peer', () => {
   it('a peer that never acknowledges gets one window plus periodic probes, and does not block other peers', async () => {
-    const { stage, a, b, c, news } = await three()
-    const [atB, atC] = [heardAt(b), heardAt(c)]
-    stage.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
+    const { stage: sim, a, b, c, news } = await three()
+    const [atB, atC] = [receivedBy(b), receivedBy(c)]
+    sim.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
     a.cluster.channel('other').send(1)
     for (let at = 0; at < 100; at++) news.send(ofSize(100_000, at))
-    await stage.run(1_000)
+    await sim.run(1_000)
     expect(atC).toHaveLength(100)
-    const sent = batchesTo(stage, 'b')
+    const sent = batchesTo(sim, 'b')
     expect(sent.at(-1)?.sentBytes).toBeLessThan(windowBytes + 100_100)
     expect(sent.filter(({ items }) => items.length === 0).length).toBeLessThanOrEqual(11)
-    stage.network.heal()
-    await stage.run(300)
+    sim.network.heal()
+    await sim.run(300)
     expect([atB[0]?.missed, atB.length]).toEqual([11, 89])
   })
 
@@ -237,61 +235,61 @@ describe('flow control per peer', () => {
     [0, 0],
     [1, 1],
   ])('a burst up to the buffer limit loses nothing: %d more messages drop the %d oldest', async (beyond, missed) => {
-    const { stage, b, news } = await three()
-    const heard = heardAt(b)
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
     const size = 2 * batchBytes - weightOf(new Uint8Array(0))
     const count = waitingBytes / (2 * batchBytes)
     for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at), { to: 'b' })
-    await stage.run(90)
+    await sim.run(90)
     expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
   })
 
   it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', async () => {
-    const { stage, b, news } = await three()
-    const heard = heardAt(b)
-    tell(stage, ['a', 'b'], 'closed')
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
+    setPeerStatus(sim, ['a', 'b'], 'closed')
     news.send('old')
-    await stage.run(1_000)
+    await sim.run(1_000)
     news.send('new')
-    await stage.run(2_500)
-    expect(batchesTo(stage, 'b')).toEqual([])
-    const knocks = stage.network.sent.filter(({ to, message }) => to === 'b' && message.type === 'readIndexRequest')
+    await sim.run(2_500)
+    expect(batchesTo(sim, 'b')).toEqual([])
+    const knocks = sim.network.sent.filter(({ to, message }) => to === 'b' && message.type === 'readIndexRequest')
     expect(knocks.length).toBeGreaterThan(30)
     expect(knocks.length).toBeLessThan(40)
-    tell(stage, ['a', 'b'], 'up')
-    await stage.run(110)
+    setPeerStatus(sim, ['a', 'b'], 'up')
+    await sim.run(110)
     expect(heard).toEqual([fromA('new', 1)])
   })
 
   it('a peer on an older release receives no channel messages until it is upgraded', async () => {
-    const { stage, b, news } = await three()
-    const heard = heardAt(b)
+    const { stage: sim, b, news } = await three()
+    const heard = receivedBy(b)
     news.send(1)
-    await stage.run(10)
-    const { hello } = stage.network.local('b')
-    stage.network.local('a').accept(encodeHello({ ...decodeHello(hello), maxVersion: 4 }))
+    await sim.run(10)
+    const { hello } = sim.network.local('b')
+    sim.network.local('a').accept(encodeHello({ ...decodeHello(hello), maxVersion: 4 }))
     news.send(2)
-    await stage.run(500)
-    expect(batchesTo(stage, 'b')).toHaveLength(1)
-    stage.network.local('a').accept(hello)
+    await sim.run(500)
+    expect(batchesTo(sim, 'b')).toHaveLength(1)
+    sim.network.local('a').accept(hello)
     news.send(3)
-    await stage.run(500)
+    await sim.run(500)
     expect(heard).toEqual([fromA(1), fromA(3)])
   })
 })
 
 describe('channel listeners', () => {
   it('a slow listener loses the oldest messages, gets a missed count per sender, and does not block others', async () => {
-    const { stage, a, c, news } = await three()
-    const [slow, quick] = [news.listen(), heardAt(a)]
+    const { stage: sim, a, c, news } = await three()
+    const [slow, quick] = [news.listen(), receivedBy(a)]
     c.cluster.channel('news').send('of c')
-    await stage.run(10)
+    await sim.run(10)
     for (let at = 0; at < 20; at++) {
       news.send(ofSize(messageBytes, at), { to: 'a' })
-      await stage.run(1)
+      await sim.run(1)
     }
     const late = collect(slow)
-    await stage.run(10)
+    await sim.run(10)
     const told = late.map(({ from, message, missed }) => [from, (message as Uint8Array | undefined)?.[0], missed])
     expect(told.slice(0, 3)).toEqual([
       ['a', 4, 4],

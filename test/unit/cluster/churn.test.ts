@@ -1,26 +1,26 @@
 // Processes that start and close at awkward moments, including long after the cluster was bootstrapped.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { Fleet, GONE_MS } from './fleet.js'
+import { ProcessCluster, GONE_MS } from './fleet.js'
 
-let fleet: Fleet
+let sim: ProcessCluster
 
 beforeEach(() => {
-  fleet = new Fleet()
+  sim = new ProcessCluster()
 })
-afterEach(() => fleet.stop())
+afterEach(() => sim.stop())
 
 describe('an initial member that lost its disk, after all initial members have left', () => {
   beforeEach(async () => {
-    await fleet.found(['a', 'b', 'c'])
-    for (const id of ['d', 'e', 'f']) await fleet.add(id)
-    for (const id of ['a', 'b', 'c']) await fleet.close(id, { leave: true })
-    await fleet.run(GONE_MS)
+    await sim.bootstrap(['a', 'b', 'c'])
+    for (const id of ['d', 'e', 'f']) await sim.add(id)
+    for (const id of ['a', 'b', 'c']) await sim.close(id, { leave: true })
+    await sim.run(GONE_MS)
   })
 
   it('a wiped initial member rejoins through the join option', async () => {
-    const again = await fleet.open('b', { storage: memoryStorage(), join: 'd' })
-    await fleet.until(() => again.health().ready)
+    const again = await sim.open('b', { storage: memoryStorage(), join: 'd' })
+    await sim.until(() => again.health().ready)
     expect(again.map('arrivals').has('f')).toBe(true)
   })
 
@@ -30,36 +30,36 @@ describe('an initial member that lost its disk, after all initial members have l
     let answer = (): void => {}
     const answered = new Promise<void>((resolve) => (answer = resolve))
     for (const id of ids) {
-      const transport = fleet.network.transport(id)
+      const transport = sim.network.transport(id)
       const whoIsAt = transport.whoIsAt?.bind(transport)
       transport.whoIsAt = (address) => answered.then(() => whoIsAt?.(address) ?? '')
-      await fleet.open(id, { storage: memoryStorage(), join: 'd', transport })
+      await sim.open(id, { storage: memoryStorage(), join: 'd', transport })
     }
-    await fleet.run(500)
+    await sim.run(500)
     answer()
-    await fleet.until(() => ids.every((id) => fleet.of(id).health().ready))
-    expect(ids.map((id) => fleet.of(id).map('arrivals').has('f'))).toEqual([true, true, true])
+    await sim.until(() => ids.every((id) => sim.of(id).health().ready))
+    expect(ids.map((id) => sim.of(id).map('arrivals').has('f'))).toEqual([true, true, true])
   })
 })
 
 describe('close', () => {
   it('close leaves no timer behind if the process is still waiting for the other initial members', async () => {
-    await fleet.open('a', { members: { a: 'a', b: 'b' }, join: undefined })
-    await fleet.close('a')
-    await fleet.run(0)
-    expect(fleet.clock.timerCount).toBe(0)
+    await sim.open('a', { members: { a: 'a', b: 'b' }, join: undefined })
+    await sim.close('a')
+    await sim.run(0)
+    expect(sim.clock.timerCount).toBe(0)
   })
 
   it('close({ leave: true }) still leaves the cluster if an abort listener calls close again', async () => {
-    await fleet.found(['a', 'b', 'c'])
-    const cluster = fleet.of('c')
+    await sim.bootstrap(['a', 'b', 'c'])
+    const cluster = sim.of('c')
     let isLeading = false
     cluster.lead('role', ({ signal }) => {
       isLeading = true
       return new Promise((resolve) => signal.addEventListener('abort', () => resolve(void cluster.close())))
     })
-    await fleet.until(() => isLeading)
-    await fleet.close('c', { leave: true })
-    await fleet.until(() => fleet.members.join() === 'a,b')
+    await sim.until(() => isLeading)
+    await sim.close('c', { leave: true })
+    await sim.until(() => sim.members.join() === 'a,b')
   })
 })

@@ -1,7 +1,7 @@
 // Deploys one cluster repeatedly in virtual time, each time with three processes under new ids.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
-import { Fleet } from './fleet.js'
+import { ProcessCluster } from './fleet.js'
 
 const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 3, long: 30 }))
 /** Three voters, plus the eight most recently departed members. */
@@ -19,28 +19,28 @@ describe('rolling deployments with new process ids', () => {
   it(`no write fails or is lost across ${DEPLOYMENTS} rolling deployments`, {
     timeout: 90_000 + 3_000 * DEPLOYMENTS,
   }, async () => {
-    const fleet = new Fleet({ snapshot: SNAPSHOT })
-    onTestFinished(() => fleet.stop())
-    await fleet.found(['a', 'b', 'c'])
+    const sim = new ProcessCluster({ snapshot: SNAPSHOT })
+    onTestFinished(() => sim.stop())
+    await sim.bootstrap(['a', 'b', 'c'])
     let writes = 0
     for (let round = 0; round < DEPLOYMENTS; round++) {
-      const old = [...fleet.running.keys()]
+      const old = [...sim.running.keys()]
       for (const step of ROLLOUTS[round % ROLLOUTS.length] ?? '') {
-        const writer = [...fleet.running.values()].at(-1)!
+        const writer = [...sim.running.values()].at(-1)!
         const written = writer.map<number>('counts').update('writes', (count = 0) => count + 1)
-        if (step === '-') await fleet.scrap(old.shift() ?? '')
+        if (step === '-') await sim.closeAndWipe(old.shift() ?? '')
         else {
-          const fresh = await fleet.open(`p${writes}`)
-          await fleet.until(() => fresh.health().ready)
+          const fresh = await sim.open(`p${writes}`)
+          await sim.until(() => fresh.health().ready)
         }
-        await fleet.settled(written)
+        await sim.settled(written)
         writes += 1
       }
-      await fleet.until(() => fleet.leader.health().bears === 1 && fleet.members.length <= MOST_MEMBERS)
+      await sim.until(() => sim.leader.health().bears === 1 && sim.members.length <= MOST_MEMBERS)
     }
-    await fleet.until(() => fleet.voters.length === 3)
-    expect(fleet.voters.toSorted()).toEqual([...fleet.running.keys()].sort())
-    await fleet.settled(fleet.leader.sync())
-    expect(fleet.leader.map('counts').get('writes')).toBe(writes)
+    await sim.until(() => sim.voters.length === 3)
+    expect(sim.voters.toSorted()).toEqual([...sim.running.keys()].sort())
+    await sim.settled(sim.leader.sync())
+    expect(sim.leader.map('counts').get('writes')).toBe(writes)
   })
 })

@@ -1,22 +1,22 @@
 // The engine that the cluster layer is built on: log time advances without writes, and commands are validated.
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
-let stage: Stage
+let sim: EngineCluster
 let all: Process[]
 beforeEach(async () => {
-  stage = new Stage()
-  all = await stage.startAll()
+  sim = new EngineCluster()
+  all = await sim.startAll()
 })
-afterEach(() => stage.stop())
+afterEach(() => sim.stop())
 
 describe('Engine', () => {
   it('a key expires on time even if nothing else is written', async () => {
-    await stage.settled(all[0]!.cluster.map('settings').set('theme', 'dark', { ttlMs: 1_000 }))
-    await stage.run(900)
+    await sim.settled(all[0]!.cluster.map('settings').set('theme', 'dark', { ttlMs: 1_000 }))
+    await sim.run(900)
     expect(all.map(({ cluster }) => cluster.map('settings').has('theme'))).toEqual([true, true, true])
-    await stage.run(300)
+    await sim.run(300)
     expect(all.map(({ cluster }) => cluster.map('settings').has('theme'))).toEqual([false, false, false])
   })
 
@@ -30,13 +30,13 @@ describe('Engine', () => {
     { command: ['toString', 1, {}] },
   ])('propose rejects a malformed command that could crash every node: $command', async ({ command }) => {
     const proposed = all[0]!.node.propose(command)
-    await expect(stage.settled(proposed)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    await expect(sim.settled(proposed)).rejects.toMatchObject({ code: 'RAFT_INVALID_OPTION' })
   })
 
   it.each(['set', 'delete', 'update'] as const)(
     'the error of a failed map.%s names the map and the key, and has the caller in its stack',
     async (call) => {
-      const [process] = stage.followers
+      const [process] = sim.followers
       const map = process!.cluster.map('pages')
       async function publish(): Promise<void> {
         await (call === 'set'
@@ -45,8 +45,8 @@ describe('Engine', () => {
             ? map.delete('home')
             : map.update('home', () => 1))
       }
-      stage.cutOff(process!)
-      const error = (await stage.settled(publish().catch((thrown: unknown) => thrown))) as Error
+      sim.cutOff(process!)
+      const error = (await sim.settled(publish().catch((thrown: unknown) => thrown))) as Error
       expect(error).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown', retryable: false })
       expect(error.message).toMatch(
         `map 'pages': ${call} of 'home' failed: the deadline passed before the call was answered`,
@@ -64,15 +64,15 @@ describe('Engine', () => {
   })
 
   it('writes keep working after a timed-out call, however many follow it', async () => {
-    const [process] = stage.followers
+    const [process] = sim.followers
     const map = process!.cluster.map('settings')
-    stage.cutOff(process!)
-    await expect(stage.settled(map.set('theme', 'dark'))).rejects.toMatchObject({ outcome: 'unknown' })
-    stage.heal(process!)
+    sim.cutOff(process!)
+    await expect(sim.settled(map.set('theme', 'dark'))).rejects.toMatchObject({ outcome: 'unknown' })
+    sim.heal(process!)
     // More than the number of results that the cluster caches per session.
     for (const count of [600, 600]) {
       const all = Array.from({ length: count }, (_, at) => map.set('theme', at))
-      expect(await stage.settled(Promise.all(all))).toHaveLength(count)
+      expect(await sim.settled(Promise.all(all))).toHaveLength(count)
     }
   })
 })

@@ -1,7 +1,7 @@
 // Starts and stops `openCluster` processes of one cluster, on a manual clock and an in-memory network.
 import { type Logger, MemoryNetwork, memoryStorage, type RaftStorage, type SnapshotPolicy } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
-import { ManualClock } from '../../support/test-cluster.js'
+import { TestClock } from '../../support/test-cluster.js'
 
 export const ALIVE_MS = 1_000
 /**
@@ -12,24 +12,24 @@ export const GONE_MS: number = 3 * ALIVE_MS
 export const LONG_GONE_MS: number = 60 * ALIVE_MS
 
 /** Warnings that a node logs on every leadership transfer; they are not recorded. */
-const USUAL = ['Stepping down']
+const IGNORED_WARNINGS = ['Stepping down']
 
-export class Fleet {
-  readonly clock = new ManualClock()
+export class ProcessCluster {
+  readonly clock = new TestClock()
   readonly network = new MemoryNetwork()
   readonly running = new Map<string, Cluster>()
   /** Logged warnings and errors, each prefixed with the process id. */
   readonly warnings: string[] = []
   readonly #disks = new Map<string, RaftStorage>()
   readonly #snapshot: SnapshotPolicy | undefined
-  #founders: Readonly<Record<string, string>> = {}
+  #initialMembers: Readonly<Record<string, string>> = {}
 
   constructor({ snapshot }: { readonly snapshot?: SnapshotPolicy } = {}) {
     this.#snapshot = snapshot
   }
 
-  async found(ids: readonly string[], optionsOf: (id: string) => ClusterOptions = () => ({})): Promise<void> {
-    this.#founders = Object.fromEntries(ids.map((id) => [id, id]))
+  async bootstrap(ids: readonly string[], optionsOf: (id: string) => ClusterOptions = () => ({})): Promise<void> {
+    this.#initialMembers = Object.fromEntries(ids.map((id) => [id, id]))
     for (const id of ids) await this.open(id, optionsOf(id))
     await this.until(() => ids.every((id) => this.of(id).health().ready))
   }
@@ -38,9 +38,9 @@ export class Fleet {
   async open(id: string, options: ClusterOptions = {}): Promise<Cluster> {
     const storage = 'storage' in options ? options.storage : (this.#disks.get(id) ?? memoryStorage())
     if (storage !== undefined) this.#disks.set(id, storage)
-    const place = id in this.#founders ? { members: this.#founders } : { join: [...this.running.keys()] }
+    const place = id in this.#initialMembers ? { members: this.#initialMembers } : { join: [...this.running.keys()] }
     const warn = (_: object, text: string): void => {
-      if (!USUAL.includes(text)) this.warnings.push(`${id}: ${text}`)
+      if (!IGNORED_WARNINGS.includes(text)) this.warnings.push(`${id}: ${text}`)
     }
     const logger: Logger = { debug() {}, info() {}, warn, error: warn }
     const node = {
@@ -78,7 +78,7 @@ export class Fleet {
   }
 
   /** Closes the process normally and discards its disk. */
-  async scrap(id: string): Promise<void> {
+  async closeAndWipe(id: string): Promise<void> {
     await this.close(id)
     this.#disks.delete(id)
   }

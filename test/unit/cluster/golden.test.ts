@@ -7,8 +7,8 @@ import { describe, expect, test } from 'vitest'
 import {
   type ClusterCommand,
   ClusterState,
-  QUEUES_WANTED,
-  THIRD_WANTED,
+  QUEUES_VERSION_REQUEST,
+  THIRD_VERSION_REQUEST,
 } from '../../../src/cluster/state/cluster-state.js'
 import { OF_BULLMQ } from '../bullmq/golden-commands.js'
 
@@ -57,7 +57,7 @@ const runOf = (id: string, place: number) => ({ queue, id, token: numberAt(place
 const OF_VERSION_2: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
   ['processes', { ...hello, id: 'b' }],
-  ['orders', 1, QUEUES_WANTED],
+  ['orders', 1, QUEUES_VERSION_REQUEST],
   ['processes', { type: 'beat', process: 1, knows: 2 }],
   ['queues', 1, { type: 'room', queue, worker: 1, room: 3, atOnceInAll: 9, atOncePerGroup: 1 }],
   ['queues', 2, { ...add, id: 'done' }],
@@ -90,7 +90,7 @@ const draw = { type: 'draw', ...rate, want: 2, windowMs: 60_000 } as const
 
 const OF_RATES: readonly ClusterCommand[] = [
   ['processes', { ...hello, id: 'a' }],
-  ['orders', 1, THIRD_WANTED],
+  ['orders', 1, THIRD_VERSION_REQUEST],
   ['rates', 1, draw],
   ['rates', 1, { ...draw, want: 12 }],
   ['rates', 1, { type: 'refund', ...rate, window: 3 }],

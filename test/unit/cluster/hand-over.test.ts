@@ -2,16 +2,16 @@
 // even during `close()`.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
-let stage: Stage
+let sim: EngineCluster
 let [closing, other]: Process[] = []
 beforeEach(async () => {
-  stage = new Stage()
-  await stage.startAll()
-  ;[closing, other] = stage.followers
+  sim = new EngineCluster()
+  await sim.startAll()
+  ;[closing, other] = sim.followers
 })
-afterEach(() => stage.stop())
+afterEach(() => sim.stop())
 
 /** Rejects when the signal is aborted, like `fetch(url, { signal })`. */
 const passesSignalOn = ({ signal }: Held): Promise<never> =>
@@ -21,23 +21,23 @@ const ignoresSignal = (): Promise<never> => new Promise(() => {})
 /** Simulates a program that exits as soon as `call` settles. Resolves with the call's error, if it rejected. */
 function endWith(call: Promise<unknown>): Promise<unknown> {
   const end = (error: unknown): unknown => {
-    stage.pause(closing!)
+    sim.pause(closing!)
     return error
   }
-  return stage.settled(call.then(end, end))
+  return sim.settled(call.then(end, end))
 }
 
 /** Expects the lock to be free much sooner than the failure detector would free it. */
 async function expectFreeSoon(name: string): Promise<void> {
-  await stage.settled(other!.cluster.lock(name).run({ waitMs: 300 }, () => {}))
+  await sim.settled(other!.cluster.lock(name).run({ waitMs: 300 }, () => {}))
 }
 
 describe('during close()', () => {
   it("during close, lock.run rejects only after all of the process's locks are released and its node has stopped", async () => {
     const { cluster, node } = closing!
-    await stage.settled(cluster.lock('window').tryAcquire())
+    await sim.settled(cluster.lock('window').tryAcquire())
     const ran = cluster.lock('door').run({}, passesSignalOn)
-    await stage.run(100)
+    await sim.run(100)
     void cluster.close()
     expect(await endWith(ran)).toMatchObject({ code: 'RAFT_STOPPED' })
     expect(node.status().role).toBe('stopped')
@@ -49,7 +49,7 @@ describe('during close()', () => {
     const { cluster } = closing!
     cluster.lead('mailer', ignoresSignal)
     const ran = cluster.lock('door').run({}, passesSignalOn)
-    await stage.run(100)
+    await sim.run(100)
     void cluster.close()
     await endWith(ran)
     await expectFreeSoon('door')
@@ -60,19 +60,19 @@ describe('during close()', () => {
     'during close, %i lock waiters have left the wait queue by the time they reject',
     async (count) => {
       const { cluster } = closing!
-      const held = await stage.settled(other!.cluster.lock('door').tryAcquire())
+      const held = await sim.settled(other!.cluster.lock('door').tryAcquire())
       cluster.lead('mailer', ignoresSignal)
       const waiting = Array.from({ length: count }, () => cluster.lock('door').run({}, () => {}))
-      await stage.run(200)
+      await sim.run(200)
       void cluster.close()
       await endWith(Promise.allSettled(waiting))
-      await stage.settled(held!.release())
+      await sim.settled(held!.release())
       await expectFreeSoon('door')
     },
   )
 
   it('during close, release() resolves only after the lock is free, even if called from an abort listener', async () => {
-    const held = await stage.settled(closing!.cluster.lock('door').tryAcquire())
+    const held = await sim.settled(closing!.cluster.lock('door').tryAcquire())
     const released = new Promise((resolve) => held!.signal.addEventListener('abort', () => resolve(held!.release())))
     void closing!.cluster.close()
     await endWith(released)
@@ -81,11 +81,11 @@ describe('during close()', () => {
 
   it('during close, stop() of a role resolves only after the role is released', async () => {
     const standing = closing!.cluster.lead('mailer', passesSignalOn)
-    await stage.run(100)
+    await sim.run(100)
     other!.cluster.lead('mailer', () => {})
     void closing!.cluster.close()
     await endWith(standing.stop())
-    await stage.run(300)
+    await sim.run(300)
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
   })
 
@@ -93,10 +93,10 @@ describe('during close()', () => {
     const { cluster } = closing!
     const job = (): Promise<unknown> => cluster.once('report', { forMs: 60_000 }, passesSignalOn)
     cluster.lead('mailer', async () => void (await cluster.lock('door').run({}, job)))
-    await stage.run(100)
+    await sim.run(100)
     other!.cluster.lead('mailer', () => {})
     void cluster.close()
-    await stage.run(300)
+    await sim.run(300)
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
@@ -105,30 +105,30 @@ describe('during close()', () => {
     const untilAborted = ({ signal }: Held): Promise<void> =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
     const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)
-    await stage.run(100)
+    await sim.run(100)
     void closing!.cluster.close()
     await endWith(ran)
-    await stage.run(300)
+    await sim.run(300)
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
   it('during close, lock.run still settles if the cluster is unreachable', async () => {
     const ran = closing!.cluster.lock('door').run({}, passesSignalOn)
-    await stage.run(100)
-    stage.cutOff(closing!)
+    await sim.run(100)
+    sim.cutOff(closing!)
     void closing!.cluster.close()
-    await expect(stage.settled(ran, 6_000)).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
+    await expect(sim.settled(ran, 6_000)).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
   })
 })
 
 describe('stop() while waiting for a role', () => {
   it('stop() of a waiting role candidate resolves only after it has left the wait queue', async () => {
     const first = other!.cluster.lead('mailer', () => {})
-    await stage.run(100)
+    await sim.run(100)
     const standing = closing!.cluster.lead('mailer', () => {})
-    await stage.run(100)
+    await sim.run(100)
     await endWith(standing.stop())
-    await stage.settled(first.stop())
+    await sim.settled(first.stop())
     expect(other!.cluster.leaderOf('mailer')).toBeNull()
   })
 })

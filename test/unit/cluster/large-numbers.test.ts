@@ -10,7 +10,7 @@ const nearMultipleOf = (half: number): fc.Arbitrary<number> =>
     .tuple(fc.integer({ min: 1, max: Math.floor(Number.MAX_SAFE_INTEGER / half) - 1 }), fc.integer({ min: -2, max: 2 }))
     .map(([times, off]) => times * half + off)
 
-function markOf(...fields: readonly (string | number)[]): string {
+function fingerprintOf(...fields: readonly (string | number)[]): string {
   const fingerprint = new Fingerprint()
   fingerprint.add(...fields)
   return fingerprint.text
@@ -27,8 +27,11 @@ test('idOf returns the job number in base 36', () => {
 test('Fingerprint hashes numeric fields exactly like their string form', () => {
   const field = fc.oneof(fc.string(), fc.nat(), fc.maxSafeInteger(), fc.double(), nearMultipleOf(1e8))
   fc.assert(
-    fc.property(fc.array(field), (fields) => void expect(markOf(...fields)).toBe(markOf(fields.join('\u0000')))),
+    fc.property(
+      fc.array(field),
+      (fields) => void expect(fingerprintOf(...fields)).toBe(fingerprintOf(fields.join('\u0000'))),
+    ),
     { seed: 1, numRuns: 1_000 },
   )
-  expect(markOf('mails', 1_766_000_000_000_007, 3)).toBe('8b3bdcf4')
+  expect(fingerprintOf('mails', 1_766_000_000_000_007, 3)).toBe('8b3bdcf4')
 })

@@ -3,9 +3,9 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../src/cluster/rules.js'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
-interface Try {
+interface Scenario {
   readonly rules?: Partial<ClusterRules>
   /** Clock rates of the three processes. The first process holds the lock. */
   readonly speeds?: readonly number[]
@@ -16,31 +16,31 @@ interface Try {
 }
 
 /** Returns how long two processes held the lock simultaneously, in ms. Negative if there was a gap. */
-async function overlapOf({ rules, speeds, delayMs = 0, muteAfterMs = 0 }: Try): Promise<number> {
-  const stage = new Stage(['a', 'b', 'c'], { rules: { ...clusterRules, ...rules } })
+async function overlapOf({ rules, speeds, delayMs = 0, muteAfterMs = 0 }: Scenario): Promise<number> {
+  const sim = new EngineCluster(['a', 'b', 'c'], { rules: { ...clusterRules, ...rules } })
   try {
-    const [holder, other] = await stage.startAll(speeds)
+    const [holder, other] = await sim.startAll(speeds)
     if (holder === undefined || other === undefined) throw new Error('there are three')
-    if (holder.node.isLeader) await stage.settled(holder.node.transferLeadership())
-    stage.delay(holder, delayMs)
+    if (holder.node.isLeader) await sim.settled(holder.node.transferLeadership())
+    sim.delay(holder, delayMs)
     const times = { begun: 0, aborted: 0, next: 0 }
     const held = holder.cluster.lock('door').run({}, async ({ signal }) => {
-      times.begun = stage.clock.now()
+      times.begun = sim.clock.now()
       await new Promise((resolve) => signal.addEventListener('abort', resolve))
-      times.aborted = stage.clock.now()
+      times.aborted = sim.clock.now()
     })
-    await stage.runUntil(() => times.begun > 0)
+    await sim.runUntil(() => times.begun > 0)
     const next = other.cluster.lock('door').run({}, async () => {
-      times.next = stage.clock.now()
+      times.next = sim.clock.now()
     })
-    await stage.run(muteAfterMs)
-    stage.mute(holder)
-    await stage.settled(next)
-    stage.heal(holder)
-    await stage.settled(held)
+    await sim.run(muteAfterMs)
+    sim.mute(holder)
+    await sim.settled(next)
+    sim.heal(holder)
+    await sim.settled(held)
     return times.aborted - times.next
   } finally {
-    await stage.stop()
+    await sim.stop()
   }
 }
 
@@ -48,7 +48,7 @@ async function overlapOf({ rules, speeds, delayMs = 0, muteAfterMs = 0 }: Try): 
 const MOMENTS = [0, 150, 300, 450, 600]
 
 /** Returns the longest overlap over all `MOMENTS`. Stops early once `isEnough` accepts the result. */
-async function worstOf(tried: Try, isEnough: (overlapMs: number) => boolean = () => false): Promise<number> {
+async function worstOf(tried: Scenario, isEnough: (overlapMs: number) => boolean = () => false): Promise<number> {
   let worst = Number.NEGATIVE_INFINITY
   for (const muteAfterMs of MOMENTS) {
     worst = Math.max(worst, await overlapOf({ ...tried, muteAfterMs }))
@@ -58,7 +58,7 @@ async function worstOf(tried: Try, isEnough: (overlapMs: number) => boolean = ()
 }
 
 /** Returns whether the holders overlap, that is, whether the test detects a broken rule. */
-const isLate = async (tried: Try): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
+const isLate = async (tried: Scenario): Promise<boolean> => (await worstOf(tried, (overlapMs) => overlapMs > 0)) > 0
 
 describe('a lock holder whose messages are dropped', () => {
   it('an isolated holder stops before the next holder starts, however delayed its heartbeat acks are', async () => {
@@ -84,14 +84,14 @@ describe('a lock holder whose messages are dropped', () => {
 })
 
 describe('a holder with a blocked event loop', () => {
-  let stage: Stage
+  let sim: EngineCluster
   let holder: Process
   beforeEach(async () => {
-    stage = new Stage()
-    await stage.startAll()
-    holder = stage.followers[0]!
+    sim = new EngineCluster()
+    await sim.startAll()
+    holder = sim.followers[0]!
   })
-  afterEach(() => stage.stop())
+  afterEach(() => sim.stop())
 
   type Take = (task: (held: Held) => Promise<void>) => unknown
   const lock: Take = (task) => holder.cluster.lock('door').run({}, task)
@@ -100,12 +100,12 @@ describe('a holder with a blocked event loop', () => {
 
   async function signalOf(take: Take): Promise<AbortSignal> {
     const given = new Promise<AbortSignal>((resolve) => void take(({ signal }) => new Promise(() => resolve(signal))))
-    return stage.settled(given)
+    return sim.settled(given)
   }
 
   async function computeFor(ms: number): Promise<void> {
-    stage.pause(holder)
-    await stage.run(ms)
+    sim.pause(holder)
+    await sim.run(ms)
   }
 
   it.each(Object.entries({ lock, role, job }))(
@@ -142,7 +142,7 @@ describe('a holder with a blocked event loop', () => {
     const [first, second] = [await signalOf(lock), await signalOf(job)]
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))
-    await stage.settled(holder.cluster.close())
+    await sim.settled(holder.cluster.close())
     expect(reason).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 })

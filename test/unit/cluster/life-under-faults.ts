@@ -2,7 +2,7 @@
 // down and paused. All randomness comes from a seed. Invariants are checked whenever a task starts.
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
 const IDS = ['a', 'b', 'c']
 const LOCKS = ['door', 'gate']
@@ -16,14 +16,14 @@ interface Hold {
 }
 
 /** The result of a run. */
-export interface Lived {
+export interface LockFaultResult {
   readonly grants: number
   readonly jobs: number
   readonly problems: readonly string[]
 }
 
-class Lives {
-  readonly #stage = new Stage()
+class LockFaultRun {
+  readonly #sim = new EngineCluster()
   readonly #random: SimulationRandom
   readonly #holds: Hold[] = []
   readonly #lastToken = new Map<string, number>()
@@ -40,26 +40,26 @@ class Lives {
     this.#random = new SimulationRandom(BigInt(seed))
   }
 
-  async live(): Promise<Lived> {
-    const stage = this.#stage
+  async run(): Promise<LockFaultResult> {
+    const sim = this.#sim
     for (const id of IDS) await this.#start(id)
     for (let step = 0; step < STEPS; step++) {
-      await stage.run(this.#draw(50, 1_200))
-      await this.#strike()
+      await sim.run(this.#draw(50, 1_200))
+      await this.#injectFault()
     }
-    for (const process of stage.processes.values()) {
+    for (const process of sim.processes.values()) {
       this.#resume(process)
       // Two nodes with a long delay between them can't elect a leader.
-      stage.delay(process, 0)
+      sim.delay(process, 0)
     }
-    await stage.runUntil(() => [...this.#closing].every((process) => stage.processes.get(process.id) !== process))
+    await sim.runUntil(() => [...this.#closing].every((process) => sim.processes.get(process.id) !== process))
     for (const id of IDS) {
-      const process = stage.processes.get(id)
+      const process = sim.processes.get(id)
       if (process === undefined) await this.#start(id)
     }
     await this.#expectGrants()
     this.#isOver = true
-    await stage.stop()
+    await sim.stop()
     return { grants: this.#grants, jobs: this.#jobs, problems: this.#problems }
   }
 
@@ -68,45 +68,45 @@ class Lives {
   }
 
   async #start(id: string): Promise<void> {
-    const process = await this.#stage.start(id, this.#draw(90, 110) / 100)
-    for (const lock of LOCKS) void this.#want(process, lock)
+    const process = await this.#sim.start(id, this.#draw(90, 110) / 100)
+    for (const lock of LOCKS) void this.#competeForLock(process, lock)
     void this.#work(process)
   }
 
-  async #strike(): Promise<void> {
-    const stage = this.#stage
+  async #injectFault(): Promise<void> {
+    const sim = this.#sim
     const id = IDS[this.#draw(0, 2)] ?? 'a'
-    const process = stage.processes.get(id)
+    const process = sim.processes.get(id)
     if (process === undefined) return this.#start(id)
-    const strikes: readonly (() => Promise<void> | void)[] = [
-      () => stage.kill(process),
-      () => stage.cutOff(process),
-      () => stage.mute(process),
-      () => stage.pause(process),
+    const faults: readonly (() => Promise<void> | void)[] = [
+      () => sim.kill(process),
+      () => sim.cutOff(process),
+      () => sim.mute(process),
+      () => sim.pause(process),
       () => this.#resume(process),
       () => this.#resume(process),
-      () => stage.delay(process, this.#draw(0, 100)),
+      () => sim.delay(process, this.#draw(0, 100)),
       () => void process.node.transferLeadership().catch(() => {}),
       () => {
         this.#closing.add(process)
         void process.cluster.close().then(() => this.#closed(process))
       },
     ]
-    await strikes[this.#draw(0, strikes.length - 1)]?.()
+    await faults[this.#draw(0, faults.length - 1)]?.()
   }
 
   #closed(process: Process): void {
-    if (this.#stage.processes.get(process.id) === process) this.#stage.processes.delete(process.id)
+    if (this.#sim.processes.get(process.id) === process) this.#sim.processes.delete(process.id)
   }
 
   #resume(process: Process): void {
-    this.#stage.resume(process)
+    this.#sim.resume(process)
     // Locks held before the pause must be seen as lost before any other code runs.
-    for (const hold of this.#holds) if (hold.process === process) this.#judge(hold)
+    for (const hold of this.#holds) if (hold.process === process) this.#checkExclusion(hold)
   }
 
   /** Acquires the lock repeatedly, sometimes with a timeout, until the process closes. */
-  async #want(process: Process, lock: string): Promise<void> {
+  async #competeForLock(process: Process, lock: string): Promise<void> {
     while (!this.#isOver && !process.engine.liveness.isClosed) {
       const waitMs = this.#draw(0, 3) === 0 ? this.#draw(1, 1_000) : Number.POSITIVE_INFINITY
       const holdMs = this.#draw(1, 600)
@@ -143,7 +143,7 @@ class Lives {
     const last = this.#lastToken.get(lock) ?? 0
     if (held.token <= last) this.#problems.push(`${process.id} has ${lock} with token ${held.token} after ${last}`)
     this.#lastToken.set(lock, Math.max(last, held.token))
-    this.#judge(hold)
+    this.#checkExclusion(hold)
     this.#holds.push(hold)
   }
 
@@ -151,13 +151,13 @@ class Lives {
    * Checks that no other holder of the lock is active. Paused processes count, because their signals stay accurate;
    * killed ones don't.
    */
-  #judge(hold: Hold): void {
+  #checkExclusion(hold: Hold): void {
     if (hold.held.signal.aborted) return
     for (const { lock, process, held } of this.#holds) {
       const isOther = lock === hold.lock && held !== hold.held
-      const isKilled = this.#stage.processes.get(process.id) !== process
+      const isKilled = this.#sim.processes.get(process.id) !== process
       if (!isOther || isKilled || held.signal.aborted) continue
-      this.#problems.push(`${process.id} and ${hold.process.id} have ${lock} at ${this.#stage.clock.now()}`)
+      this.#problems.push(`${process.id} and ${hold.process.id} have ${lock} at ${this.#sim.clock.now()}`)
     }
   }
 
@@ -167,7 +167,7 @@ class Lives {
     const since = (): readonly Hold[] => this.#holds.slice(before)
     const hasAll = (): boolean =>
       LOCKS.every((lock) => IDS.every((id) => since().some((hold) => hold.lock === lock && hold.process.id === id)))
-    await this.#stage.runUntil(hasAll, 60_000).catch(() => {
+    await this.#sim.runUntil(hasAll, 60_000).catch(() => {
       const seen = new Set(since().map(({ lock, process }) => `${lock} in ${process.id}`))
       this.#problems.push(`in a minute without faults only these came round: ${[...seen].join(', ')}`)
     })
@@ -185,6 +185,6 @@ function pause({ clock }: Process, { signal }: Held, ms: number): Promise<void> 
   })
 }
 
-export function liveUnderFaults(seed: number): Promise<Lived> {
-  return new Lives(seed).live()
+export function runLocksUnderFaults(seed: number): Promise<LockFaultResult> {
+  return new LockFaultRun(seed).run()
 }

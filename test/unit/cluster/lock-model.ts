@@ -3,13 +3,13 @@ import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js
 import type { LockCommand } from '../../../src/cluster/state/locks.js'
 import type { ProcessCommand } from '../../../src/cluster/state/processes.js'
 
-interface Life {
+interface ModelProcess {
   readonly process: number
   readonly id: string
   beats: number
 }
 
-interface Place {
+interface Ticket {
   readonly lock: string
   readonly process: number
   readonly ticket: number
@@ -17,63 +17,63 @@ interface Place {
 }
 
 export class LockModel {
-  lives: Life[] = []
-  readonly places: Record<'locks' | 'roles', Place[]> = { locks: [], roles: [] }
-  #lastLife = 0
+  processes: ModelProcess[] = []
+  readonly tickets: Record<'locks' | 'roles', Ticket[]> = { locks: [], roles: [] }
+  #lastProcess = 0
   #lastToken = 0
 
   apply(command: ClusterCommand, timestamp: number): unknown {
     this.#lastToken = Math.max(this.#lastToken, timestamp - 1)
     if (command[0] === 'processes') return this.#ofProcess(command[1])
     if (command[0] !== 'locks' && command[0] !== 'roles') throw new Error('not in the model')
-    if (!this.lives.some(({ process }) => process === command[1])) return { type: 'ended' }
+    if (!this.processes.some(({ process }) => process === command[1])) return { type: 'ended' }
     return this.#ofLock(command[0], command[1], command[2])
   }
 
-  holderOf(part: 'locks' | 'roles', lock: string): Place | undefined {
-    return this.places[part].find((place) => place.lock === lock && place.token > 0)
+  holderOf(part: 'locks' | 'roles', lock: string): Ticket | undefined {
+    return this.tickets[part].find((place) => place.lock === lock && place.token > 0)
   }
 
   #ofProcess(command: ProcessCommand): unknown {
     if (command.type === 'hello') {
-      const before = this.lives.find(({ id }) => id === command.id)
+      const before = this.processes.find(({ id }) => id === command.id)
       if ((before?.process ?? 0) !== command.after) return { type: 'other', process: before?.process ?? 0 }
       if (before !== undefined) this.#end(before.process)
-      this.#lastLife += 1
-      this.lives.push({ process: this.#lastLife, id: command.id, beats: 0 })
-      return { type: 'alive', process: this.#lastLife }
+      this.#lastProcess += 1
+      this.processes.push({ process: this.#lastProcess, id: command.id, beats: 0 })
+      return { type: 'alive', process: this.#lastProcess }
     }
-    const life = this.lives.find(({ process }) => process === command.process)
-    if (life === undefined) return { type: 'ended' }
-    const isHeard = command.type === 'beat' || (command.type === 'silent' && command.beats !== life.beats)
-    if (command.type === 'beat') life.beats += 1
-    if (isHeard) return { type: 'alive', process: life.process }
-    this.#end(life.process)
+    const incarnation = this.processes.find(({ process }) => process === command.process)
+    if (incarnation === undefined) return { type: 'ended' }
+    const isHeard = command.type === 'beat' || (command.type === 'silent' && command.beats !== incarnation.beats)
+    if (command.type === 'beat') incarnation.beats += 1
+    if (isHeard) return { type: 'alive', process: incarnation.process }
+    this.#end(incarnation.process)
     return { type: 'ended' }
   }
 
   #ofLock(part: 'locks' | 'roles', process: number, command: LockCommand): unknown {
-    const own = this.places[part].find((place) => place.process === process && place.ticket === command.ticket)
+    const own = this.tickets[part].find((place) => place.process === process && place.ticket === command.ticket)
     if (command.type === 'leave') {
-      this.places[part] = this.places[part].filter((place) => place !== own)
+      this.tickets[part] = this.tickets[part].filter((place) => place !== own)
       this.#grant(part)
       return { type: 'left' }
     }
     const taken = this.holderOf(part, command.lock) !== undefined
     if (own === undefined && taken && !command.waits) return { type: 'taken' }
     const place = own ?? { lock: command.lock, process, ticket: command.ticket, token: 0 }
-    if (own === undefined) this.places[part].push(place)
+    if (own === undefined) this.tickets[part].push(place)
     this.#grant(part)
     return place.token > 0 ? { type: 'held', token: place.token } : { type: 'waiting' }
   }
 
   #end(process: number): void {
-    this.lives = this.lives.filter((life) => life.process !== process)
+    this.processes = this.processes.filter((incarnation) => incarnation.process !== process)
     for (const part of ['locks', 'roles'] as const) {
-      const freed = this.places[part].filter((place) => place.process === process && place.token > 0)
-      this.places[part] = this.places[part].filter((place) => place.process !== process || place.token > 0)
+      const freed = this.tickets[part].filter((place) => place.process === process && place.token > 0)
+      this.tickets[part] = this.tickets[part].filter((place) => place.process !== process || place.token > 0)
       for (const place of freed.sort((one, other) => one.ticket - other.ticket)) {
-        this.places[part] = this.places[part].filter((each) => each !== place)
+        this.tickets[part] = this.tickets[part].filter((each) => each !== place)
         this.#grant(part)
       }
     }
@@ -83,9 +83,9 @@ export class LockModel {
   #grant(part: 'locks' | 'roles'): void {
     for (const lock of ['x', 'y']) {
       if (this.holderOf(part, lock) !== undefined) continue
-      const waiting = this.places[part].filter((place) => place.lock === lock)
-      const held = ({ process }: Place): number =>
-        part === 'locks' ? 0 : this.places[part].filter((each) => each.process === process && each.token > 0).length
+      const waiting = this.tickets[part].filter((place) => place.lock === lock)
+      const held = ({ process }: Ticket): number =>
+        part === 'locks' ? 0 : this.tickets[part].filter((each) => each.process === process && each.token > 0).length
       const next = waiting.sort((one, other) => held(one) - held(other))[0]
       if (next === undefined) continue
       this.#lastToken += 1

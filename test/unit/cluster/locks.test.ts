@@ -2,15 +2,15 @@
 import { isRaftError, type RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
-let stage: Stage
+let sim: EngineCluster
 let [a, b, c]: Process[] = []
 beforeEach(async () => {
-  stage = new Stage()
-  ;[a, b, c] = await stage.startAll()
+  sim = new EngineCluster()
+  ;[a, b, c] = await sim.startAll()
 })
-afterEach(() => stage.stop())
+afterEach(() => sim.stop())
 
 /** A task that ends only when its signal is aborted. */
 const untilAborted = ({ signal }: Held): Promise<void> =>
@@ -23,12 +23,12 @@ async function hold({ cluster }: Process): Promise<{ readonly held: Held; readon
     held = given
     return untilAborted(given)
   })
-  await stage.runUntil(() => held !== undefined)
+  await sim.runUntil(() => held !== undefined)
   return { held: held!, ended }
 }
 
 const codeOf = (promise: Promise<unknown>): Promise<unknown> =>
-  stage.settled(
+  sim.settled(
     promise.then(
       () => 'resolved',
       ({ code }) => code,
@@ -46,36 +46,36 @@ describe('locks', () => {
           ran.push(id)
           tokens.push(token)
           const { length } = ran
-          await stage.run(0)
+          await sim.run(0)
           expect(ran).toHaveLength(length)
         }),
       )
-      await stage.run(20)
+      await sim.run(20)
     }
-    await stage.settled(Promise.all(tasks))
+    await sim.settled(Promise.all(tasks))
     expect(ran).toEqual(['a', 'b', 'c', 'a', 'b', 'c'])
     expect(tokens).toEqual([...new Set(tokens)].sort((one, other) => one - other))
-    await stage.run(100)
+    await sim.run(100)
     expect([a!, b!, c!].map(({ cluster }) => cluster.lock('door').holder)).toEqual([null, null, null])
   })
 
   it("lock.run passes on the task's result or error, and releases the lock in both cases", async () => {
     const lock = a!.cluster.lock('door')
-    expect(await stage.settled(lock.run(() => 7))).toBe(7)
+    expect(await sim.settled(lock.run(() => 7))).toBe(7)
     const failed = lock.run({}, () => Promise.reject(new Error('of the task')))
-    await expect(stage.settled(failed)).rejects.toThrow('of the task')
+    await expect(sim.settled(failed)).rejects.toThrow('of the task')
     expect(lock.holder).toBeNull()
   })
 
   it('tryAcquire returns null while the lock is held, and lock.holder names the holder', async () => {
-    const held = await stage.settled(a!.cluster.lock('door').tryAcquire())
+    const held = await sim.settled(a!.cluster.lock('door').tryAcquire())
     expect(held?.signal.aborted).toBe(false)
-    expect(await stage.settled(b!.cluster.lock('door').tryAcquire())).toBeNull()
+    expect(await sim.settled(b!.cluster.lock('door').tryAcquire())).toBeNull()
     expect(await codeOf(b!.cluster.lock('door').run({ waitMs: 0 }, () => 7))).toBe('RAFT_TIMEOUT')
     expect(b!.cluster.lock('door').holder).toEqual({ id: 'a', token: held?.token })
-    await stage.settled(held!.release())
+    await sim.settled(held!.release())
     expect(held?.signal.aborted).toBe(true)
-    expect(await stage.settled(b!.cluster.lock('door').run({ waitMs: 0 }, () => 7))).toBe(7)
+    expect(await sim.settled(b!.cluster.lock('door').run({ waitMs: 0 }, () => 7))).toBe(7)
   })
 
   it('a lock is not granted to a waiter that has timed out or been aborted', async () => {
@@ -84,61 +84,61 @@ describe('locks', () => {
     const late = codeOf(b!.cluster.lock('door').run({ waitMs: 300 }, () => 'late'))
     const aborted = codeOf(b!.cluster.lock('door').run({ signal: abort.signal }, () => 'aborted'))
     const last = c!.cluster.lock('door').run({}, ({ token }) => token)
-    await stage.run(400)
+    await sim.run(400)
     abort.abort()
     expect([await late, await aborted]).toEqual(['RAFT_TIMEOUT', 'RAFT_ABORTED'])
-    await stage.settled(a!.cluster.close())
-    expect(await stage.settled(last)).toBeGreaterThan(held.token)
+    await sim.settled(a!.cluster.close())
+    expect(await sim.settled(last)).toBeGreaterThan(held.token)
   })
 
   it('a lock passes to the next waiter promptly once its holder closes and the task has ended', async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, () => held.signal.aborted)
-    await stage.run(100)
-    const closedAt = stage.clock.now()
+    await sim.run(100)
+    const closedAt = sim.clock.now()
     const closed = a!.cluster.close()
-    expect(await stage.settled(next)).toBe(true)
-    expect(stage.clock.now() - closedAt).toBeLessThan(500)
-    await stage.settled(closed)
+    expect(await sim.settled(next)).toBe(true)
+    expect(sim.clock.now() - closedAt).toBeLessThan(500)
+    await sim.settled(closed)
   })
 
   it('a lock passes to the next waiter when its holder is killed', async () => {
     const { held } = await hold(a!)
     const next = b!.cluster.lock('door').run({}, ({ token }) => token)
-    await stage.run(100)
-    await stage.kill(a!)
-    expect(await stage.settled(next)).toBeGreaterThan(held.token)
+    await sim.run(100)
+    await sim.kill(a!)
+    expect(await sim.settled(next)).toBeGreaterThan(held.token)
   })
 
   it('a paused process loses its lock, and can acquire it again after resuming', async () => {
     const { held, ended } = await hold(a!)
     const other = hold(b!)
-    await stage.run(100)
-    stage.pause(a!)
+    await sim.run(100)
+    sim.pause(a!)
     const { held: next } = await other
     expect(held.signal.aborted).toBe(true)
-    stage.resume(a!)
-    await stage.settled(ended)
+    sim.resume(a!)
+    await sim.settled(ended)
     const again = a!.cluster.lock('door').run({}, ({ token }) => token)
-    await stage.run(3_000)
+    await sim.run(3_000)
     expect(next.signal.aborted).toBe(false)
-    await stage.settled(b!.cluster.close())
-    expect(await stage.settled(again)).toBeGreaterThan(next.token)
+    await sim.settled(b!.cluster.close())
+    expect(await sim.settled(again)).toBeGreaterThan(next.token)
   })
 
   it('a lock stays with its holder when the leader changes and log time jumps by a year', async () => {
-    const { held } = await hold(stage.followers[0]!)
-    stage.clock.wallOffset += 31_536_000_000
-    await stage.kill(stage.leader)
-    await stage.run(10_000)
+    const { held } = await hold(sim.followers[0]!)
+    sim.clock.wallOffset += 31_536_000_000
+    await sim.kill(sim.leader)
+    await sim.run(10_000)
     expect(held.signal.aborted).toBe(false)
-    expect(stage.followers[0]!.cluster.lock('door').holder?.token).toBe(held.token)
+    expect(sim.followers[0]!.cluster.lock('door').holder?.token).toBe(held.token)
   })
 })
 
 describe('failing to acquire a lock', () => {
   const failureOf = async (call: Promise<unknown>): Promise<RaftError> =>
-    (await stage.settled(call.catch((error: unknown) => error))) as RaftError
+    (await sim.settled(call.catch((error: unknown) => error))) as RaftError
 
   it.each([
     [3_000, /^the lock 'door' was not free within 3000 ms: 'a' has had it for 12(\.1)? s$/],
@@ -147,7 +147,7 @@ describe('failing to acquire a lock', () => {
     'lock.run with waitMs %i rejects with RAFT_TIMEOUT/RAFT_BUSY, naming the holder and the hold time',
     async (waitMs, text) => {
       await hold(a!)
-      await stage.run(9_000)
+      await sim.run(9_000)
       async function restock(): Promise<void> {
         await b!.cluster.lock('door').run({ waitMs }, () => {})
       }
@@ -163,10 +163,10 @@ describe('failing to acquire a lock', () => {
     'lock.run does not report RAFT_BUSY if the quorum was lost %s the request',
     async (when) => {
       await hold(a!)
-      if (when === 'before') stage.cutOff(b!)
+      if (when === 'before') sim.cutOff(b!)
       const failure = b!.cluster.lock('door').run({ waitMs: 1_000 }, () => {})
-      await stage.run(100)
-      stage.cutOff(b!)
+      await sim.run(100)
+      sim.cutOff(b!)
       const error = await failureOf(failure)
       expect(error.message).toMatch(/^lock 'door': run failed: /)
       expect(error.message).not.toContain('session')
@@ -186,8 +186,8 @@ describe('failing to acquire a lock', () => {
 
   it("a run started, but not awaited, inside the same lock's task acquires the lock after that task", async () => {
     const lock = a!.cluster.lock('door')
-    const { later } = await stage.settled(lock.run(() => ({ later: lock.run(() => 7) })))
-    expect(await stage.settled(later)).toBe(7)
+    const { later } = await sim.settled(lock.run(() => ({ later: lock.run(() => 7) })))
+    expect(await sim.settled(later)).toBe(7)
   })
 
   it('lock.run rejects swapped arguments and shows the correct order', async () => {

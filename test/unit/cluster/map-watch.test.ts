@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RaftError, restoreBackup } from '../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../src/cluster/index.js'
 import { MapProcesses } from '../../support/map-processes.js'
-import { Stage } from './stage.js'
+import { EngineCluster } from './stage.js'
 
 /** Reads the next `count` changes and returns them in compact form. */
 async function next(changes: AsyncIterable<Change<unknown>>, count: number): Promise<unknown[]> {
@@ -205,23 +205,23 @@ describe('watch', () => {
   })
 
   it('watch waits for a quorum before concluding that from belongs to another cluster', async () => {
-    const stage = new Stage()
-    onTestFinished(() => stage.stop())
-    const all = await stage.startAll()
-    const { leader } = stage
+    const sim = new EngineCluster()
+    onTestFinished(() => sim.stop())
+    const all = await sim.startAll()
+    const { leader } = sim
     const away = all.find((each) => each !== leader) ?? leader
     const [map, watched] = [leader.cluster.map('settings'), away.cluster.map('settings')]
-    const version = (await stage.settled(map.set('key', 1))) ?? 0
-    await stage.runUntil(() => watched.has('key'))
-    stage.cutOff(away)
+    const version = (await sim.settled(map.set('key', 1))) ?? 0
+    await sim.runUntil(() => watched.has('key'))
+    sim.cutOff(away)
     let isTold = false
     const waiting = next(watched.watch({ from: version + 1 }), 1).finally(() => (isTold = true))
-    await stage.run(20_000)
+    await sim.run(20_000)
     expect(isTold).toBe(false)
-    stage.heal(away)
-    await stage.settled(map.set('key', 2))
-    await stage.settled(map.set('key', 3))
-    expect(await stage.settled(waiting)).toEqual([['set', 'key', 2, 3]])
+    sim.heal(away)
+    await sim.settled(map.set('key', 2))
+    await sim.settled(map.set('key', 3))
+    expect(await sim.settled(waiting)).toEqual([['set', 'key', 2, 3]])
   })
 
   it('a watch iterator throws the error that stopped the node', async () => {

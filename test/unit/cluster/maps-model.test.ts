@@ -5,7 +5,7 @@ import { testStateMachine } from 'helios-raft/testing'
 import { expect, test } from 'vitest'
 import { msgpackCodec } from '../../../src/index.js'
 import { type ClusterCommand, ClusterState } from '../../../src/cluster/state/cluster-state.js'
-import { MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/maps/limits.js'
+import { MAX_EXPIRIES_PER_ENTRY } from '../../../src/cluster/state/maps/limits.js'
 import { type MapAnswer, type MapCommand, Maps } from '../../../src/cluster/state/maps/maps.js'
 import type { PartContext } from '../../../src/cluster/state/part.js'
 
@@ -206,7 +206,7 @@ void testStateMachine(machine, { command: ofMaps, numRuns: 50 }, test)
 
 test('keys that expire simultaneously are removed in batches, in the same order on every node', () => {
   const maps = new Maps(() => {})
-  const count = 2 * MAX_ENDS_AT_ONCE + 1
+  const count = 2 * MAX_EXPIRIES_PER_ENTRY + 1
   for (let at = 0; at < count; at++) {
     const key = `key ${(at * 7_919) % count}`
     maps.apply({ type: 'set', map: 'cache', key, value: msgpackCodec.encode(at), ttlMs: 50 }, 1, contextAt(100))
@@ -218,7 +218,7 @@ test('keys that expire simultaneously are removed in batches, in the same order 
     left.push(maps.table('cache')?.entries.size)
     expect(copy.digest).toBe(maps.digest)
   }
-  expect(left).toEqual([count, count - MAX_ENDS_AT_ONCE, 1, 0])
+  expect(left).toEqual([count, count - MAX_EXPIRIES_PER_ENTRY, 1, 0])
   expect(changesOf(copy, 'cache', count)).toEqual(changesOf(maps, 'cache', count))
 })
 

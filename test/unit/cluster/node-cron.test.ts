@@ -6,12 +6,12 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Runs } from '../../../src/cluster/adapters/node-cron-runs.js'
 import { type RunCoordinator, runCoordinator } from '../../../src/cluster/adapters/node-cron.js'
 import { RaftError } from '../../../src/errors.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
 const TTL_MS = 3_000
 const MINUTE_MS = 60_000
 
-let stage: Stage
+let sim: EngineCluster
 let all: [Process, Process, Process]
 /** Reason and minute of each lost run, such as `broken 3`. */
 let lost: string[]
@@ -20,9 +20,9 @@ let warnings: string[]
 let minute: number
 
 beforeEach(async () => {
-  stage = new Stage()
-  await stage.startAll()
-  all = [...stage.followers, stage.leader] as typeof all
+  sim = new EngineCluster()
+  await sim.startAll()
+  all = [...sim.followers, sim.leader] as typeof all
   lost = []
   warnings = []
   minute = 0
@@ -30,7 +30,7 @@ beforeEach(async () => {
 })
 afterEach(async () => {
   vi.restoreAllMocks()
-  await stage.stop()
+  await sim.stop()
 })
 
 const keyOf = (at: number): string => `billing:${new Date(at * MINUTE_MS).toISOString()}`
@@ -58,12 +58,12 @@ class Server {
   }
 
   begin(at: number): Promise<boolean> {
-    return stage.settled(this.ask(at))
+    return sim.settled(this.ask(at))
   }
 
   async complete(at: number): Promise<void> {
     this.coordinator.onComplete(keyOf(at))
-    await stage.run(200)
+    await sim.run(200)
   }
 
   async run(at: number): Promise<boolean> {
@@ -88,15 +88,15 @@ function changed({ cluster }: Process, calls: Partial<Parameters<typeof runCoord
 }
 
 /** Lets the `once` claims expire, then triggers their eviction. */
-async function forgetJobs(): Promise<void> {
-  await stage.run(TTL_MS + 500)
-  for (const key of ['x', 'y', 'z']) await stage.settled(all[2].cluster.once(key, { forMs: 1 }, () => {}))
+async function evictOnceJobs(): Promise<void> {
+  await sim.run(TTL_MS + 500)
+  for (const key of ['x', 'y', 'z']) await sim.settled(all[2].cluster.once(key, { forMs: 1 }, () => {}))
 }
 
 describe('node-cron runs', () => {
   it('a cron run is granted to exactly one process, and leaves no lock behind', async () => {
     const each = servers()
-    const answers = await stage.settled(Promise.all(each.map((server) => server.ask(1))))
+    const answers = await sim.settled(Promise.all(each.map((server) => server.ask(1))))
     expect(answers.filter(Boolean)).toHaveLength(1)
     await each[answers.indexOf(true)]!.complete(1)
     expect([all[2].cluster.runOf(keyOf(1))?.outcome, all[2].state.parts.locks.save()]).toEqual(['done', []])
@@ -105,14 +105,14 @@ describe('node-cron runs', () => {
   it('a cron run is not granted again to a process whose clock lags by more than the lease', async () => {
     const [one, late] = servers()
     await one.run(1)
-    await forgetJobs()
+    await evictOnceJobs()
     expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
   })
 
   it('the coordinator remembers the last 64 runs of a task', async () => {
     const [one] = servers()
     const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
-    await stage.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
+    await sim.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
     expect([await one.run(1), await one.run(65), await one.run(2), await one.run(1)]).toEqual([
       false,
       true,
@@ -132,12 +132,12 @@ describe('node-cron runs', () => {
     const [old] = all
     const [, one] = servers({ noOverlap: true })
     void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
-    await stage.settled(old.cluster.map('node-cron').set('billing', { open: [keyOf(1)], nextAt: 2 * MINUTE_MS }))
+    await sim.settled(old.cluster.map('node-cron').set('billing', { open: [keyOf(1)], nextAt: 2 * MINUTE_MS }))
     expect([await one.run(1), await one.run(2)]).toEqual([false, false])
-    await stage.kill(old)
-    await stage.run(3_000)
+    await sim.kill(old)
+    await sim.run(3_000)
     expect([await one.begin(3), lost]).toEqual([true, ['broken 1']])
-    expect(await stage.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
+    expect(await sim.settled(all[2].cluster.once(keyOf(3), { forMs: TTL_MS }, () => {}))).toBe(false)
   })
 
   it("runCoordinator needs only the cluster's once, runOf and map methods", async () => {
@@ -146,14 +146,14 @@ describe('node-cron runs', () => {
       return new Server({ once, runOf, map })
     }) as [Server, Server]
     expect([await one.run(1), await other.run(1), await one.begin(2)]).toEqual([true, false, true])
-    await stage.kill(all[0])
-    await stage.run(3_000)
+    await sim.kill(all[0])
+    await sim.run(3_000)
     expect([await other.run(3), lost]).toEqual([true, ['broken 2']])
   })
 
   it('a run key without a date suffix is also granted to exactly one process', async () => {
     const asked = all.map(({ cluster }) => runCoordinator(cluster).shouldRun('billing', TTL_MS))
-    expect((await stage.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
+    expect((await sim.settled(Promise.all(asked))).filter(Boolean)).toHaveLength(1)
   })
 
   it('shouldRun rejects a lease of 0 ms', async () => {
@@ -166,20 +166,20 @@ describe('while close() waits for a queue job', () => {
     const queue = all[0].cluster.queue('mails')
     let isRunning = false
     queue.work(() => new Promise(() => (isRunning = true)), { closeMs: 3_000 })
-    await stage.settled(queue.add(1))
-    await stage.runUntil(() => isRunning)
+    await sim.settled(queue.add(1))
+    await sim.runUntil(() => isRunning)
   })
 
   it('a closing process reports isClosing and not ready, while its maps still work', async () => {
     const { cluster } = all[0]
     expect([cluster.health().ready, cluster.health().isClosing]).toEqual([true, undefined])
     void cluster.close()
-    await stage.settled(cluster.map('last').set('words', true))
+    await sim.settled(cluster.map('last').set('words', true))
     expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, bears: 1 })
   })
 
   it('a closing process rejects once with RAFT_STOPPED and leaves the job to other processes', async () => {
-    const ask = ({ cluster }: Process) => stage.settled(cluster.once('report', { forMs: MINUTE_MS }, () => {}))
+    const ask = ({ cluster }: Process) => sim.settled(cluster.once('report', { forMs: MINUTE_MS }, () => {}))
     void all[0].cluster.close()
     await expect(ask(all[0])).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
     expect(await ask(all[1])).toBe(true)
@@ -192,7 +192,7 @@ describe('while close() waits for a queue job', () => {
       if (when === 'after') void all[0].cluster.close()
       const asked = closing.ask(1)
       void all[0].cluster.close()
-      expect(await stage.settled(asked)).toBe(false)
+      expect(await sim.settled(asked)).toBe(false)
       expect([await other.run(1), await other.run(2), lost]).toEqual([true, true, []])
     },
   )
@@ -208,7 +208,7 @@ describe('noOverlap', () => {
       const [one, other] = servers({ noOverlap: true, ...options })
       await one.begin(1)
       expect(await other.run(2)).toBe(false)
-      await forgetJobs()
+      await evictOnceJobs()
       expect(await other.run(3)).toBe(false)
       await one.complete(1)
       expect([await one.run(3), await other.run(4), lost]).toEqual([false, true, []])
@@ -235,7 +235,7 @@ describe('noOverlap', () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:failed')
-    await stage.run(200)
+    await sim.run(200)
     expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
   })
 
@@ -244,7 +244,7 @@ describe('noOverlap', () => {
     await one.begin(1)
     one.emit('task:stopped')
     expect(await other.run(2)).toBe(false)
-    await stage.run(TTL_MS)
+    await sim.run(TTL_MS)
     expect([await other.run(3), lost]).toEqual([true, []])
   })
 })
@@ -258,9 +258,9 @@ describe('lost runs', () => {
     const { cluster } = all[0]
     const once = isGranted ? (key: string, options: { forMs: number }) => cluster.once(key, options, never) : never
     void new Server(changed(all[0], { once })).ask(1)
-    await stage.run(500)
-    await stage.kill(all[0])
-    await stage.run(3_000)
+    await sim.run(500)
+    await sim.kill(all[0])
+    await sim.run(3_000)
     const [, one, other] = servers()
     expect([await one.run(2), await other.run(3), lost]).toEqual([true, true, ['broken 1']])
   })
@@ -268,14 +268,14 @@ describe('lost runs', () => {
   it('a lost run is reported only once when several delayed runs start together', async () => {
     const [dying, ...others] = servers()
     await dying.begin(1)
-    await stage.kill(all[0])
-    await stage.run(3_000)
-    stage.cutOff(all[1])
+    await sim.kill(all[0])
+    await sim.run(3_000)
+    sim.cutOff(all[1])
     minute = 5
     const waiting = others.flatMap((server) => [3, 4, 5].map((at) => server.ask(at, MINUTE_MS)))
-    await stage.run(6_000)
-    stage.heal(all[1])
-    expect((await stage.settled(Promise.all(waiting))).filter(Boolean)).toHaveLength(3)
+    await sim.run(6_000)
+    sim.heal(all[1])
+    expect((await sim.settled(Promise.all(waiting))).filter(Boolean)).toHaveLength(3)
     expect(lost).toEqual(['broken 1', 'missed 2'])
   })
 
@@ -289,17 +289,17 @@ describe('lost runs', () => {
   it('a run whose request is still pending in this process is not reported as missed', async () => {
     const [one] = servers()
     await one.run(1)
-    expect([await stage.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
+    expect([await sim.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
   })
 
   it('a run that outlasts the lease is not reported as lost until its process dies', async () => {
     const [slow, other] = servers()
     await slow.begin(1)
-    await forgetJobs()
+    await evictOnceJobs()
     await other.run(2)
     expect(lost).toEqual([])
-    await stage.kill(all[0])
-    await stage.run(3_000)
+    await sim.kill(all[0])
+    await sim.run(3_000)
     await other.run(3)
     expect(lost).toEqual(['broken 1'])
   })
@@ -307,17 +307,17 @@ describe('lost runs', () => {
   it('a run that completed while there was no quorum is not reported as lost', async () => {
     const [one, other] = servers()
     await one.begin(1)
-    for (const process of all) stage.cutOff(process)
-    await stage.run(1_000)
+    for (const process of all) sim.cutOff(process)
+    await sim.run(1_000)
     // Another write is in flight, so a single attempt to record completion would be lost with it.
     void all[0].cluster
       .map<Runs>('node-cron')
       .update('billing', (runs) => runs!)
       .catch(() => {})
     await one.complete(1)
-    await stage.run(12_000)
-    for (const process of all) stage.heal(process)
-    await stage.run(2_000)
+    await sim.run(12_000)
+    for (const process of all) sim.heal(process)
+    await sim.run(2_000)
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
@@ -325,7 +325,7 @@ describe('lost runs', () => {
     const [one, other] = servers()
     await one.begin(1)
     one.coordinator.onComplete(keyOf(1))
-    await stage.settled(all[0].cluster.close())
+    await sim.settled(all[0].cluster.close())
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
@@ -334,24 +334,24 @@ describe('lost runs', () => {
     let goOn = (): void => {}
     const woken = new Promise<void>((resolve) => (goOn = resolve))
     const late = new Server(changed(all[0], { once: (...given) => woken.then(() => cluster.once(...given)) })).ask(1)
-    await stage.run(500)
-    stage.pause(all[0])
-    await stage.run(3_000)
+    await sim.run(500)
+    sim.pause(all[0])
+    await sim.run(3_000)
     await servers()[1].run(2)
-    stage.resume(all[0])
+    sim.resume(all[0])
     goOn()
-    await expect(stage.settled(late)).rejects.toThrow('silent for too long')
+    await expect(sim.settled(late)).rejects.toThrow('silent for too long')
     expect(lost).toEqual(['broken 1'])
   })
 
   it('if onLost throws, a warning is emitted and the next run still starts', async () => {
     await servers()[0].begin(1)
-    await stage.settled(all[0].cluster.close())
+    await sim.settled(all[0].cluster.close())
     const onLost = (): never => {
       throw new Error('no mail')
     }
     const coordinator = runCoordinator(all[1].cluster, { onLost })
-    expect(await stage.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
+    expect(await sim.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
     expect(warnings).toEqual([expect.stringMatching(/was broken off.*onLost failed: .*no mail/)])
   })
 })

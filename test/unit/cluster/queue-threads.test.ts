@@ -1,7 +1,7 @@
 // Messages from a worker thread to the main thread.
 import { expect, it, onTestFinished } from 'vitest'
 import { Threads } from '../../../src/cluster/queues/threads.js'
-import { ManualClock } from '../../support/test-cluster.js'
+import { TestClock } from '../../support/test-cluster.js'
 
 const STEPS = 200_000
 const MODULE = `export default ({ data, progress }) => {
@@ -10,7 +10,7 @@ const MODULE = `export default ({ data, progress }) => {
 }`
 
 it('progress reports from a tight loop in a worker thread are throttled, and the last one is delivered', async () => {
-  const threads = new Threads(new URL(`data:text/javascript,${encodeURIComponent(MODULE)}`), new ManualClock())
+  const threads = new Threads(new URL(`data:text/javascript,${encodeURIComponent(MODULE)}`), new TestClock())
   onTestFinished(() => threads.close())
   let heard = 0
   await new Promise<void>((resolve, reject) => {

@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { Rates } from '../../../src/cluster/state/rates.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { sized } from '../../support/sized.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
 const IDS = ['a', 'b', 'c']
 const LIMIT = 100
@@ -17,7 +17,7 @@ const STEPS = 20
 afterEach(() => void vi.restoreAllMocks())
 
 class Flood {
-  readonly #stage = new Stage()
+  readonly #sim = new EngineCluster()
   readonly #random: SimulationRandom
   /** For each key, the windows that the cluster has started and the highest number drawn in each. */
   readonly #windows = new Map<string, Map<number, number>>()
@@ -43,26 +43,26 @@ class Flood {
   }
 
   async run(): Promise<void> {
-    const stage = this.#stage
+    const sim = this.#sim
     for (const id of IDS) await this.#start(id)
     for (let step = 0; step < STEPS; step++) {
-      await stage.run(this.#draw(50, 1_200))
-      await this.#strike()
+      await sim.run(this.#draw(50, 1_200))
+      await this.#injectFault()
     }
     for (const id of IDS) {
-      const process = stage.processes.get(id)
+      const process = sim.processes.get(id)
       if (process === undefined) await this.#start(id)
       else {
-        stage.resume(process)
-        stage.delay(process, 0)
+        sim.resume(process)
+        sim.delay(process, 0)
       }
     }
     // Once the faults stop, a full limit's worth of requests must pass, and the long window must be exhausted.
     const before = this.passed.short
     const isUsedUp = (): boolean => Math.max(0, ...(this.#windows.get('long')?.values() ?? [])) >= LIMIT
-    await stage.runUntil(() => this.passed.short >= before + LIMIT && this.requests >= 1_000 && isUsedUp(), 60_000)
+    await sim.runUntil(() => this.passed.short >= before + LIMIT && this.requests >= 1_000 && isUsedUp(), 60_000)
     this.#isOver = true
-    await stage.stop()
+    await sim.stop()
   }
 
   #draw(least: number, most: number): number {
@@ -70,12 +70,12 @@ class Flood {
   }
 
   async #start(id: string): Promise<void> {
-    const process = await this.#stage.start(id, this.#draw(90, 110) / 100)
+    const process = await this.#sim.start(id, this.#draw(90, 110) / 100)
     const store = rateLimitStore(process.cluster, 'api', { alone: false })
     const take = async (key: keyof typeof WINDOWS): Promise<void> => {
       this.requests += 1
       const taken = await store.take(key, { limit: LIMIT, windowMs: WINDOWS[key] }).catch(() => null)
-      if (taken?.allowed) this.#judge(process, key, LIMIT - taken.remaining)
+      if (taken?.allowed) this.#checkSlot(process, key, LIMIT - taken.remaining)
     }
     const ask = async (): Promise<void> => {
       while (!this.#isOver && !process.engine.liveness.isClosed) {
@@ -87,7 +87,7 @@ class Flood {
     void ask()
   }
 
-  #judge({ id }: Process, key: keyof typeof WINDOWS, number: number): void {
+  #checkSlot({ id }: Process, key: keyof typeof WINDOWS, number: number): void {
     const count = (this.#given.get(`${key} ${number}`) ?? 0) + 1
     this.#given.set(`${key} ${number}`, count)
     this.passed[key] += 1
@@ -96,29 +96,29 @@ class Flood {
       this.problems.push(`${id} gave out ${number} of '${key}': ${count} times in ${windows} windows`)
   }
 
-  async #strike(): Promise<void> {
-    const stage = this.#stage
+  async #injectFault(): Promise<void> {
+    const sim = this.#sim
     const id = IDS[this.#draw(0, 2)] ?? 'a'
-    const process = stage.processes.get(id)
+    const process = sim.processes.get(id)
     if (process === undefined) return this.#start(id)
-    const strikes: readonly (() => Promise<void> | void)[] = [
-      () => stage.kill(process),
-      () => stage.cutOff(process),
-      () => stage.mute(process),
-      () => stage.pause(process),
-      () => stage.resume(process),
-      () => stage.resume(process),
-      () => stage.delay(process, this.#draw(0, 100)),
+    const faults: readonly (() => Promise<void> | void)[] = [
+      () => sim.kill(process),
+      () => sim.cutOff(process),
+      () => sim.mute(process),
+      () => sim.pause(process),
+      () => sim.resume(process),
+      () => sim.resume(process),
+      () => sim.delay(process, this.#draw(0, 100)),
       () => void process.node.transferLeadership().catch(() => {}),
-      () => void (stage.clock.wallOffset += this.#draw(0, 120_000) - 60_000),
+      () => void (sim.clock.wallOffset += this.#draw(0, 120_000) - 60_000),
       // After a full restart, log time follows a clock jump immediately.
       async () => {
-        for (const each of [...stage.processes.values()]) await stage.kill(each)
-        stage.clock.wallOffset += 3_600_000
+        for (const each of [...sim.processes.values()]) await sim.kill(each)
+        sim.clock.wallOffset += 3_600_000
         for (const each of IDS) await this.#start(each)
       },
     ]
-    await strikes[this.#draw(0, strikes.length - 1)]?.()
+    await faults[this.#draw(0, faults.length - 1)]?.()
   }
 }
 

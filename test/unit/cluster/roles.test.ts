@@ -1,15 +1,15 @@
 // Roles on full clusters: which process holds them, and when they move.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
-let stage: Stage
+let sim: EngineCluster
 let all: Process[]
 beforeEach(async () => {
-  stage = new Stage()
-  all = await stage.startAll()
+  sim = new EngineCluster()
+  all = await sim.startAll()
 })
-afterEach(() => stage.stop())
+afterEach(() => sim.stop())
 
 const ROLES = ['mailer', 'cleaner', 'reporter']
 const holders = (process: Process): (string | null)[] => ROLES.map((role) => process.cluster.leaderOf(role))
@@ -20,24 +20,24 @@ describe('lead', () => {
     const [first] = all
     for (const { id, cluster } of all) {
       for (const role of ROLES) cluster.lead(role, () => void began.push(`${role} ${id}`))
-      await stage.run(2_000)
+      await sim.run(2_000)
     }
     // The first process was alone when it asked.
     expect(holders(first!)).toEqual(['a', 'a', 'a'])
-    await stage.kill(first!)
+    await sim.kill(first!)
     const [, second] = all
-    await stage.runUntil(() => began.length === 6)
+    await sim.runUntil(() => began.length === 6)
     expect(new Set(holders(second!))).toEqual(new Set(['b', 'c']))
     const before = holders(second!)
-    await stage.settled(stage.leader.node.transferLeadership())
-    await stage.run(3_000)
+    await sim.settled(sim.leader.node.transferLeadership())
+    await sim.run(3_000)
     expect(holders(second!)).toEqual(before)
     expect(began).toHaveLength(6)
   })
 
   it('roles are spread over processes that start together', async () => {
     for (const { cluster } of all) for (const role of ROLES) cluster.lead(role, () => {})
-    await stage.run(3_000)
+    await sim.run(3_000)
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
   })
 
@@ -48,20 +48,20 @@ describe('lead', () => {
       throw new Error(`at ${token}`)
     }
     all[0]!.cluster.lead('mailer', fails)
-    await stage.runUntil(() => began.length === 1)
+    await sim.runUntil(() => began.length === 1)
     const standing = all[1]!.cluster.lead('mailer', () => void began.push('returns'))
-    await stage.run(5_000)
+    await sim.run(5_000)
     expect(began).toEqual(['fails', 'returns'])
     expect(all[2]!.cluster.leaderOf('mailer')).toBe('b')
-    await stage.settled(standing.stop())
-    await stage.runUntil(() => began.length === 3)
+    await sim.settled(standing.stop())
+    await sim.runUntil(() => began.length === 3)
     expect(began.at(-1)).toBe('fails')
   })
 
   it('stopping the node directly closes the engine, so lock and role calls stop retrying', async () => {
     const [first] = all
-    await stage.settled(first!.node.stop({ transferMs: 0 }))
-    await expect(stage.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
+    await sim.settled(first!.node.stop({ transferMs: 0 }))
+    await expect(sim.settled(first!.cluster.lock('a').tryAcquire())).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
     // Otherwise a role candidate would retry in an endless loop.
     expect(first!.engine.liveness.isClosed).toBe(true)
   })

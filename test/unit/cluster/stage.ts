@@ -5,7 +5,7 @@ import { Engine, type EngineOptions } from '../../../src/cluster/engine/engine.j
 import { LocalCluster } from '../../../src/cluster/local-cluster.js'
 import { ClusterState } from '../../../src/cluster/state/cluster-state.js'
 import type { Clock } from '../../../src/interfaces/clock.js'
-import { ManualClock, memberOptions, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
+import { TestClock, memberOptions, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
 const QUIET = { debug() {}, info() {}, warn() {}, error() {} }
 const ALIVE_MS = 1_500
@@ -73,22 +73,22 @@ export interface Process {
 }
 
 /** Returns a copy of the store's durable data. */
-function dataOf(store: TestLogStore | undefined): Partial<TestLogStore> {
+function durableDataOf(store: TestLogStore | undefined): Partial<TestLogStore> {
   return store === undefined
     ? {}
     : { entries: [...store.entries], hardState: store.hardState, identity: store.identity }
 }
 
-export class Stage {
-  readonly clock = new ManualClock()
+export class EngineCluster {
+  readonly clock = new TestClock()
   readonly network: TestNetwork = new TestNetwork(this.clock)
   readonly processes = new Map<string, Process>()
   readonly #ids: readonly string[]
   readonly #stores = new Map<string, TestLogStore>()
   readonly #options: Partial<EngineOptions>
-  /** Processes whose outgoing (`#muted`) and incoming (`#deaf`) messages are dropped. */
-  readonly #muted = new Set<string>()
-  readonly #deaf = new Set<string>()
+  /** Processes whose outgoing (`#dropsOutgoing`) and incoming (`#dropsIncoming`) messages are dropped. */
+  readonly #dropsOutgoing = new Set<string>()
+  readonly #dropsIncoming = new Set<string>()
   /** Extra delay of each process's incoming messages, in ms. */
   readonly #delays = new Map<string, number>()
   readonly #killed: Process[] = []
@@ -96,7 +96,7 @@ export class Stage {
   constructor(ids: readonly string[] = ['a', 'b', 'c'], options: Partial<EngineOptions> = {}) {
     this.#ids = ids
     this.#options = options
-    this.network.isLost = ({ from, to }) => this.#muted.has(from) || this.#deaf.has(to)
+    this.network.isLost = ({ from, to }) => this.#dropsOutgoing.has(from) || this.#dropsIncoming.has(to)
   }
 
   /** @param speed - the rate of the process's clock */
@@ -105,7 +105,7 @@ export class Stage {
     const clock = new ProcessClock(this.clock, speed)
     const { codec: _, ...options } = memberOptions(id, this.#ids, clock)
     // Use a copy, because a killed process may still have the old store open.
-    const logStore = Object.assign(new TestLogStore(), dataOf(this.#stores.get(id)))
+    const logStore = Object.assign(new TestLogStore(), durableDataOf(this.#stores.get(id)))
     this.#stores.set(id, logStore)
     this.heal({ id })
     const node = new RaftNode({
@@ -141,7 +141,7 @@ export class Stage {
   }
 
   get leader(): Process {
-    const leader = [...this.processes.values()].find(({ id, node }) => node.isLeader && !this.#muted.has(id))
+    const leader = [...this.processes.values()].find(({ id, node }) => node.isLeader && !this.#dropsOutgoing.has(id))
     if (leader === undefined) throw new Error('nobody leads')
     return leader
   }
@@ -152,18 +152,18 @@ export class Stage {
 
   /** Drops the process's outgoing messages. It still receives messages. */
   mute({ id }: Pick<Process, 'id'>): void {
-    this.#muted.add(id)
+    this.#dropsOutgoing.add(id)
   }
 
   /** Drops all messages to and from the process. */
   cutOff({ id }: Pick<Process, 'id'>): void {
-    this.#muted.add(id)
-    this.#deaf.add(id)
+    this.#dropsOutgoing.add(id)
+    this.#dropsIncoming.add(id)
   }
 
   heal({ id }: Pick<Process, 'id'>): void {
-    this.#muted.delete(id)
-    this.#deaf.delete(id)
+    this.#dropsOutgoing.delete(id)
+    this.#dropsIncoming.delete(id)
   }
 
   /** Delays all messages to the process by `ms`. */

@@ -3,35 +3,35 @@ import { inspect, promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
 import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Process, Stage } from './stage.js'
+import { type Process, EngineCluster } from './stage.js'
 
 const HOUR = 3_600_000
-let stage: Stage
+let sim: EngineCluster
 let all: Process[]
 let warnings: string[]
 
 beforeEach(async () => {
   warnings = []
   const warn = (fields: object, text: string): void => void warnings.push(`${text} ${JSON.stringify(fields)}`)
-  stage = new Stage(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
-  all = await stage.startAll()
+  sim = new EngineCluster(undefined, { logger: { debug() {}, info() {}, warn, error: warn } })
+  all = await sim.startAll()
 })
 afterEach(async () => {
   vi.useRealTimers()
-  await stage.stop()
+  await sim.stop()
 })
 
 /** Returns the call's result and the virtual time that it took. */
 async function timed<T>(call: Promise<T>): Promise<[T, number]> {
-  const startedAt = stage.clock.now()
-  const result = call.then((value): [T, number] => [value, stage.clock.now() - startedAt])
-  return stage.settled(result)
+  const startedAt = sim.clock.now()
+  const result = call.then((value): [T, number] => [value, sim.clock.now() - startedAt])
+  return sim.settled(result)
 }
 
 describe('rateLimitStore', () => {
   async function storesOf(processes: readonly Process[], options?: OutageOptions): Promise<RateLimitStore[]> {
     const stores = processes.map(({ cluster }) => rateLimitStore(cluster, 'api', options))
-    await stage.run(1_000)
+    await sim.run(1_000)
     return stores
   }
 
@@ -49,7 +49,7 @@ describe('rateLimitStore', () => {
       }
       return count
     }
-    return stage.settled(ask())
+    return sim.settled(ask())
   }
 
   function countDraws(): () => number {
@@ -77,7 +77,7 @@ describe('rateLimitStore', () => {
     const [store] = await storesOf([all[0]!])
     const draws = countDraws()
     const takes = Array.from({ length: 1_000 }, () => store!.take('ada', { limit: 100, windowMs: HOUR }))
-    expect((await stage.settled(Promise.all(takes))).filter(({ allowed }) => allowed)).toHaveLength(100)
+    expect((await sim.settled(Promise.all(takes))).filter(({ allowed }) => allowed)).toHaveLength(100)
     expect(draws()).toBe(2)
   })
 
@@ -90,58 +90,58 @@ describe('rateLimitStore', () => {
   it('a rate limit allows the full quota again in the next window', async () => {
     const stores = await storesOf(all)
     expect(await passed(stores, 20, 10, 5_000)).toBe(10)
-    const { leftMs } = await stage.settled(stores[0]!.take('ada', { limit: 10, windowMs: 5_000 }))
-    await stage.run(leftMs - 50)
+    const { leftMs } = await sim.settled(stores[0]!.take('ada', { limit: 10, windowMs: 5_000 }))
+    await sim.run(leftMs - 50)
     expect(await passed(stores, 3, 10, 5_000)).toBe(0)
-    await stage.run(100)
+    await sim.run(100)
     expect(await passed(stores, 20, 10, 5_000)).toBe(10)
   })
 
   it('a partitioned rate limiter does not use quota reserved in an expired window', async () => {
     const [store] = await storesOf([all[0]!], { alone: false })
     await passed([store!], 5, 100, 2_000)
-    stage.cutOff(all[0]!)
+    sim.cutOff(all[0]!)
     expect(await passed([store!], 1, 100, 2_000)).toBe(1)
-    await stage.run(2_000)
+    await sim.run(2_000)
     await expect(passed([store!], 1, 100, 2_000)).rejects.toThrow("the rate limit 'api' failed")
   })
 
   it('a rate limiter waits out a leader failover without exceeding the limit', async () => {
-    const stores = await storesOf(stage.followers)
+    const stores = await storesOf(sim.followers)
     const before = await passed(stores, 50, 100)
-    await stage.kill(stage.leader)
+    await sim.kill(sim.leader)
     expect(before + (await passed(stores, 200, 100))).toBe(100)
     expect(warnings).toEqual([])
   })
 
   it('a partitioned rate limiter waits once, allows its share of the remaining quota, and resyncs after healing', async () => {
-    const [a, b] = await storesOf(stage.followers)
-    const [lost] = stage.followers
+    const [a, b] = await storesOf(sim.followers)
+    const [lost] = sim.followers
     for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
-    await stage.run(100)
-    stage.cutOff(lost!)
+    await sim.run(100)
+    sim.cutOff(lost!)
     expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 3_000])
     expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 0])
     expect(await passed([a!], 20, 12)).toBe(1)
     expect(warnings.filter((line) => line.includes('counted in this process alone'))).toHaveLength(1)
-    await stage.run(20_000)
-    stage.heal(lost!)
-    await stage.run(6_000)
-    await stage.settled(a!.take('bob', { limit: 1, windowMs: HOUR }))
-    expect((await stage.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
+    await sim.run(20_000)
+    sim.heal(lost!)
+    await sim.run(6_000)
+    await sim.settled(a!.take('bob', { limit: 1, windowMs: HOUR }))
+    expect((await sim.settled(b!.take('bob', { limit: 1, windowMs: HOUR }))).allowed).toBe(false)
   })
 
   it('the first rate limiter raises the state version, and counts locally until every member supports it', async () => {
     const versions = (): number[] => all.map(({ state }) => state.versionInForce)
-    await stage.run(3_000)
+    await sim.run(3_000)
     expect(versions()).toEqual([1, 1, 1])
-    const [old] = stage.followers
+    const [old] = sim.followers
     old!.node.reconfigure({ maxVersion: 2 })
     const stores = await storesOf(all.filter((process) => process !== old))
     expect(await passed(stores, 100, 30)).toBe(20)
     expect(warnings[0]).toContain('rate limits can be used once every member')
     old!.node.reconfigure({ maxVersion: 3 })
-    await stage.run(3_000)
+    await sim.run(3_000)
     expect(versions()).toEqual([3, 3, 3])
     expect(await passed(stores, 100, 30)).toBe(30)
   })
@@ -150,7 +150,7 @@ describe('rateLimitStore', () => {
     const [store] = await storesOf([all[0]!])
     const allowed: boolean[] = []
     for (const key of ['\ud800', '\ud801', '\ud800'])
-      allowed.push((await stage.settled(store!.take(key, { limit: 1, windowMs: HOUR }))).allowed)
+      allowed.push((await sim.settled(store!.take(key, { limit: 1, windowMs: HOUR }))).allowed)
     expect(allowed).toEqual([true, true, false])
   })
 
@@ -166,9 +166,9 @@ describe('rateLimitStore', () => {
 
   it('a rate limiter that counts locally evicts its oldest keys beyond 100,000', async () => {
     const [store] = await storesOf([all[0]!])
-    stage.cutOff(all[0]!)
+    sim.cutOff(all[0]!)
     const allows = async (key: number) => (await store!.take(`${key}`, { limit: 1, windowMs: HOUR })).allowed
-    await stage.settled(allows(1))
+    await sim.settled(allows(1))
     for (let key = 2; key <= 100_000; key++) await allows(key)
     expect([await allows(1), await allows(100_001), await allows(10_001), await allows(1)]).toEqual([
       false,
@@ -179,10 +179,10 @@ describe('rateLimitStore', () => {
   })
 
   it('creating a rateLimitStore per request still enforces the limit in an outage, and leaks no listeners', async () => {
-    const [lost] = stage.followers
+    const [lost] = sim.followers
     await storesOf([lost!])
     const listeners = lost!.state.events.listenerCount('raised')
-    stage.cutOff(lost!)
+    sim.cutOff(lost!)
     let count = 0
     for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)
     expect(count).toBe(2)
@@ -197,26 +197,26 @@ describe('rateLimitStore', () => {
     vi.spyOn(all[0]!.engine, 'propose').mockRejectedValue(new RaftError('RAFT_OVERLOADED', 'too many calls wait'))
     expect(await passed([store!], 20, 6)).toBe(2)
     expect(warnings).toHaveLength(1)
-    await stage.run(60_000)
+    await sim.run(60_000)
     await passed([store!], 20, 6)
     expect(warnings).toHaveLength(2)
   })
 
   it('rate limiter errors and warnings never include the key', async () => {
     const stores = [...(await storesOf([all[0]!], { alone: false })), ...(await storesOf([all[0]!]))]
-    stage.cutOff(all[0]!)
+    sim.cutOff(all[0]!)
     const calls = stores.flatMap((store) => [
       store.take('lovelace', { limit: 5, windowMs: HOUR }),
       store.resetKey('lovelace'),
     ])
-    const told = inspect([await stage.settled(Promise.allSettled(calls)), warnings], { depth: null })
+    const told = inspect([await sim.settled(Promise.allSettled(calls)), warnings], { depth: null })
     expect(told).toMatch(/the rate limit 'api' failed.*in this process alone/s)
     expect(told).not.toContain('lovelace')
   })
 
   it('a rate limiter rejects with RAFT_STOPPED once the cluster is closed', async () => {
     const [store] = await storesOf([all[0]!])
-    await stage.settled(all[0]!.cluster.close())
+    await sim.settled(all[0]!.cluster.close())
     await expect(passed([store!], 1, 5)).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
   })
 })
@@ -234,15 +234,15 @@ describe('sessionStore', () => {
 
   it.each(['Pwqc', "a' failed: \nPwqc"])('the session id %j does not appear in any error', async (id) => {
     const { set, touch } = storeOf(all[0]!)
-    await stage.settled(set(id, withEnd('bolt')))
-    stage.cutOff(all[0]!)
+    await sim.settled(set(id, withEnd('bolt')))
+    sim.cutOff(all[0]!)
     const calls = [
       set(id, withEnd('nut')),
       set(id, withEnd('x'.repeat(2_000_000))),
       touch(id, { basket: 'bolt', cookie: { path: '/other' } }),
       promisify<string, void>(sessionStore(all[0]!.cluster).destroy)(id),
     ]
-    const errors = await stage.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
+    const errors = await sim.settled(Promise.all(calls.map((call) => call.catch((error: unknown) => error))))
     for (const error of errors) {
       expect(error).toMatchObject({ message: expect.stringMatching(/^map 'sessions': (set|delete) failed: /) })
       expect(inspect(error, { depth: null, showHidden: true })).not.toContain('Pwqc')
@@ -251,81 +251,81 @@ describe('sessionStore', () => {
   })
 
   it('get returns the last saved session, even on a lagging follower', async () => {
-    const [late] = stage.followers
-    await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
-    await stage.run(100)
-    stage.delay(late!, 60)
-    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
-    expect(await stage.settled(storeOf(late!).get('id'))).toMatchObject({ basket: 'new' })
+    const [late] = sim.followers
+    await sim.settled(storeOf(sim.leader).set('id', { basket: 'old' }))
+    await sim.run(100)
+    sim.delay(late!, 60)
+    await sim.settled(storeOf(sim.leader).set('id', { basket: 'new' }))
+    expect(await sim.settled(storeOf(late!).get('id'))).toMatchObject({ basket: 'new' })
   })
 
   it('set saves a session even if it looks unchanged on a lagging follower', async () => {
-    const [late] = stage.followers
-    await stage.settled(storeOf(stage.leader).set('id', { basket: 'old' }))
-    await stage.run(100)
-    stage.delay(late!, 60)
-    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
-    await stage.settled(storeOf(late!).set('id', { basket: 'old' }))
-    expect(await stage.settled(storeOf(stage.leader).get('id'))).toMatchObject({ basket: 'old' })
+    const [late] = sim.followers
+    await sim.settled(storeOf(sim.leader).set('id', { basket: 'old' }))
+    await sim.run(100)
+    sim.delay(late!, 60)
+    await sim.settled(storeOf(sim.leader).set('id', { basket: 'new' }))
+    await sim.settled(storeOf(late!).set('id', { basket: 'old' }))
+    expect(await sim.settled(storeOf(sim.leader).get('id'))).toMatchObject({ basket: 'old' })
   })
 
   it('touch on a lagging follower does not resurrect a deleted session', async () => {
-    const [late] = stage.followers
-    await stage.settled(storeOf(stage.leader).set('id', withEnd('bolt')))
-    await stage.run(100)
-    stage.delay(late!, 60)
-    await stage.settled(stage.leader.cluster.map('sessions').delete('id'))
+    const [late] = sim.followers
+    await sim.settled(storeOf(sim.leader).set('id', withEnd('bolt')))
+    await sim.run(100)
+    sim.delay(late!, 60)
+    await sim.settled(sim.leader.cluster.map('sessions').delete('id'))
     vi.setSystemTime(Date.now() + HOUR / 2)
-    await stage.settled(storeOf(late!).touch('id', withEnd('bolt')))
-    expect(await stage.settled(storeOf(stage.leader).get('id'))).toBeNull()
+    await sim.settled(storeOf(late!).touch('id', withEnd('bolt')))
+    expect(await sim.settled(storeOf(sim.leader).get('id'))).toBeNull()
   })
 
   it('get finds a session even if the leader crashed before announcing its commit', async () => {
-    const { leader, followers } = stage
+    const { leader, followers } = sim
     const [next] = followers
-    await stage.settled(storeOf(leader).set('other', {}))
-    stage.cutOff(next!)
-    await stage.settled(storeOf(leader).set('id', { basket: 'bolt' }))
-    await stage.kill(leader)
-    await stage.runUntil(() => next!.node.status().leader === null)
-    stage.heal(next!)
-    expect(await stage.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
+    await sim.settled(storeOf(leader).set('other', {}))
+    sim.cutOff(next!)
+    await sim.settled(storeOf(leader).set('id', { basket: 'bolt' }))
+    await sim.kill(leader)
+    await sim.runUntil(() => next!.node.status().leader === null)
+    sim.heal(next!)
+    expect(await sim.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
   })
 
   it('without a quorum, get and touch succeed after one wait, but changing a session fails', async () => {
     const [a, b, c] = all
     const [store, strict] = [storeOf(a!), storeOf(a!, { alone: false })]
-    await stage.settled(store.set('id', withEnd('bolt')))
-    for (const process of [b!, c!]) stage.cutOff(process)
+    await sim.settled(store.set('id', withEnd('bolt')))
+    for (const process of [b!, c!]) sim.cutOff(process)
     expect(await timed(store.get('id'))).toMatchObject([{ basket: 'bolt' }, 3_000])
     vi.setSystemTime(Date.now() + HOUR / 2)
     const request = Promise.all([store.get('id'), store.touch('id', withEnd('bolt')), store.set('id', withEnd('bolt'))])
     expect((await timed(request))[1]).toBe(0)
-    await expect(stage.settled(store.set('id', withEnd('nut')))).rejects.toThrow("map 'sessions'")
-    await expect(stage.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
+    await expect(sim.settled(store.set('id', withEnd('nut')))).rejects.toThrow("map 'sessions'")
+    await expect(sim.settled(strict.get('id'))).rejects.toMatchObject({ code: 'RAFT_NO_LEADER' })
   })
 
   it('session reads are up to date again from the first request after an outage', async () => {
-    const [lost] = stage.followers
+    const [lost] = sim.followers
     const store = storeOf(lost!)
-    stage.cutOff(lost!)
-    await stage.settled(store.get('id'))
-    await stage.run(20_000)
-    stage.heal(lost!)
-    await stage.run(2_000)
-    stage.delay(lost!, 60)
-    await stage.settled(storeOf(stage.leader).set('id', { basket: 'new' }))
-    expect(await stage.settled(store.get('id'))).toMatchObject({ basket: 'new' })
+    sim.cutOff(lost!)
+    await sim.settled(store.get('id'))
+    await sim.run(20_000)
+    sim.heal(lost!)
+    await sim.run(2_000)
+    sim.delay(lost!, 60)
+    await sim.settled(storeOf(sim.leader).set('id', { basket: 'new' }))
+    expect(await sim.settled(store.get('id'))).toMatchObject({ basket: 'new' })
   })
 })
 
 it("keyvStore sees another process's latest write with fresh: true, and otherwise reads the local replica", async () => {
-  const [late] = stage.followers
+  const [late] = sim.followers
   const map = late!.cluster.map('codes')
-  stage.delay(late!, 60)
-  await stage.settled(keyvStore(stage.leader.cluster.map('codes')).set('ada', '4711'))
+  sim.delay(late!, 60)
+  await sim.settled(keyvStore(sim.leader.cluster.map('codes')).set('ada', '4711'))
   const [usual, fresh] = [keyvStore(map), keyvStore(map, { fresh: true })]
   const reads = Promise.all([usual.get('ada'), fresh.get('ada'), fresh.has('ada'), fresh.iterator().next()])
-  expect(await stage.settled(reads)).toMatchObject([undefined, '4711', true, { value: ['ada', '4711'] }])
+  expect(await sim.settled(reads)).toMatchObject([undefined, '4711', true, { value: ['ada', '4711'] }])
   expect(() => keyvStore(map, { fresh: 1 as never })).toThrow('fresh is 1')
 })

@@ -1,13 +1,18 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { decodeAnswer, decodeAppend, encodeAnswer, encodeAppend } from '../../../src/codec/append-codec.js'
+import {
+  decodeAppendResponse,
+  decodeAppend,
+  encodeAppendResponse,
+  encodeAppend,
+} from '../../../src/codec/append-codec.js'
 import { ByteWriter } from '../../../src/codec/binary.js'
 import {
   decodeMessage,
   decodeReceived,
   encodedSize,
   encodeMessage,
-  encodeMessageAfter,
+  encodeMessageWithPrefix,
 } from '../../../src/codec/message-codec.js'
 import { layoutsByType } from '../../../src/codec/message-layout.js'
 import type { AppendEntries, AppendEntriesResponse, Message } from '../../../src/core/index.js'
@@ -67,20 +72,20 @@ describe('append codec', () => {
     )
   })
 
-  it('encodeAnswer produces the same bytes as the layout table, and decodeAnswer round-trips them', () => {
+  it('encodeAppendResponse produces the same bytes as the layout table, and decodeAnswer round-trips them', () => {
     fc.assert(
       fc.property(arbAnswer, (message) => {
-        const bytes = encodeAnswer(message, 0, zeros)!
+        const bytes = encodeAppendResponse(message, 0, zeros)!
         expect(hex(bytes)).toBe(byTable(message))
-        expect(decodeAnswer(bytes)).toEqual(message)
+        expect(decodeAppendResponse(bytes)).toEqual(message)
       }),
     )
   })
 
-  it('encodeMessageAfter overwrites every byte after the reserved prefix, even in a dirty buffer', () => {
+  it('encodeMessageWithPrefix overwrites every byte after the reserved prefix, even in a dirty buffer', () => {
     const used = (size: number): Uint8Array<ArrayBuffer> => new Uint8Array(size).fill(0xee)
     for (const message of [...Object.values(samples), commandsOnly] as Message[]) {
-      expect(hex(encodeMessageAfter(message, 12, used))).toBe(`${'ee'.repeat(12)}${hex(encodeMessage(message))}`)
+      expect(hex(encodeMessageWithPrefix(message, 12, used))).toBe(`${'ee'.repeat(12)}${hex(encodeMessage(message))}`)
     }
   })
 
@@ -101,7 +106,7 @@ describe('append codec', () => {
       { ...commandsOnly, entries: [first, { ...second, timestamp: Number.POSITIVE_INFINITY }] },
     ]
     for (const message of others) expect(encodeAppend(message, 0, zeros)).toBeNull()
-    expect(encodeAnswer({ ...samples.appendEntriesResponse, hintTerm: -1 }, 0, zeros)).toBeNull()
+    expect(encodeAppendResponse({ ...samples.appendEntriesResponse, hintTerm: -1 }, 0, zeros)).toBeNull()
   })
 
   it('a bit-flipped or truncated append message is rejected as corrupt, or decodes to a message with exactly those bytes', () => {

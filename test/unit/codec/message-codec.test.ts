@@ -6,7 +6,7 @@ import {
   decodeMessage,
   encodedSize,
   encodeMessage,
-  encodeMessageAfter,
+  encodeMessageWithPrefix,
   messageLane,
   messageOverheadBytes,
 } from '../../../src/codec/message-codec.js'
@@ -88,9 +88,9 @@ describe('message codec', () => {
     )
   })
 
-  it('encodeMessageAfter reserves a prefix for the transport header', () => {
+  it('encodeMessageWithPrefix reserves a prefix for the transport header', () => {
     for (const message of all) {
-      const framed = encodeMessageAfter(message, 12)
+      const framed = encodeMessageWithPrefix(message, 12)
       expect(hex(framed)).toBe(`${'00'.repeat(12)}${GOLDEN[message.type]}`)
     }
   })

@@ -32,7 +32,7 @@ function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c'
   }
 }
 
-const told = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
+const timeoutNowTargets = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
 
 describe('a leader with a stalled state machine', () => {
   it('a leader with a stalled state machine sends one TimeoutNow an election timeout after detecting the stall', () => {
@@ -40,11 +40,11 @@ describe('a leader with a stalled state machine', () => {
     pass(leader, LIMIT_MS)
     stall(leader)
     pass(leader, TIMEOUT_MS - 10)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
     pass(leader, 50)
-    expect(told(leader)).toHaveLength(1)
+    expect(timeoutNowTargets(leader)).toHaveLength(1)
     pass(leader, TIMEOUT_MS / 2)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
   })
 
   it('a leader with a stalled state machine sends TimeoutNow even under continuous reads', () => {
@@ -57,7 +57,7 @@ describe('a leader with a stalled state machine', () => {
       for (const peer of ['b', 'c']) leader.receive(peer, heartbeatResponse({ term: 1, sentMs: leader.clock, round }))
       leader.tick(10)
     }
-    expect(told(leader)).not.toEqual([])
+    expect(timeoutNowTargets(leader)).not.toEqual([])
   })
 
   it('a stalled leader asks the next voter when one declines, and accepts proposals again after the last', () => {
@@ -65,7 +65,7 @@ describe('a leader with a stalled state machine', () => {
     pass(leader, LIMIT_MS)
     stall(leader)
     pass(leader, TIMEOUT_MS + 3 * TIMEOUT_MS)
-    expect(told(leader).toSorted()).toEqual(['b', 'c'])
+    expect(timeoutNowTargets(leader).toSorted()).toEqual(['b', 'c'])
     const { lastIndex } = leader.state.log
     leader.propose('y')
     expect(leader.state.log.lastIndex).toBe(lastIndex + 1)
@@ -78,7 +78,7 @@ describe('a leader with a stalled state machine', () => {
     const rounds: number[] = []
     for (let passed = 0; passed < 9 * LIMIT_MS; passed += 10) {
       pass(leader, 10)
-      if (told(leader).includes('b')) rounds.push(passed)
+      if (timeoutNowTargets(leader).includes('b')) rounds.push(passed)
     }
     expect(rounds).toHaveLength(3)
     const [first = 0, second = 0, third = 0] = rounds
@@ -91,10 +91,10 @@ describe('a leader with a stalled state machine', () => {
     pass(leader, LIMIT_MS, ['c'])
     stall(leader)
     pass(leader, TIMEOUT_MS + 3 * TIMEOUT_MS, ['c'])
-    expect(told(leader)).toEqual(['c'])
+    expect(timeoutNowTargets(leader)).toEqual(['c'])
     leader.apply()
     pass(leader, 10 * LIMIT_MS)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
   })
 
   it('control: with the isStuck rule disabled, a stalled leader sends no TimeoutNow', () => {
@@ -102,7 +102,7 @@ describe('a leader with a stalled state machine', () => {
     pass(leader, LIMIT_MS)
     stall(leader)
     pass(leader, 10 * LIMIT_MS)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
   })
 
   it('applyStall resets after ten times the limit without another stall', () => {
@@ -141,7 +141,7 @@ describe('a leader whose disk is also stalled', () => {
     leader.step({ type: 'storageStalled', now: leader.clock, tookMs: LIMIT_MS, limitMs: LIMIT_MS })
     stall(leader)
     pass(leader, 4 * TIMEOUT_MS)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
   })
 })
 

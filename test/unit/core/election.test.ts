@@ -4,34 +4,34 @@ import { describe, expect, it } from 'vitest'
 import { CoreCluster } from '../../support/core-cluster.js'
 import { heartbeat, requestVote, SoloCore } from '../../support/solo-core.js'
 
-const told = (term: number) => ({ type: 'timeoutNow', term }) as const
+const timeoutNow = (term: number) => ({ type: 'timeoutNow', term }) as const
 const vote = (term: number) => ({ type: 'requestVoteResponse', term, voteGranted: true }) as const
 
 describe('a node that receives TimeoutNow', () => {
   it('a node campaigns on TimeoutNow even if it has not heard from that leader before', () => {
     const node = new SoloCore()
-    node.receive('b', told(1))
+    node.receive('b', timeoutNow(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2 })
   })
 
   it('a pre-candidate becomes a candidate on TimeoutNow', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.timeOut()
-    node.receive('b', told(1))
+    node.receive('b', timeoutNow(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 2 })
   })
 
   it('a follower ignores a TimeoutNow that its leader sent in an earlier term', () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.receive('b', heartbeat({ term: 3 }))
-    node.receive('b', told(2))
+    node.receive('b', timeoutNow(2))
     expect(node.state).toMatchObject({ role: 'follower', currentTerm: 3 })
   })
 
   it('a candidate ignores TimeoutNow and stays in its current election', () => {
     const node = new SoloCore()
     node.becomeCandidate()
-    node.receive('b', told(1))
+    node.receive('b', timeoutNow(1))
     expect(node.state).toMatchObject({ role: 'candidate', currentTerm: 1 })
   })
 })

@@ -1,6 +1,6 @@
 // H115: the table of nodes that have forwarded proposals is bounded. When it is full, only a member can evict an entry.
 import { expect, it } from 'vitest'
-import { forgetAnswers, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
+import { dropCachedResponses, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
 import { heartbeat, proposeRequest, SoloCore } from '../../support/solo-core.js'
 
 function isAnswered(leader: SoloCore, from: string, boot = 1): boolean {
@@ -29,7 +29,7 @@ it("a full forwardOrigins table rejects a new origin if nothing is evictable, bu
 
 it('a full forwardOrigins table evicts the node that was removed first, and only to admit a member', () => {
   const leader = leaderWithFullTable()
-  for (const id of ['b', 'x9', 'x5']) forgetAnswers(leader, id)
+  for (const id of ['b', 'x9', 'x5']) dropCachedResponses(leader, id)
   expect([isAnswered(leader, 'stranger'), isAnswered(leader, 'c')]).toEqual([false, true])
   expect(['b', 'x1', 'x5', 'x9'].filter((id) => !leader.state.forwardOrigins.has(id))).toEqual(['x9'])
 })

@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { FORWARD_WINDOW, type ProposeRequest } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
-import { forgetAnswers } from '../../../src/core/forward-origins.js'
+import { dropCachedResponses } from '../../../src/core/forward-origins.js'
 import { text } from '../../support/core-node.js'
 import { heartbeat, proposeRequest, SoloCore } from '../../support/solo-core.js'
 
@@ -72,7 +72,7 @@ describe('a forwarded proposal', () => {
   it("H115: the leader drops a removed node's cached responses, and ignores duplicates of its forwarded proposals", () => {
     const leader = leaderOf()
     ask(leader, { number: 1 })
-    forgetAnswers(leader, 'b')
+    dropCachedResponses(leader, 'b')
     expect(leader.state.forwardOrigins.get('b')?.answers.size).toBe(0)
     expect(ask(leader, { number: 1 })).toEqual([])
     expect(ask(leader, { number: 2 })).toMatchObject([{ refusal: null }])

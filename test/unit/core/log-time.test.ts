@@ -6,7 +6,7 @@ import { append, entriesOf, SoloCore } from '../../support/solo-core.js'
 const MINUTE = 60_000
 const HOUR = 60 * MINUTE
 /** How long a wall clock must be steady before log time follows it. */
-const TRIAL = 5 * MINUTE
+const STEADY_MS = 5 * MINUTE
 /** The correct wall time when `clock` is 0. */
 const EPOCH = 1_700_000_000_000
 
@@ -18,7 +18,7 @@ class TimedCore extends SoloCore {
   jumps: number[] = []
 
   /** The correct wall time, in whole ms since EPOCH. */
-  get right(): number {
+  get correctTime(): number {
     return Math.round(this.clock)
   }
 
@@ -33,12 +33,12 @@ class TimedCore extends SoloCore {
   pass(ms: number): void {
     for (let left = ms; left > 0; left -= 10_000) {
       this.clock += Math.min(left, 10_000)
-      this.lookAtClocks()
+      this.sampleClocks()
     }
   }
 
   /** Makes the core sample both clocks, which every read event carries. */
-  lookAtClocks(): void {
+  sampleClocks(): void {
     this.read()
   }
 
@@ -55,11 +55,11 @@ class TimedCore extends SoloCore {
  */
 function settled(): TimedCore {
   const node = new TimedCore({ voters: ['a'] })
-  node.lookAtClocks()
+  node.sampleClocks()
   node.tick()
   node.time()
-  node.pass(2 * TRIAL)
-  expect(node.time()).toBe(node.right)
+  node.pass(2 * STEADY_MS)
+  expect(node.time()).toBe(node.correctTime)
   return node
 }
 
@@ -85,63 +85,63 @@ describe('log time', () => {
   it('log time starts at the wall clock time', () => {
     const node = new TimedCore({ voters: ['a'] })
     node.wrongByMs = 5_000
-    node.lookAtClocks()
+    node.sampleClocks()
     node.tick()
-    expect(node.time()).toBe(node.right + 5_000)
+    expect(node.time()).toBe(node.correctTime + 5_000)
   })
 
   it('log time follows the monotonic clock, unaffected by temporary wall clock jumps in either direction', () => {
     for (const jumpMs of [HOUR, -HOUR, 1_500, -1_500]) {
       const node = settled()
       node.wrongByMs = jumpMs
-      expect(node.time()).toBe(node.right)
-      node.pass(TRIAL - 1)
-      expect(node.time()).toBe(node.right)
+      expect(node.time()).toBe(node.correctTime)
+      node.pass(STEADY_MS - 1)
+      expect(node.time()).toBe(node.correctTime)
       node.wrongByMs = 0
-      expect(node.time()).toBe(node.right)
+      expect(node.time()).toBe(node.correctTime)
       node.pass(HOUR)
-      expect(node.time()).toBe(node.right)
+      expect(node.time()).toBe(node.correctTime)
     }
   })
 
   it('log time jumps to a wall clock that stays ahead for five minutes, and reports the jump', () => {
     const node = settled()
     node.wrongByMs = HOUR
-    node.lookAtClocks()
-    node.pass(TRIAL - 1)
-    expect(node.time()).toBe(node.right)
+    node.sampleClocks()
+    node.pass(STEADY_MS - 1)
+    expect(node.time()).toBe(node.correctTime)
     expect(node.jumps).toEqual([])
     node.pass(1)
-    expect(node.time()).toBe(node.right + HOUR)
+    expect(node.time()).toBe(node.correctTime + HOUR)
     expect(node.jumps).toEqual([HOUR])
   })
 
   it('log time runs 10 % faster to catch up with a wall clock that stays slightly ahead', () => {
     const node = settled()
     node.wrongByMs = 9_000
-    node.lookAtClocks()
-    node.pass(TRIAL - 1)
+    node.sampleClocks()
+    node.pass(STEADY_MS - 1)
     node.time()
     node.pass(1)
     const before = node.time()
     node.pass(30_000)
     expect(node.time() - before).toBe(33_000)
     node.pass(HOUR)
-    expect(node.time()).toBe(node.right + 9_000)
+    expect(node.time()).toBe(node.correctTime + 9_000)
   })
 
   it('log time runs 10 % slower, without stopping, until it meets a wall clock that is behind', () => {
     const node = settled()
     node.wrongByMs = -9_000
-    node.lookAtClocks()
-    node.pass(TRIAL - 1)
+    node.sampleClocks()
+    node.pass(STEADY_MS - 1)
     node.time()
     node.pass(1)
     const before = node.time()
     node.pass(30_000)
     expect(node.time() - before).toBe(27_000)
     node.pass(HOUR)
-    expect(node.time()).toBe(node.right - 9_000)
+    expect(node.time()).toBe(node.correctTime - 9_000)
   })
 
   it('log time does not drift when entries are much less than a millisecond apart', () => {
@@ -158,9 +158,9 @@ describe('log time', () => {
     for (const wrongByMs of [HOUR, -HOUR]) {
       const node = followerAt(EPOCH)
       node.wrongByMs = wrongByMs
-      node.pass(2 * TRIAL)
+      node.pass(2 * STEADY_MS)
       node.becomeLeader()
-      expect(node.time()).toBe(node.right)
+      expect(node.time()).toBe(node.correctTime)
     }
   })
 
@@ -170,10 +170,10 @@ describe('log time', () => {
     node.pass(HOUR)
     node.becomeLeader()
     const { clock } = node
-    node.clock = clock + TRIAL - 1
-    expect(node.time()).toBe(node.right)
-    node.clock = clock + TRIAL
-    expect(Math.abs(node.time() - node.right - HOUR)).toBeLessThanOrEqual(1)
+    node.clock = clock + STEADY_MS - 1
+    expect(node.time()).toBe(node.correctTime)
+    node.clock = clock + STEADY_MS
+    expect(Math.abs(node.time() - node.correctTime - HOUR)).toBeLessThanOrEqual(1)
   })
 
   it('log time keeps advancing after a timestamp in the far future', () => {
@@ -190,7 +190,7 @@ describe('log time', () => {
     const node = followerAt(EPOCH + 8_000)
     node.receive('c', append({ term: 2, entries: entriesOf(1, 2) }))
     node.becomeLeader()
-    expect(node.time()).toBe(8_000 + node.right)
+    expect(node.time()).toBe(8_000 + node.correctTime)
   })
 
   it('H127: log time survives a restart', () => {
@@ -198,7 +198,7 @@ describe('log time', () => {
     node.crash()
     node.start()
     node.becomeLeader()
-    expect(node.time()).toBe(8_000 + node.right)
+    expect(node.time()).toBe(8_000 + node.correctTime)
   })
 
   it('after a restart, log time resumes immediately from the wall clock, so that nothing new expires early', () => {
@@ -207,10 +207,10 @@ describe('log time', () => {
     node.start()
     node.wrongByMs = HOUR
     node.becomeLeader()
-    expect(Math.abs(node.time() - node.right - HOUR)).toBeLessThanOrEqual(1)
+    expect(Math.abs(node.time() - node.correctTime - HOUR)).toBeLessThanOrEqual(1)
     expect(node.jumps).toEqual([])
-    node.pass(2 * TRIAL)
-    expect(Math.abs(node.time() - node.right - HOUR)).toBeLessThanOrEqual(1)
+    node.pass(2 * STEADY_MS)
+    expect(Math.abs(node.time() - node.correctTime - HOUR)).toBeLessThanOrEqual(1)
     expect(node.jumps).toEqual([])
   })
 
@@ -234,7 +234,7 @@ describe('log time', () => {
       const entries = entriesOf(1, 1).map((entry) => ({ ...entry, timestamp: EPOCH - day }))
       node.receive('b', append({ term, leaderCommit, entries }))
       node.becomeLeader()
-      expect(node.time()).toBe(node.right)
+      expect(node.time()).toBe(node.correctTime)
     }
   })
 

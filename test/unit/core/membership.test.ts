@@ -2,7 +2,7 @@
 // to the leader and answered.
 import { RaftCore } from 'helios-raft/core'
 import { describe, expect, it } from 'vitest'
-import { FORSAKEN_TIMEOUTS } from '../../../src/core/membership.js'
+import { ABANDONED_TIMEOUTS } from '../../../src/core/membership.js'
 import { CoreCluster, ofType, type Packet } from '../../support/core-cluster.js'
 import type { SimulatedNode } from '../../support/core-node.js'
 
@@ -248,7 +248,7 @@ describe('a membership change whose requester is gone', () => {
   it('the leader abandons a change after a long silence from its requester, and then accepts the next one', () => {
     const { cluster, leader } = start()
     cluster.crash('b')
-    runWithoutCatchingUp(cluster, (FORSAKEN_TIMEOUTS - 2) * TIMEOUT_MS)
+    runWithoutCatchingUp(cluster, (ABANDONED_TIMEOUTS - 2) * TIMEOUT_MS)
     leader.change('promote', ['d'])
     expect(leader.changes).toMatchObject([{ type: 'refused', reason: 'pending' }])
     runWithoutCatchingUp(cluster, 2 * TIMEOUT_MS)
@@ -261,7 +261,7 @@ describe('a membership change whose requester is gone', () => {
 
   it('the leader never abandons a change while its requester is still waiting', () => {
     const { cluster, leader, asking, id } = start()
-    runWithoutCatchingUp(cluster, 5 * FORSAKEN_TIMEOUTS * TIMEOUT_MS)
+    runWithoutCatchingUp(cluster, 5 * ABANDONED_TIMEOUTS * TIMEOUT_MS)
     expect(leader.state.change).toMatchObject({ phase: 'catchingUp', origin: 'b', id })
     cluster.run(300)
     expect(asking.changes.at(-1)).toMatchObject({ type: 'done', id })
@@ -270,7 +270,7 @@ describe('a membership change whose requester is gone', () => {
 
   it('the leader does not abandon a change because of its own stall', () => {
     const { leader, id } = start()
-    leader.clock += (FORSAKEN_TIMEOUTS + 1) * TIMEOUT_MS
+    leader.clock += (ABANDONED_TIMEOUTS + 1) * TIMEOUT_MS
     leader.tick()
     expect(leader.state.change).toMatchObject({ id })
   })
@@ -278,7 +278,7 @@ describe('a membership change whose requester is gone', () => {
   it('a requester that was only partitioned gets a retry result for its abandoned change', () => {
     const { cluster, leader, asking, id } = start()
     cluster.cut('b', 'a')
-    runWithoutCatchingUp(cluster, (FORSAKEN_TIMEOUTS + 1) * TIMEOUT_MS)
+    runWithoutCatchingUp(cluster, (ABANDONED_TIMEOUTS + 1) * TIMEOUT_MS)
     expect(leader.state.change).toBeNull()
     expect(asking.changes.at(-1)).toEqual({ type: 'retry', id })
   })
@@ -288,7 +288,7 @@ describe('a membership change whose requester is gone', () => {
     runUntilVoting(cluster, leader)
     const isAnswer = ofType('appendEntriesResponse')
     cluster.crash('b')
-    for (let passed = 0; passed < 2 * FORSAKEN_TIMEOUTS * TIMEOUT_MS; passed += 10) {
+    for (let passed = 0; passed < 2 * ABANDONED_TIMEOUTS * TIMEOUT_MS; passed += 10) {
       cluster.drop(isAnswer)
       cluster.settle((packet) => !isAnswer(packet))
       cluster.drop(isAnswer)

@@ -17,7 +17,7 @@ import {
 const noEntriesToC: Match = ({ to, message }) => to !== 'c' || message.type !== 'appendEntries'
 
 /** Commits entry 2 on a and b, while c only learns the commit index. Then crashes b and rolls back its disk. */
-function afterPutBack(rules = RULES): { cluster: CoreCluster; repairs: Repair[] } {
+function afterRollback(rules = RULES): { cluster: CoreCluster; repairs: Repair[] } {
   const cluster = new CoreCluster({ checkFreshness: false, rules })
   const repairs: Repair[] = []
   cluster.onOutput = (_, output) => repairs.push(...(output.repairs ?? []))
@@ -41,7 +41,7 @@ describe('a cluster with one rolled-back disk', () => {
   }
 
   it('after a disk rollback, no node that lacks an acknowledged write is elected until the node with it returns', () => {
-    const { cluster } = afterPutBack()
+    const { cluster } = afterRollback()
     cutOffLeader(cluster)
     expect(cluster.up.map(({ state }) => state.currentTerm)).toEqual([1, 1, 1])
     expect(cluster.node('c').state).toMatchObject({ knownCommitIndex: 2, knownCommitFrom: 'a', leaderId: null })
@@ -52,12 +52,12 @@ describe('a cluster with one rolled-back disk', () => {
   })
 
   it('control: without the holdsKnownCommit rule, a disk rollback violates leader completeness', () => {
-    const { cluster } = afterPutBack({ ...RULES, holdsKnownCommit: () => true })
+    const { cluster } = afterRollback({ ...RULES, holdsKnownCommit: () => true })
     expect(() => cutOffLeader(cluster)).toThrow('leader completeness')
   })
 
   it('the leader repairs a rolled-back follower in place, and commits with it while the third node is down', () => {
-    const { cluster, repairs } = afterPutBack()
+    const { cluster, repairs } = afterRollback()
     cluster.crash('c')
     cluster.restart('b')
     cluster.node('a').propose('afterwards')

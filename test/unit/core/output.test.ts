@@ -11,7 +11,7 @@ import { append, entriesOf, heartbeat, SoloCore } from '../../support/solo-core.
 const VOTERS = ['a', 'b', 'c']
 
 /** Returns all events of node `a` from its first boot to its first crash. */
-function lifeOf(schedule: Parameters<typeof play>[1][], seed: number): CoreEvent[] {
+function eventsOfFirstBoot(schedule: Parameters<typeof play>[1][], seed: number): CoreEvent[] {
   const events: CoreEvent[] = []
   const cluster = new CoreCluster({ voters: VOTERS, seed })
   cluster.onStep = (node, event) => {
@@ -78,25 +78,25 @@ function stepAlone(events: readonly CoreEvent[], seed: number): { core: RaftCore
 /** Batches events as the driver does: one Output is reused until `step` returns a different one or the batch ends. */
 function stepInBatches(events: readonly CoreEvent[], sizes: readonly number[], seed: number) {
   const [core, effects] = [newCore(seed), new Effects()]
-  let [output, room, batch] = [new Output(), sizes[0] ?? 1, 0]
-  const handOut = () => {
+  let [output, capacity, batch] = [new Output(), sizes[0] ?? 1, 0]
+  const flush = () => {
     effects.carryOut(output)
     output = new Output()
     batch += 1
-    room = sizes[batch % sizes.length] ?? 1
+    capacity = sizes[batch % sizes.length] ?? 1
   }
   for (const event of events) {
     // A write can complete only after its Output has been processed.
-    if (event.type === 'persisted') handOut()
+    if (event.type === 'persisted') flush()
     const returned = core.step(event, output)
     if (returned !== output) {
-      handOut()
+      flush()
       output = returned
     }
-    room -= 1
-    if (output.endsBatch || room <= 0) handOut()
+    capacity -= 1
+    if (output.endsBatch || capacity <= 0) flush()
   }
-  handOut()
+  flush()
   return { core, effects }
 }
 
@@ -105,7 +105,7 @@ describe('Output', () => {
     const sizes = fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 })
     let merged = 0
     const property = fc.property(arbSchedule(300), sizes, fc.nat(50), (schedule, batches, seed) => {
-      const events = lifeOf(schedule, seed)
+      const events = eventsOfFirstBoot(schedule, seed)
       const alone = stepAlone(events, seed)
       const together = stepInBatches(events, batches, seed)
       expect(together.effects).toEqual(alone.effects)
@@ -126,7 +126,7 @@ describe('Output', () => {
     const property = fc.property(arbSchedule(300), fc.nat(50), (schedule, seed) => {
       const core = newCore(seed)
       let output = new Output()
-      for (const event of lifeOf(schedule, seed)) {
+      for (const event of eventsOfFirstBoot(schedule, seed)) {
         const { currentTerm, role, epoch } = core.state
         const wasEmpty = output.isEmpty
         const returned = core.step(event, output)

@@ -15,7 +15,7 @@ const shapes = fc.record({
 
 describe('random schedules', () => {
   it('random schedules violate no safety property of figure 3, and the healed cluster makes progress', () => {
-    const life = fc.property(shapes, arbSchedule(400), (shape, schedule) => {
+    const property = fc.property(shapes, arbSchedule(400), (shape, schedule) => {
       const cluster = new CoreCluster(shape)
       for (const step of schedule) play(cluster, step)
       healAll(cluster)
@@ -28,12 +28,12 @@ describe('random schedules', () => {
       }
       cluster.checks.checkNothingLost()
     })
-    fc.assert(life, { numRuns: 150 })
+    fc.assert(property, { numRuns: 150 })
   })
 
   it('H13, H14: the cluster commits under a stable leader while a minority has permanently broken or one-way links', () => {
     const cuts = fc.array(fc.tuple(fc.nat(4), fc.nat(4)), { maxLength: 8 })
-    const life = fc.property(shapes, arbSchedule(200), fc.nat(4), cuts, (shape, schedule, first, links) => {
+    const property = fc.property(shapes, arbSchedule(200), fc.nat(4), cuts, (shape, schedule, first, links) => {
       const cluster = new CoreCluster(shape)
       for (const step of schedule) play(cluster, step)
       const minoritySize = Math.floor((shape.voters.length - 1) / 2)
@@ -51,6 +51,6 @@ describe('random schedules', () => {
       expect(leader?.state.commitIndex).toBe(leader?.state.log.lastIndex)
       expect(cluster.leader?.state.currentTerm).toBe(term)
     })
-    fc.assert(life, { numRuns: 40 })
+    fc.assert(property, { numRuns: 40 })
   })
 })

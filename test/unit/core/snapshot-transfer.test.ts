@@ -20,7 +20,7 @@ function answer(fields: Partial<InstallSnapshotResponse>): InstallSnapshotRespon
   return { ...base, outcome: 'continue', offset: 0, index: 0, ...fields }
 }
 
-function hears(node: SoloCore, from: string, boot = 1): Output {
+function receiveHeartbeatResponse(node: SoloCore, from: string, boot = 1): Output {
   return node.receive(from, heartbeatResponse({ term: 4, sentMs: node.clock, boot }))
 }
 
@@ -37,8 +37,8 @@ function failAndWait(node: SoloCore, stepMs = 10, boot = 1): number {
   const failedAt = node.clock
   while (node.state.progress.get('b')?.transfer === 0) {
     node.tick(stepMs)
-    hears(node, 'c')
-    hears(node, 'b', boot)
+    receiveHeartbeatResponse(node, 'c')
+    receiveHeartbeatResponse(node, 'b', boot)
   }
   return node.clock - failedAt
 }
@@ -50,7 +50,7 @@ describe('a peer that needs a snapshot', () => {
     expect(sendSnapshots).toEqual([{ to: 'b', term: 4, addedAt: 0, transfer: 1 }])
     expect(node.state.progress.get('b')).toMatchObject({ state: 'snapshot', transfer: 1, transferIndex: 5 })
     expect(node.receive('b', BEHIND).sendSnapshots).toEqual([])
-    expect(hears(node, 'b').sendSnapshots).toEqual([])
+    expect(receiveHeartbeatResponse(node, 'b').sendSnapshots).toEqual([])
   })
 
   it('the leader sends a peer no entries during a snapshot transfer', () => {
@@ -110,12 +110,12 @@ describe('a peer that needs a snapshot', () => {
       const failedAt = node.clock
       for (let at = 30; at < 100; at += 30) {
         node.tick(30)
-        hears(node, 'c')
-        expect(hears(node, 'b').sendSnapshots).toEqual([])
+        receiveHeartbeatResponse(node, 'c')
+        expect(receiveHeartbeatResponse(node, 'b').sendSnapshots).toEqual([])
       }
       node.tick(10)
       expect(node.clock - failedAt).toBe(100)
-      expect(hears(node, 'b').sendSnapshots).toMatchObject([{ to: 'b', transfer: 2 }])
+      expect(receiveHeartbeatResponse(node, 'b').sendSnapshots).toMatchObject([{ to: 'b', transfer: 2 }])
     }
   })
 
@@ -139,7 +139,7 @@ describe('a peer that needs a snapshot', () => {
     failAndWait(node)
     for (let at = 0; at < 120; at += 30) {
       node.tick(30)
-      hears(node, 'c')
+      receiveHeartbeatResponse(node, 'c')
     }
     expect(node.state.progress.get('b')).toMatchObject({ transfer: 0, transferPauseMs: 100 })
     expect(node.state.progress.get('b')?.transferAt).toBeLessThanOrEqual(node.clock + 100)
@@ -156,11 +156,11 @@ describe('a peer that needs a snapshot', () => {
 
     const restarted = leader()
     restarted.receive('b', BEHIND)
-    hears(restarted, 'b')
+    receiveHeartbeatResponse(restarted, 'b')
     for (let failure = 0; failure < 3; failure++) failAndWait(restarted)
     refuse(restarted)
-    expect(hears(restarted, 'b').sendSnapshots).toEqual([])
-    expect(hears(restarted, 'b', 2).sendSnapshots).toHaveLength(1)
+    expect(receiveHeartbeatResponse(restarted, 'b').sendSnapshots).toEqual([])
+    expect(receiveHeartbeatResponse(restarted, 'b', 2).sendSnapshots).toHaveLength(1)
     expect(failAndWait(restarted, 10, 2)).toBe(100)
   })
 
@@ -178,13 +178,13 @@ describe('a peer that needs a snapshot', () => {
     node.receive('b', BEHIND)
     for (let at = 0; at < 120; at += 30) {
       node.tick(30)
-      hears(node, 'c')
+      receiveHeartbeatResponse(node, 'c')
     }
     expect(node.state.progress.get('b')?.transfer).toBe(0)
     node.tick(70)
-    hears(node, 'c')
+    receiveHeartbeatResponse(node, 'c')
     node.tick(30)
-    expect(hears(node, 'b').sendSnapshots).toMatchObject([{ to: 'b', transfer: 2 }])
+    expect(receiveHeartbeatResponse(node, 'b').sendSnapshots).toMatchObject([{ to: 'b', transfer: 2 }])
   })
 
   it('a snapshot transfer survives a reconnect', () => {

@@ -48,20 +48,20 @@ describe('activating the next state machine version', () => {
     'a version that a member reported before a restart is ignored once its new boot has answered %s',
     (answered) => {
       const leader = newLeader()
-      const says = (peer: string, boot: number, version: number): void => {
+      const reportVersion = (peer: string, boot: number, version: number): void => {
         leader.receive(peer, { type: 'stateVersionResponse', term: 1, addedAt: 0, boot, version })
       }
       leader.tick(HEARTBEAT_MS)
       if (answered === 'a heartbeat') {
-        says('b', 1, 2)
+        reportVersion('b', 1, 2)
         leader.receive('b', heartbeatResponse({ term: 1, sentMs: leader.clock, boot: 2 }))
       } else {
-        says('b', 2, 1)
-        says('b', 1, 2)
+        reportVersion('b', 2, 1)
+        reportVersion('b', 1, 2)
       }
-      says('c', 1, 2)
+      reportVersion('c', 1, 2)
       expect(inForce(leader)).toBe(1)
-      says('b', 2, 2)
+      reportVersion('b', 2, 2)
       expect(inForce(leader)).toBe(2)
     },
   )

@@ -27,16 +27,16 @@ function pass(leader: SoloCore, ms: number, peers: readonly string[] = ['b', 'c'
   }
 }
 
-const told = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
+const timeoutNowTargets = (leader: SoloCore): string[] => leader.take('timeoutNow').map(({ to }) => to)
 
 describe('a leader with a stalled disk', () => {
   it('a leader with a stalled disk transfers leadership to a voter that has more durable entries (H87)', () => {
     const leader = writingLeader()
     leader.acknowledge('c', 2)
     pass(leader, LIMIT_MS)
-    expect(told(leader)).toEqual([])
+    expect(timeoutNowTargets(leader)).toEqual([])
     stallStorage(leader, LIMIT_MS)
-    expect(told(leader)).toEqual(['c'])
+    expect(timeoutNowTargets(leader)).toEqual(['c'])
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'c' }])
   })
 
@@ -49,7 +49,7 @@ describe('a leader with a stalled disk', () => {
     expect(leader.transfers).toEqual([])
     leader.acknowledge('b', 2)
     pass(leader, 40)
-    expect(told(leader)).toEqual(['b'])
+    expect(timeoutNowTargets(leader)).toEqual(['b'])
   })
 
   it('a leader with a stalled disk stays if the others are not a quorum, because its own vote would need that disk', () => {

@@ -22,7 +22,7 @@ class Leader extends SoloCore {
   }
 
   /** Advances time while the peers answer heartbeats but acknowledge no entries. */
-  hear(ms: number, peers = this.peers): void {
+  advance(ms: number, peers = this.peers): void {
     for (let left = ms; left > 0; left -= 10) {
       this.tick(Math.min(10, left))
       this.answer(peers)
@@ -36,12 +36,12 @@ class Leader extends SoloCore {
   /** Proposes an entry that no peer acknowledges, and runs one round of heartbeats. */
   getStuck(): this {
     this.propose('stuck')
-    this.hear(10)
+    this.advance(10)
     return this
   }
 
   /** Closes the peers' connections, losing the messages in flight. The peers then answer a heartbeat. */
-  lose(peers = this.peers): void {
+  dropConnections(peers = this.peers): void {
     for (const peer of peers) this.peerStatus(peer, 'closed')
     this.answer(peers)
   }
@@ -59,9 +59,9 @@ describe('peersWithoutEntries', () => {
     'when connections close after %i ms without an acknowledgement, the peers cut off from entries are %j',
     (ms, cutOff, successors) => {
       const leader = new Leader().getStuck()
-      leader.hear(ms)
-      leader.lose()
-      leader.hear(10)
+      leader.advance(ms)
+      leader.dropConnections()
+      leader.advance(10)
       expect([leader.cutOff, leader.successors]).toEqual([cutOff, successors])
     },
   )
@@ -69,8 +69,8 @@ describe('peersWithoutEntries', () => {
   it('a peer does not count as cut off from entries if it has them all, or also missed heartbeats', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
-    leader.hear(300, ['b'])
-    leader.lose()
+    leader.advance(300, ['b'])
+    leader.dropConnections()
     expect(leader.cutOff).toEqual([])
   })
 
@@ -84,9 +84,9 @@ describe('peersWithoutEntries', () => {
       compactableIndex: 2,
       expendableIndex: 2,
     })
-    leader.lose(['c'])
-    leader.hear(300)
-    leader.lose(['c'])
+    leader.dropConnections(['c'])
+    leader.advance(300)
+    leader.dropConnections(['c'])
     expect([leader.state.progress.get('c')?.state, leader.cutOff]).toEqual(['snapshot', []])
   })
 
@@ -96,8 +96,8 @@ describe('peersWithoutEntries', () => {
     ['restarts', (leader) => leader.answer(['c'], 2)],
   ])('a peer stops counting as cut off from entries when it %s', (_, happen) => {
     const leader = new Leader().getStuck()
-    leader.hear(200)
-    leader.lose(['c'])
+    leader.advance(200)
+    leader.dropConnections(['c'])
     expect(leader.cutOff).toEqual(['c'])
     happen(leader)
     expect(leader.cutOff).toEqual([])
@@ -111,7 +111,7 @@ describe('peersWithoutEntries', () => {
     (hintIndex, cutOff) => {
       const leader = new Leader()
       leader.propose('2', '3')
-      leader.hear(250)
+      leader.advance(250)
       leader.acknowledge('c', 3, { outcome: 'mismatch', hintIndex, hintTerm: 1 })
       leader.answer(['c'])
       expect(leader.cutOff).toEqual(cutOff)
@@ -121,9 +121,9 @@ describe('peersWithoutEntries', () => {
 
 describe('a leader that cannot commit', () => {
   function escapeAgain(leader: Leader): void {
-    leader.hear(1_000)
-    leader.lose()
-    leader.hear(10)
+    leader.advance(1_000)
+    leader.dropConnections()
+    leader.advance(10)
   }
 
   it('a leader whose entries are lost tries another voter if the first transfer fails', () => {
@@ -144,18 +144,18 @@ describe('a leader that cannot commit', () => {
   it('a leader whose entries are lost waits four times as long before its second transfer', () => {
     const leader = new Leader().getStuck()
     escapeAgain(leader)
-    leader.hear(790)
+    leader.advance(790)
     expect(leader.successors).toHaveLength(1)
-    leader.hear(10)
+    leader.advance(10)
     expect(leader.successors).toHaveLength(2)
   })
 
   it('a leader whose entries are lost does not interrupt a requested transfer', () => {
     const leader = new Leader().getStuck()
-    leader.hear(200)
-    leader.lose()
+    leader.advance(200)
+    leader.dropConnections()
     leader.transfer('c')
-    leader.hear(10)
+    leader.advance(10)
     expect(leader.successors).toEqual(['c'])
   })
 })
@@ -204,7 +204,7 @@ describe('a leader that receives unansweredForward', () => {
   it('unansweredForward makes the leader test its links at most once every five seconds', () => {
     const leader = new Leader()
     const tests = [1, 4_999, 1].map((ms) => {
-      leader.hear(ms)
+      leader.advance(ms)
       return report(leader)
     })
     expect(tests).toEqual([1, 1, 2])

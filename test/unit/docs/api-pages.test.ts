@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { expectFaultless } from './checked.js'
+import { expectNoFaults } from './checked.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const FOLDER = join(root, 'docs/reference/api')
@@ -36,7 +36,7 @@ it('the API reference is up to date with the types and their doc comments', () =
   const faults = different.map((name) => {
     return `docs/reference/api/${name}:${firstDifference(pages.get(name) ?? '', shown.get(name) ?? '')}: npm run api:docs writes it anew`
   })
-  expectFaultless('reference equals the types', parts.length, faults)
+  expectNoFaults('reference equals the types', parts.length, faults)
 })
 
 /** Returns the number of the first line that differs. */

@@ -6,17 +6,17 @@ import { expect } from 'vitest'
 type CheckedKind = 'links resolve' | 'reference equals the types' | 'figures name their command' | 'commands exist'
 
 /** Records the check and expects no faults. Each fault includes its location as `page:line`. */
-export function expectFaultless(kind: CheckedKind, count: number, faults: readonly string[]): void {
-  note({ kind, count, faults })
+export function expectNoFaults(kind: CheckedKind, count: number, faults: readonly string[]): void {
+  recordCheck({ kind, count, faults })
   expect(faults).toEqual([])
 }
 
 /** Records a code block that a test ran by its own means. Blocks from `samplesOf` are recorded when Node loads them. */
-export function noteRun(page: string, code: string): void {
-  note({ page, code })
+export function recordRun(page: string, code: string): void {
+  recordCheck({ page, code })
 }
 
-export function note(fact: object): void {
+export function recordCheck(fact: object): void {
   const file = process.env['DOCS_CHECK_NOTES']
   if (file !== undefined) appendFileSync(file, `${JSON.stringify(fact)}\n`)
 }

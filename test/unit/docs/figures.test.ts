@@ -1,9 +1,9 @@
 // Every performance figure must be reproducible: its section names the command that measures it.
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { expectFaultless } from './checked.js'
+import { expectNoFaults } from './checked.js'
 import { read } from './named-places.js'
-import { pages, placeOf, sectionsOf } from './pages.js'
+import { pages, locationOf, sectionsOf } from './pages.js'
 
 /**
  * Matches rates per second and times in µs, which are always measured. Times in ms are excluded because they are often
@@ -19,7 +19,7 @@ const { withFigures } = (await import(new URL('../../../scripts/readme-figures.m
 const figuresOf = (section: string) => section.match(FIGURE) ?? []
 
 /** Returns the sections that have a figure but no command. A benchmark page names its command once, at the top. */
-function unproved(page: string): readonly string[] {
+function sectionsWithoutCommand(page: string): readonly string[] {
   const [top = '', ...others] = sectionsOf(page)
   if (top.includes('npm run bench')) return []
   return [top, ...others].filter((section) => figuresOf(section).length > 0 && !COMMAND.test(section))
@@ -27,15 +27,15 @@ function unproved(page: string): readonly string[] {
 
 it('every section with a performance figure names the command that measures it', () => {
   const faults = pages.flatMap((page) =>
-    unproved(page).map((section) => {
+    sectionsWithoutCommand(page).map((section) => {
       const [figure] = figuresOf(section)
       const [heading = ''] = section.split('\n')
-      return `${placeOf(page, section)} (${heading}) has '${figure}' and no command, such as npm run bench`
+      return `${locationOf(page, section)} (${heading}) has '${figure}' and no command, such as npm run bench`
     }),
   )
   const found = pages.flatMap((page) => figuresOf(read(page)))
   expect(found.length).toBeGreaterThan(10)
-  expectFaultless('figures name their command', found.length, faults)
+  expectNoFaults('figures name their command', found.length, faults)
 })
 
 it.each(['README.md', 'docs/reference/benchmark-results.md'])('%s shows the latest benchmark results', (page) => {

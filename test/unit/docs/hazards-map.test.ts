@@ -1,7 +1,7 @@
 // Checks the hazards map against the code: every hazard has a row, and no row names a missing file, function or test.
 // Reads sources as text, as links.test.ts does.
 import { describe, expect, it } from 'vitest'
-import { complaintsIn, declares, filesIn, isOfSimulator, read, textOf } from './named-places.js'
+import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, textOf } from './named-places.js'
 
 const PAGE = 'docs/internals/hazards-map.md'
 /** Hazards are numbered consecutively from H1. Raise this when adding one. */
@@ -24,7 +24,7 @@ describe('hazards map', () => {
   })
 
   it('the hazards map names only files, functions and tests that exist', () => {
-    expect(rows.flatMap(complaintsAbout)).toEqual([])
+    expect(rows.flatMap(problemsOf)).toEqual([])
   })
 
   it('the hazards map has a row for every hazard that a source or test mentions', () => {
@@ -38,7 +38,7 @@ describe('hazards map', () => {
 
 describe('hazards map checker', () => {
   const complaints = (prevention: string, proof: string): readonly string[] => {
-    return rowsOf(`| H1 a hazard | ${prevention} | ${proof} |`).flatMap(complaintsAbout)
+    return rowsOf(`| H1 a hazard | ${prevention} | ${proof} |`).flatMap(problemsOf)
   }
 
   it('the hazards map checker accepts a row whose references exist', () => {
@@ -67,13 +67,13 @@ function rowsOf(page: string): readonly Row[] {
   )
 }
 
-function complaintsAbout({ hazard, prevention, proof }: Row): readonly string[] {
+function problemsOf({ hazard, prevention, proof }: Row): readonly string[] {
   const found = [
-    ...complaintsIn(prevention, (name, file) => {
+    ...brokenReferencesIn(prevention, (name, file) => {
       if (file === null) return `no file stands before ${name}`
       return declares(textOf(file), name) ? null : `${file} declares no ${name}`
     }),
-    ...complaintsIn(proof, (name) => (isOfSimulator(name) ? null : `the simulator knows no ${name}`)),
+    ...brokenReferencesIn(proof, (name) => (isSimulatorName(name) ? null : `the simulator knows no ${name}`)),
   ]
   return found.map((complaint) => `H${hazard}: ${complaint}`)
 }

@@ -6,16 +6,16 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
-import { expectFaultless } from './checked.js'
-import { pages, placeOf } from './pages.js'
+import { expectNoFaults } from './checked.js'
+import { pages, locationOf } from './pages.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 describe('documentation links', () => {
   it.each(pages)('%s has no broken relative link', (page) => {
     const links = linksOf(page)
     const dead = links.filter((link) => !isAlive(page, link))
-    const faults = dead.map((link) => `${placeOf(page, `](${link})`)} leads nowhere: ${link}`)
-    expectFaultless('links resolve', links.length, faults)
+    const faults = dead.map((link) => `${locationOf(page, `](${link})`)} leads nowhere: ${link}`)
+    expectNoFaults('links resolve', links.length, faults)
   })
 
   it('the link checker extracts links, and detects a missing page or heading', () => {

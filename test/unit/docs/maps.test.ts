@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { HISTORY_BYTES } from '../../../src/cluster/state/maps/history.js'
-import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from '../../../src/cluster/state/maps/limits.js'
+import { MAP_LIMITS, MAX_EXPIRIES_PER_ENTRY } from '../../../src/cluster/state/maps/limits.js'
 
 const page = readFileSync(new URL('../../../docs/how-to/share-settings.md', import.meta.url), 'utf8')
 const count = (value: number): string => value.toLocaleString('en-US')
@@ -16,7 +16,7 @@ it('share-settings.md lists the actual limits of replicated maps', () => {
     'total size': mebibytes(bytes),
     maps: `${count(maps)}, including empty ones`,
     '`whileAlive` keys per process': count(keysOfProcess),
-    expirations: `${count(MAX_ENDS_AT_ONCE)} per log entry; a million take a minute`,
+    expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
     'history for watchers': `${mebibytes(HISTORY_BYTES)}, split evenly among maps`,
   }
   for (const [what, bound] of Object.entries(expected)) expect(page).toContain(`\n| ${what} | ${bound} |`)

@@ -11,12 +11,12 @@ const simulator = filesIn('src/testing', /\.ts$/)
   .join('\n')
 
 /**
- * Returns the broken references in a table cell. `judge` is called for each backticked name that is not a path, with
+ * Returns the broken references in a table cell. `checkName` is called for each backticked name that is not a path, with
  * the file that precedes it. `isExact` requires whole test titles; otherwise a substring is enough.
  */
-export function complaintsIn(
+export function brokenReferencesIn(
   cell: string,
-  judge: (name: string, file: string | null) => string | null,
+  checkName: (name: string, file: string | null) => string | null,
   { isExact = false }: { readonly isExact?: boolean } = {},
 ): readonly string[] {
   const complaints: (string | null)[] = []
@@ -26,9 +26,9 @@ export function complaintsIn(
       if (file === null) complaints.push(`no file stands before "${title}"`)
       else if (!hasTitle(textOf(file), title, isExact)) complaints.push(`${file} has no test "${title}"`)
     } else if (code?.includes('/') === true) {
-      file = placeOf(code) === null ? null : code
+      file = resolvePath(code) === null ? null : code
       if (file === null) complaints.push(`there is no ${code}`)
-    } else complaints.push(judge(code ?? '', file))
+    } else complaints.push(checkName(code ?? '', file))
   }
   return complaints.filter((complaint) => complaint !== null)
 }
@@ -38,7 +38,7 @@ function hasTitle(source: string, title: string, isExact: boolean): boolean {
 }
 
 /** Resolves a path from the docs, which omit the prefixes `src/`, `test/` and `examples/`. */
-function placeOf(path: string): string | null {
+function resolvePath(path: string): string | null {
   return (
     ['src', 'test', 'examples'].map((folder) => join(folder, path)).find((place) => existsSync(join(root, place))) ??
     null
@@ -47,7 +47,7 @@ function placeOf(path: string): string | null {
 
 /** Returns a file's text without comments, or an empty string for a folder. */
 export function textOf(path: string): string {
-  const place = placeOf(path)
+  const place = resolvePath(path)
   if (place === null || statSync(join(root, place)).isDirectory()) return ''
   return read(place)
     .replace(/^\s*(\/\/|\/?\*).*$/gm, '')
@@ -62,7 +62,7 @@ export function declares(source: string, name: string): boolean {
 }
 
 /** Returns whether `name` is a seeded bug, a profile or a check. */
-export function isOfSimulator(name: string): boolean {
+export function isSimulatorName(name: string): boolean {
   return new RegExp(`'${name}'|\\b${name}: `).test(simulator)
 }
 

@@ -20,7 +20,7 @@ export const pages: readonly string[] = [
 ]
 
 /** Returns the location of `part` as `page:line`, which editors and terminals can open. */
-export function placeOf(page: string, part: string): string {
+export function locationOf(page: string, part: string): string {
   const text = read(page)
   return `${page}:${text.slice(0, Math.max(0, text.indexOf(part))).split('\n').length}`
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { filesIn, read } from './named-places.js'
-import { quotesOf, renewed, sourceOf } from './quotes.js'
+import { quotesOf, withUpdatedQuotes, sourceOf } from './quotes.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const pages = filesIn('docs', /\.md$/).filter((page) => read(page).includes('<!-- quote:'))
@@ -14,8 +14,8 @@ const HOW = 'UPDATE_QUOTES=1 npx vitest run test/unit/docs/quotes.test.ts renews
 describe('source quotes in the docs', () => {
   it.each(pages)('the code quoted in %s matches the sources', (page) => {
     const text = read(page)
-    if (process.env['UPDATE_QUOTES'] === '1') writeFileSync(join(root, page), renewed(text))
-    else expect(text, HOW).toBe(renewed(text))
+    if (process.env['UPDATE_QUOTES'] === '1') writeFileSync(join(root, page), withUpdatedQuotes(text))
+    else expect(text, HOW).toBe(withUpdatedQuotes(text))
     expect(quotesOf(text).length, 'a marker stands right in front of its block').toBe(
       text.split('<!-- quote:').length - 1,
     )

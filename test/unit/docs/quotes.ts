@@ -15,7 +15,7 @@ export function quotesOf(page: string): readonly Quote[] {
 }
 
 /** Returns the page with every quote updated from its source. */
-export function renewed(page: string): string {
+export function withUpdatedQuotes(page: string): string {
   return page.replace(MARKED, (_, head: string, file: string, name: string, _old: string, tail: string) => {
     return `${head}${sourceOf(file, name)}${tail}`
   })

@@ -1,15 +1,15 @@
 // The security page guarantees only what is tested: each guarantee names test files that exist.
 import { describe, expect, it } from 'vitest'
-import { complaintsIn, read } from './named-places.js'
+import { brokenReferencesIn, read } from './named-places.js'
 
 describe('security guarantees', () => {
   const [, promises = ''] = read('docs/reference/security.md').split('\n## Promises')
   const rows = [...promises.matchAll(/^\| (?!-|promise)(.+) \| ([^|]+) \|$/gm)]
 
   it('the tests named in security.md exist', () => {
-    const judge = (name: string) => `${name} is no file of tests`
+    const checkName = (name: string) => `${name} is no file of tests`
     const complaints = rows.flatMap(([, promise, proof = '']) =>
-      complaintsIn(proof, judge).map((complaint) => `${promise}: ${complaint}`),
+      brokenReferencesIn(proof, checkName).map((complaint) => `${promise}: ${complaint}`),
     )
     expect(complaints).toEqual([])
   })
@@ -19,10 +19,10 @@ describe('security guarantees', () => {
     expect(rows.filter(([, , proof = '']) => !/^`[^`]+\.ts`/.test(proof)).map(([, promise]) => promise)).toEqual([])
   })
 
-  it('complaintsIn with isExact rejects a partial test title', () => {
+  it('brokenReferencesIn with isExact rejects a partial test title', () => {
     const cell =
       '`unit/docs/troubles.test.ts` "every failure", "every failure in troubles.md names a test or a seeded bug"'
     const complaint = 'unit/docs/troubles.test.ts has no test "every failure"'
-    expect(complaintsIn(cell, () => null, { isExact: true })).toEqual([complaint])
+    expect(brokenReferencesIn(cell, () => null, { isExact: true })).toEqual([complaint])
   })
 })

@@ -2,7 +2,7 @@
 // deployment.
 import { expect, it } from 'vitest'
 import { read } from './named-places.js'
-import { pages, placeOf } from './pages.js'
+import { pages, locationOf } from './pages.js'
 
 it('every documented program that opens a networked cluster sets the signals option', () => {
   const calls = pages.flatMap((page) =>
@@ -11,5 +11,5 @@ it('every documented program that opens a networked cluster sets the signals opt
   const overNetwork = calls.filter(({ call }) => !call.includes('transport'))
   expect(overNetwork.length).toBeGreaterThan(5)
   const without = overNetwork.filter(({ call }) => !call.includes('signals:'))
-  expect(without.map(({ page, call }) => placeOf(page, call))).toEqual([])
+  expect(without.map(({ page, call }) => locationOf(page, call))).toEqual([])
 })

@@ -1,14 +1,14 @@
 // The page on failure modes claims only what is tested: each row names an existing test.
 import { describe, expect, it } from 'vitest'
-import { complaintsIn, isOfSimulator, read } from './named-places.js'
+import { brokenReferencesIn, isSimulatorName, read } from './named-places.js'
 
 describe('troubles.md', () => {
   const rows = [...read('docs/reference/troubles.md').matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]
 
   it('the tests named in troubles.md exist', () => {
     const complaints = rows.flatMap(([, trouble, proof = '']) => {
-      const judge = (name: string) => (isOfSimulator(name) ? null : `the simulator knows no ${name}`)
-      return complaintsIn(proof, judge).map((complaint) => `${trouble}: ${complaint}`)
+      const checkName = (name: string) => (isSimulatorName(name) ? null : `the simulator knows no ${name}`)
+      return brokenReferencesIn(proof, checkName).map((complaint) => `${trouble}: ${complaint}`)
     })
     expect(complaints).toEqual([])
   })

@@ -8,7 +8,7 @@ let network: MemoryNetwork
 afterEach(() => cluster.stop())
 
 /** A state machine with a digest. Setting `excess` makes it diverge by adding that much on every apply. */
-class Telling extends Adder {
+class DigestAdder extends Adder {
   excess = 0
   override onApply = (): void => void (this.total += this.excess)
   digest = (): string => `total ${this.total}`
@@ -16,11 +16,14 @@ class Telling extends Adder {
 
 async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
   const ids = ['a', 'b', 'c']
-  const machines = ids.map(() => new Telling())
+  const machines = ids.map(() => new DigestAdder())
   // Unlike the test cluster's transport, these exchange hellos, which announce the features that a node supports.
   network = new MemoryNetwork()
   const perNode = Object.fromEntries(
-    ids.map((id, at) => [id, { stateMachine: machines[at] as Telling, transport: network.transport(id), ...options }]),
+    ids.map((id, at) => [
+      id,
+      { stateMachine: machines[at] as DigestAdder, transport: network.transport(id), ...options },
+    ]),
   )
   cluster = new TestCluster({ perNode })
   const diverged: RaftStatus['divergence'][] = []
@@ -28,18 +31,18 @@ async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {})
   await cluster.start()
   const leaderId = cluster.leader.id
   const [wrong = '', right = ''] = ids.filter((id) => id !== leaderId)
-  return { machines: new Map(ids.map((id, at) => [id, machines[at] as Telling])), diverged, leaderId, wrong, right }
+  return { machines: new Map(ids.map((id, at) => [id, machines[at] as DigestAdder])), diverged, leaderId, wrong, right }
 }
 
 describe('state divergence', () => {
   it('a repaired node is not stopped by its earlier divergence, and no divergence is reported after its removal', async () => {
     const { machines, diverged, wrong } = await start({ onDivergence: 'stop', logger: consoleLogger('silent') })
-    ;(machines.get(wrong) as Telling).excess = 1
+    ;(machines.get(wrong) as DigestAdder).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))
     await cluster.runUntil(() => diverged.length > 0, 10_000)
     // Restart the node with a correct state machine, which replays the log.
     await cluster.settled(cluster.node(wrong).stop({ transferMs: 0 }))
-    const mended = cluster.make(wrong, { stateMachine: new Telling(), transport: network.transport(wrong) })
+    const mended = cluster.make(wrong, { stateMachine: new DigestAdder(), transport: network.transport(wrong) })
     await mended.start()
     await cluster.runUntil(() => cluster.leader.status().divergence === null, 20_000)
     expect(mended.status().role).toBe('follower')
@@ -55,7 +58,7 @@ describe('state divergence', () => {
     await cluster.clock.run(10_000)
     expect(cluster.leader.status()).toMatchObject({ divergence: null, explanation: null })
     const agreedIndex = cluster.leader.status().lastIndex
-    const machine = machines.get(wrong) as Telling
+    const machine = machines.get(wrong) as DigestAdder
     machine.excess = 1
     const { index } = await cluster.settled(cluster.leader.propose(bytes(5)))
     await cluster.runUntil(() => diverged.length > 0, 10_000)
@@ -79,7 +82,7 @@ describe('state divergence', () => {
   it("onDivergence: 'stop' stops the diverged node while the majority keeps committing", async () => {
     const { machines, wrong } = await start({ onDivergence: 'stop' })
     const ended = new Promise((resolve) => cluster.node(wrong).on('fatal', resolve))
-    ;(machines.get(wrong) as Telling).excess = 1
+    ;(machines.get(wrong) as DigestAdder).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))
     await cluster.runUntil(() => cluster.node(wrong).status().role === 'failed', 20_000)
     expect(await ended).toMatchObject({
@@ -92,7 +95,7 @@ describe('state divergence', () => {
 
 it('divergence is detected under continuous write load', async () => {
   const { machines, diverged, wrong } = await start()
-  ;(machines.get(wrong) as Telling).excess = 1
+  ;(machines.get(wrong) as DigestAdder).excess = 1
   while (diverged.length === 0 && cluster.clock.now() < 20_000) {
     void cluster.leader.propose(bytes(1)).catch(() => undefined)
     await cluster.clock.run(1)

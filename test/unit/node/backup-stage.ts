@@ -7,7 +7,7 @@ import {
   type SnapshotSink,
   type StoredSnapshot,
 } from 'helios-raft'
-import { SnapshotStage } from './snapshot-stage.js'
+import { SingleNodeServer } from './snapshot-stage.js'
 
 /** Collects all chunks of a stream. */
 export async function collect(backup: AsyncIterable<Uint8Array>): Promise<Uint8Array[]> {
@@ -24,19 +24,19 @@ export async function* stream(bytes: Uint8Array, pieceBytes = 1_000): AsyncGener
 }
 
 /** Starts a single-node cluster and applies `values`. */
-export async function stageOf(...values: number[]): Promise<SnapshotStage> {
-  const stage = await new SnapshotStage({
+export async function startServerWith(...values: number[]): Promise<SingleNodeServer> {
+  const server = await new SingleNodeServer({
     snapshot: { everyEntries: Number.POSITIVE_INFINITY, trailingEntries: 0 },
   }).start()
-  await stage.propose(...values)
-  return stage
+  await server.propose(...values)
+  return server
 }
 
 /** Returns the backup, as one buffer, of a single-node cluster that has applied `values`. */
 export async function backupOf(...values: number[]): Promise<Uint8Array> {
-  const stage = await stageOf(...values)
-  const bytes = joined(await stage.settled(collect(stage.node.backup())))
-  await stage.node.stop()
+  const server = await startServerWith(...values)
+  const bytes = joined(await server.settled(collect(server.node.backup())))
+  await server.node.stop()
   return bytes
 }
 
@@ -44,14 +44,14 @@ export async function backupOf(...values: number[]): Promise<Uint8Array> {
 export class CrashPlan {
   readonly done: string[] = []
   /** The step to crash at. Even steps are before a call's effect, odd steps after it. */
-  diesAt = Number.POSITIVE_INFINITY
+  crashesAt = Number.POSITIVE_INFINITY
   #step = 0
 
   async run<T>(name: string, effect: () => Promise<T>): Promise<T> {
-    if (this.#step++ === this.diesAt) throw new Error('died')
+    if (this.#step++ === this.crashesAt) throw new Error('died')
     const value = await effect()
     this.done.push(name)
-    if (this.#step++ === this.diesAt) throw new Error('died')
+    if (this.#step++ === this.crashesAt) throw new Error('died')
     return value
   }
 }

@@ -1,7 +1,7 @@
 // Limits on a node's internal queues: each has a defined behaviour at its limit, so memory can't grow without bound.
 import { type LogEntry, RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
-import { forgetAnswers, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
+import { dropCachedResponses, MAX_FORWARD_ORIGINS } from '../../../src/core/forward-origins.js'
 import type { AppendRange, Envelope } from '../../../src/core/messages.js'
 import type { CoreState } from '../../../src/core/state.js'
 import { EntryCache } from '../../../src/node/log/entry-cache.js'
@@ -9,14 +9,14 @@ import { AppendedCalls } from '../../../src/node/proposals/appended-calls.js'
 import { LogBudget, MAX_UNAPPLIED_ENTRIES } from '../../../src/node/log/log-budget.js'
 import { ProposalCall, type ProposalOwner } from '../../../src/node/proposals/proposal-call.js'
 import { LogReader } from '../../../src/node/log/log-reader.js'
-import { LogWriter, MAX_WAITING_ANSWERS } from '../../../src/node/log/log-writer.js'
+import { LogWriter, MAX_WAITING_RESPONSES } from '../../../src/node/log/log-writer.js'
 import { StorageWatch } from '../../../src/node/log/storage-watch.js'
 import { Outbound } from '../../../src/node/peers/outbound.js'
 import { PendingCall, PendingCalls } from '../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../src/node/rules/node-rules.js'
 import { MAX_PENDING_PROPOSALS } from '../../../src/node/proposals/proposal-admission.js'
 import { proposeRequest, SoloCore } from '../../support/solo-core.js'
-import { ManualClock, settle, TestLogStore } from '../../support/test-cluster.js'
+import { TestClock, settle, TestLogStore } from '../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../support/fake-runtime.js'
 
 const TIMEOUT = new RaftError('RAFT_TIMEOUT', 'the deadline passed')
@@ -29,7 +29,7 @@ class Call extends PendingCall<void> {
 
 describe('PendingCalls', () => {
   test('PendingCalls times out MAX_PENDING_PROPOSALS calls that share one deadline (H108)', async () => {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     let ended = 0
     for (let count = 0; count < MAX_PENDING_PROPOSALS; count++) {
@@ -61,8 +61,8 @@ describe('responses queued behind a stalled disk write', () => {
   test.each([-1, 0, 1])(
     'LogWriter queues up to MAX_WAITING_RESPONSES responses and drops the rest (limit offset %d) (H87)',
     async (beside) => {
-      const count = MAX_WAITING_ANSWERS + beside
-      expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_ANSWERS))
+      const count = MAX_WAITING_RESPONSES + beside
+      expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_RESPONSES))
     },
   )
 })
@@ -105,7 +105,7 @@ describe('unapplied entries on a leader', () => {
   })
 
   test('AppendedCalls releases every call whose entries are applied, even across leadership changes', async () => {
-    const calls = new PendingCalls(new ManualClock(), NODE_RULES)
+    const calls = new PendingCalls(new TestClock(), NODE_RULES)
     const owner: ProposalOwner = {
       runtime: new FakeRuntime(),
       calls,
@@ -162,9 +162,9 @@ describe('origins of forwarded proposals', () => {
     isAnswered('left-last')
     for (let at = 1; at < MAX_FORWARD_ORIGINS; at++) {
       isAnswered(`origin-${at}`)
-      forgetAnswers(leader, `origin-${at}`)
+      dropCachedResponses(leader, `origin-${at}`)
     }
-    forgetAnswers(leader, 'left-last')
+    dropCachedResponses(leader, 'left-last')
     expect(isAnswered('b')).toBe(true)
     expect(leader.state.forwardOrigins.size).toBe(MAX_FORWARD_ORIGINS)
     expect(leader.state.forwardOrigins.has('left-last')).toBe(true)

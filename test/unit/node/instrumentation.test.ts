@@ -2,7 +2,7 @@ import type { AnyRaftNode, Instrumentation } from 'helios-raft'
 import { flightRecorder, replay, type ReplayedStep } from 'helios-raft/testing'
 import { describe, expect, test } from 'vitest'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
+import { createSingleVoter } from './single-voter.js'
 
 describe('instrumentation', () => {
   test('instrumentation is attached once by the constructor and detached once after the node stops', async () => {
@@ -14,7 +14,7 @@ describe('instrumentation', () => {
         return () => void seen.push(`detach ${node.status().explanation}`)
       },
     }
-    const { node } = single({ instrumentation: [watching, { name: 'idle' }] })
+    const { node } = createSingleVoter({ instrumentation: [watching, { name: 'idle' }] })
     expect(seen).toEqual(['attach a stopped'])
     await node.start()
     await Promise.all([node.stop(), node.stop()])
@@ -23,7 +23,7 @@ describe('instrumentation', () => {
 
   test('stop() detaches instrumentation from a node that was never started', async () => {
     let count = 0
-    const { node } = single({ instrumentation: [{ name: 'one', attach: () => () => void (count += 1) }] })
+    const { node } = createSingleVoter({ instrumentation: [{ name: 'one', attach: () => () => void (count += 1) }] })
     await node.stop()
     expect(count).toBe(1)
   })
@@ -41,7 +41,7 @@ describe('instrumentation', () => {
     let isLetGo = false
     const good: Instrumentation = { name: 'good', attach: () => () => void (isLetGo = true) }
     const logger = { debug: nothing, info: nothing, warn: nothing, error }
-    const { node } = single({ instrumentation: [bad, good], logger })
+    const { node } = createSingleVoter({ instrumentation: [bad, good], logger })
     await node.stop()
     expect(lines).toEqual([
       [
@@ -63,7 +63,7 @@ describe('instrumentation', () => {
     [[{ attach() {} }], /^instrumentation contains an object/],
     [[{ name: 'x', attach: 5 }], /^attach of 'x' is 5: give a function/],
   ])('the instrumentation option %j is rejected', (instrumentation, message) => {
-    expect(() => single({ instrumentation } as never)).toThrow(message)
+    expect(() => createSingleVoter({ instrumentation } as never)).toThrow(message)
   })
 })
 

@@ -2,7 +2,7 @@
 import type { Leadership } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf, settle, TestCluster } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
+import { createSingleVoter } from './single-voter.js'
 
 let cluster: TestCluster
 afterEach(async () => cluster?.stop())
@@ -69,7 +69,7 @@ describe('onLeadership', () => {
   })
 
   it('a leadership task does not start for a new term until its previous run has finished', async () => {
-    const { node, clock, network } = single()
+    const { node, clock, network } = createSingleVoter()
     cluster = { stop: () => node.stop() } as unknown as TestCluster
     let release = (): void => undefined
     const begun: number[] = []

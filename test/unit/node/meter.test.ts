@@ -2,13 +2,13 @@
 import type { Instrumentation } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { bytes, TestCluster } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
+import { createSingleVoter } from './single-voter.js'
 
-type Told = readonly [name: string, value: number, labels: object]
+type Measurement = readonly [name: string, value: number, labels: object]
 
-function listener(): { readonly told: Told[]; readonly instrumentation: readonly Instrumentation[] } {
-  const told: Told[] = []
-  const take = (...args: Told): void => void told.push(args)
+function listener(): { readonly told: Measurement[]; readonly instrumentation: readonly Instrumentation[] } {
+  const told: Measurement[] = []
+  const take = (...args: Measurement): void => void told.push(args)
   return { told, instrumentation: [{ name: 'listener', count: take, observe: take }] }
 }
 
@@ -38,7 +38,7 @@ describe('node metrics', () => {
 
   test('a node times each log write, and samples one of several concurrent proposals', async () => {
     const { told, instrumentation } = listener()
-    const { node, clock, logStore } = single({ instrumentation })
+    const { node, clock, logStore } = createSingleVoter({ instrumentation })
     await node.start()
     await clock.run(2_000)
     told.length = 0
@@ -81,7 +81,7 @@ describe('node metrics', () => {
 
   test('a node counts failed proposals by error code', async () => {
     const { told, instrumentation } = listener()
-    const { node, clock, logStore } = single({ instrumentation, limits: { commandBytes: 10 } })
+    const { node, clock, logStore } = createSingleVoter({ instrumentation, limits: { commandBytes: 10 } })
     await node.start()
     await expect(node.propose(new Uint8Array(11))).rejects.toMatchObject({ code: 'RAFT_TOO_LARGE' })
     logStore.isHeld = true
@@ -100,7 +100,7 @@ describe('node metrics', () => {
 
   test('a node reports the reads of one turn as one count per consistency level', async () => {
     const { told, instrumentation } = listener()
-    const { node, clock } = single({ instrumentation })
+    const { node, clock } = createSingleVoter({ instrumentation })
     await node.start()
     await clock.run(2_000)
     told.length = 0
@@ -119,7 +119,7 @@ describe('node metrics', () => {
 
   test("an instrumentation's `count` property is ignored if it is not a function", async () => {
     const old = { name: 'old', count: 0, attach: () => void (old.count += 1) }
-    const { node, clock } = single({ instrumentation: [old as unknown as Instrumentation] })
+    const { node, clock } = createSingleVoter({ instrumentation: [old as unknown as Instrumentation] })
     await node.start()
     await clock.run(2_000)
     const read = node.read(() => 0)
@@ -143,7 +143,7 @@ describe('node metrics', () => {
       calls += 1
       throw new Error('on purpose')
     }
-    const { node, clock } = single({ logger, instrumentation: [{ name: 'bad', observe }] })
+    const { node, clock } = createSingleVoter({ logger, instrumentation: [{ name: 'bad', observe }] })
     await node.start()
     await clock.run(2_000)
     const written = node.propose(bytes(1))

@@ -1,7 +1,7 @@
 import { memoryStorage, type RaftError } from 'helios-raft'
 import { afterEach, describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
+import { createSingleVoter } from './single-voter.js'
 
 let cluster: TestCluster | undefined
 const begin = async (options = {}) => {
@@ -17,7 +17,7 @@ const SILENT = { debug: () => undefined, info: () => undefined, warn: () => unde
 
 describe('start', () => {
   test('a single voter becomes leader as soon as its vote is durable, without an election timeout (H7)', async () => {
-    const { node, clock, logStore } = single()
+    const { node, clock, logStore } = createSingleVoter()
     await node.start()
     logStore.isHeld = true
     await clock.run(0)
@@ -33,7 +33,7 @@ describe('start', () => {
   })
 
   test('a single voter does not acknowledge a write before it is durable (H7)', async () => {
-    const { node, clock, logStore } = single()
+    const { node, clock, logStore } = createSingleVoter()
     await node.start()
     await clock.run(0)
     logStore.isHeld = true
@@ -48,7 +48,7 @@ describe('start', () => {
   })
 
   test('start() persists the incremented boot count before it starts the transport', async () => {
-    const { node, logStore, transport } = single()
+    const { node, logStore, transport } = createSingleVoter()
     const order: string[] = []
     const { write } = logStore
     logStore.write = async (batch) => {
@@ -63,7 +63,7 @@ describe('start', () => {
 
   test('a restarted node replays its committed entries and accepts new proposals', async () => {
     const { logStore } = await (async () => {
-      const parts = single()
+      const parts = createSingleVoter()
       await parts.node.start()
       await parts.clock.run(0)
       const proposals = parts.node.proposeMany([bytes(1), bytes(2)])
@@ -72,7 +72,7 @@ describe('start', () => {
       await parts.node.stop()
       return parts
     })()
-    const { node, clock, stateMachine } = single({ logStore })
+    const { node, clock, stateMachine } = createSingleVoter({ logStore })
     await node.start()
     await clock.run(0)
     await node.ready()
@@ -85,7 +85,7 @@ describe('start', () => {
   })
 
   test('start() emits the configuration event once, with index 0, before it resolves', async () => {
-    const { node } = single()
+    const { node } = createSingleVoter()
     const heard: unknown[] = []
     node.on('configuration', (configuration, index) => heard.push([configuration.members.map(({ id }) => id), index]))
     await node.start()
@@ -106,7 +106,7 @@ describe('start', () => {
   ])('%s', async (_what, bootstrap, warns) => {
     const lines: string[] = []
     const line = (_fields: object, message: string) => void lines.push(message)
-    const { node } = single({ bootstrap, logger: { ...SILENT, info: line, warn: line } })
+    const { node } = createSingleVoter({ bootstrap, logger: { ...SILENT, info: line, warn: line } })
     await node.start()
     expect(lines.includes('No configuration: waiting to be added to a cluster')).toBe(warns)
     expect(lines.includes('Waiting for b to create the cluster (1 of 2 members present)')).toBe(!warns)
@@ -114,7 +114,7 @@ describe('start', () => {
   })
 
   test('an empty node without a bootstrap list stays an idle follower in term 0', async () => {
-    const { node, clock } = single({ bootstrap: undefined })
+    const { node, clock } = createSingleVoter({ bootstrap: undefined })
     await node.start()
     await clock.run(5_000)
     expect(node.status()).toMatchObject({ role: 'follower', suffrage: 'none', currentTerm: 0, ready: false })
@@ -125,20 +125,25 @@ describe('start', () => {
   test.each([
     [
       'the log store',
-      (parts: ReturnType<typeof single>) => (parts.logStore.open = async () => Promise.reject(new Error('EACCES'))),
+      (parts: ReturnType<typeof createSingleVoter>) =>
+        (parts.logStore.open = async () => Promise.reject(new Error('EACCES'))),
       0,
     ],
-    ['the boot counter', (parts: ReturnType<typeof single>) => (parts.logStore.failure = new Error('EIO')), 1],
+    [
+      'the boot counter',
+      (parts: ReturnType<typeof createSingleVoter>) => (parts.logStore.failure = new Error('EIO')),
+      1,
+    ],
     [
       'the transport',
-      (parts: ReturnType<typeof single>) =>
+      (parts: ReturnType<typeof createSingleVoter>) =>
         (parts.transport.start = async () => Promise.reject(new Error('EADDRINUSE'))),
       1,
     ],
   ] as const)(
     'when start() fails at %s, it closes what it opened and stop() still works',
     async (_what, spoil, closeCount) => {
-      const parts = single()
+      const parts = createSingleVoter()
       spoil(parts)
       const error = await errorOf(parts.node.start())
       expect(error.name).toBe('RaftError')
@@ -154,20 +159,20 @@ describe('start', () => {
   )
 
   test('start() fails with RAFT_IDENTITY if the store belongs to another cluster (H47)', async () => {
-    const { node, logStore } = single({ clusterId: 'blue' })
+    const { node, logStore } = createSingleVoter({ clusterId: 'blue' })
     await node.start()
     await node.stop()
-    const other = single({ logStore, clusterId: 'green' })
+    const other = createSingleVoter({ logStore, clusterId: 'green' })
     expect(await errorOf(other.node.start())).toMatchObject({ code: 'RAFT_IDENTITY' })
     expect(logStore.isOpen).toBe(false)
-    const same = single({ logStore })
+    const same = createSingleVoter({ logStore })
     await same.node.start()
     expect(same.node.status().clusterId).toBe('blue')
     await same.node.stop()
   })
 
   test('clusters with the same member ids get different foundingIds, which survive a restart', async () => {
-    const [one, other] = [single(), single()]
+    const [one, other] = [createSingleVoter(), createSingleVoter()]
     const ids = []
     for (const { node, clock } of [one, other]) {
       await node.start()
@@ -178,7 +183,7 @@ describe('start', () => {
     expect(ids[0]?.clusterId).toBe(ids[1]?.clusterId)
     expect(ids[0]?.foundingId).toMatch(/./)
     expect(ids[0]?.foundingId).not.toBe(ids[1]?.foundingId)
-    const again = single({ logStore: one.logStore })
+    const again = createSingleVoter({ logStore: one.logStore })
     await again.node.start()
     expect(again.node.status().foundingId).toBe(ids[0]?.foundingId)
     await again.node.stop()
@@ -192,7 +197,7 @@ describe('start', () => {
     'a node with existing state keeps its configuration when the bootstrap list %s',
     async (_what, ids, warning) => {
       const storage = memoryStorage()
-      const first = single({ ...storage, bootstrap: [{ id: 'a', address: 'a:1' }] })
+      const first = createSingleVoter({ ...storage, bootstrap: [{ id: 'a', address: 'a:1' }] })
       await first.node.start()
       await first.clock.run(0)
       expect(first.node.isLeader).toBe(true)
@@ -200,7 +205,7 @@ describe('start', () => {
       const warned: string[] = []
       const logger = { ...SILENT, warn: (_fields: object, message: string) => void warned.push(message) }
       const bootstrap = ids?.map((id) => ({ id, address: `elsewhere-${id}:1` }))
-      const again = single({ ...storage, bootstrap, logger })
+      const again = createSingleVoter({ ...storage, bootstrap, logger })
       await again.node.start()
       expect(again.node.status().configuration.members).toMatchObject([{ id: 'a', address: 'a:1' }])
       expect(warned.filter((text) => text.includes('bootstrap'))).toEqual(
@@ -213,7 +218,7 @@ describe('start', () => {
   )
 
   test('start() returns the same promise when called twice, and fails with RAFT_STOPPED after stop()', async () => {
-    const { node } = single()
+    const { node } = createSingleVoter()
     expect(node.start()).toBe(node.start())
     await node.start()
     await node.stop()

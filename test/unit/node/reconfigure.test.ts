@@ -2,8 +2,8 @@
 import { MemoryNetwork, MemorySnapshotStore, presets, RaftNode, type RaftNodeOptions } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster, TestLogStore } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
-import { SnapshotStage } from './snapshot-stage.js'
+import { createSingleVoter } from './single-voter.js'
+import { SingleNodeServer } from './snapshot-stage.js'
 
 type Changes = Parameters<RaftNode['reconfigure']>[0]
 
@@ -17,7 +17,7 @@ function refusalOf(change: () => void): { code: string; message: string } {
 }
 
 async function running(options: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
-  const held = single(options)
+  const held = createSingleVoter(options)
   await held.node.start()
   await held.clock.run(10)
   return held
@@ -89,7 +89,7 @@ describe('reconfigure', () => {
   })
 
   test('reconfigure before start() takes effect from the start', async () => {
-    const { node, clock } = single()
+    const { node, clock } = createSingleVoter()
     node.reconfigure({ limits: { commandBytes: 2 } })
     await node.start()
     await clock.run(10)
@@ -113,10 +113,10 @@ describe('reconfigure', () => {
   })
 
   test('reconfigure logs the changed options', async () => {
-    const stage = await new SnapshotStage().start()
-    stage.node.reconfigure(presets.wan)
-    expect(stage.said('Options changed')[0]?.fields).toEqual({ node: 'a', ...presets.wan })
-    await stage.node.stop()
+    const server = await new SingleNodeServer().start()
+    server.node.reconfigure(presets.wan)
+    expect(server.logged('Options changed')[0]?.fields).toEqual({ node: 'a', ...presets.wan })
+    await server.node.stop()
   })
 })
 
@@ -227,44 +227,44 @@ describe('raising size limits', () => {
 
 describe('changing the snapshot policy', () => {
   test('a new snapshot policy triggers a snapshot immediately if one is now due', async () => {
-    const stage = await new SnapshotStage().start()
-    await stage.propose(1, 2, 3)
-    expect(stage.said('Snapshot created')).toHaveLength(0)
-    stage.node.reconfigure({ snapshot: { everyEntries: 3 } })
-    await stage.clock.run(10)
-    expect(stage.said('Snapshot created')).toHaveLength(1)
-    expect(stage.node.status().firstIndex).toBe(1)
+    const server = await new SingleNodeServer().start()
+    await server.propose(1, 2, 3)
+    expect(server.logged('Snapshot created')).toHaveLength(0)
+    server.node.reconfigure({ snapshot: { everyEntries: 3 } })
+    await server.clock.run(10)
+    expect(server.logged('Snapshot created')).toHaveLength(1)
+    expect(server.node.status().firstIndex).toBe(1)
     // everyEntries is kept and triggers the next snapshot, which leaves no trailing entries.
-    stage.node.reconfigure({ snapshot: { trailingEntries: 0 } })
-    await stage.propose(4, 5, 6)
-    await stage.clock.run(1_000)
-    expect(stage.said('Snapshot created')).toHaveLength(2)
-    expect(stage.node.status().firstIndex).toBe(stage.node.status().snapshotIndex + 1)
-    await stage.node.stop()
+    server.node.reconfigure({ snapshot: { trailingEntries: 0 } })
+    await server.propose(4, 5, 6)
+    await server.clock.run(1_000)
+    expect(server.logged('Snapshot created')).toHaveLength(2)
+    expect(server.node.status().firstIndex).toBe(server.node.status().snapshotIndex + 1)
+    await server.node.stop()
   })
 
   test('changing snapshot.everyMs cancels the old interval and starts a new one', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyMs: 100_000 } }).start()
-    await stage.propose(1)
-    stage.node.reconfigure({ snapshot: { everyMs: 1_000 } })
-    await stage.clock.run(1_300)
-    expect(stage.said('Snapshot created')).toHaveLength(1)
-    stage.node.reconfigure({ snapshot: { everyMs: Number.POSITIVE_INFINITY } })
-    await stage.propose(2)
-    await stage.clock.run(10_000)
-    expect(stage.said('Snapshot created')).toHaveLength(1)
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: { everyMs: 100_000 } }).start()
+    await server.propose(1)
+    server.node.reconfigure({ snapshot: { everyMs: 1_000 } })
+    await server.clock.run(1_300)
+    expect(server.logged('Snapshot created')).toHaveLength(1)
+    server.node.reconfigure({ snapshot: { everyMs: Number.POSITIVE_INFINITY } })
+    await server.propose(2)
+    await server.clock.run(10_000)
+    expect(server.logged('Snapshot created')).toHaveLength(1)
+    await server.node.stop()
   })
 
   test('setting snapshot.everyMs to the same value does not restart the interval', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyMs: 1_000 } }).start()
-    await stage.propose(1)
+    const server = await new SingleNodeServer({ snapshot: { everyMs: 1_000 } }).start()
+    await server.propose(1)
     for (let round = 0; round < 13; round++) {
-      await stage.clock.run(100)
-      stage.node.reconfigure({ snapshot: { everyEntries: 1_000, everyMs: 1_000 } })
+      await server.clock.run(100)
+      server.node.reconfigure({ snapshot: { everyEntries: 1_000, everyMs: 1_000 } })
     }
-    expect(stage.said('Snapshot created')).toHaveLength(1)
-    await stage.node.stop()
+    expect(server.logged('Snapshot created')).toHaveLength(1)
+    await server.node.stop()
   })
 })
 

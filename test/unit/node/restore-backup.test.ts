@@ -5,7 +5,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { BackupEncoder } from '../../../src/codec/backup-format.js'
 import { backupOf, CrashingLogStore, CrashingSnapshotStore, CrashPlan, joined, stream } from './backup-stage.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { SnapshotStage } from './snapshot-stage.js'
+import { SingleNodeServer } from './snapshot-stage.js'
 
 const member = { id: 'n', address: 'n:1', metadata: { zone: 'b' } }
 type Stores = { readonly logStore: MemoryLogStore; readonly snapshotStore: MemorySnapshotStore }
@@ -18,7 +18,7 @@ beforeAll(async () => {
 
 /** A node on restored stores, without a bootstrap list. */
 const nodeOn = (held: Stores, options: object = {}) =>
-  new SnapshotStage({ id: 'n', bootstrap: undefined, ...options }, held)
+  new SingleNodeServer({ id: 'n', bootstrap: undefined, ...options }, held)
 
 async function isUntouched({ logStore, snapshotStore }: RaftStorage): Promise<boolean> {
   const log = await logStore.open()
@@ -42,13 +42,13 @@ describe('restoreBackup', () => {
     })
     expect(log.identity).toMatchObject({ nodeId: 'n', bootCount: 0, storeId: meta.configuration.members[0]?.storeId })
     await held.logStore.close()
-    const stage = await nodeOn(held).start()
-    expect(stage.node.status()).toMatchObject({ role: 'leader', suffrage: 'voter', currentTerm: 2, snapshotIndex: 4 })
-    expect(stage.machine.values).toEqual([7, 8, 9])
-    await stage.propose(10)
-    await stage.restart()
-    expect(stage.machine.values).toEqual([7, 8, 9, 10])
-    await stage.node.stop()
+    const server = await nodeOn(held).start()
+    expect(server.node.status()).toMatchObject({ role: 'leader', suffrage: 'voter', currentTerm: 2, snapshotIndex: 4 })
+    expect(server.machine.values).toEqual([7, 8, 9])
+    await server.propose(10)
+    await server.restart()
+    expect(server.machine.values).toEqual([7, 8, 9, 10])
+    await server.node.stop()
   })
 
   it("each restore gets a new nonce and store id, and the backup's cluster id unless another is given", async () => {
@@ -81,10 +81,10 @@ describe('restoreBackup', () => {
     const held = stores()
     await restoreBackup({ ...held, member, backup: stream(backup) })
     const bootstrap = ['n', 'o'].map((id) => ({ id, address: `${id}:1` }))
-    const stage = await nodeOn(held, { bootstrap }).start()
-    expect(stage.node.status().configuration.members.map(({ id }) => id)).toEqual(['n'])
-    expect(stage.machine.values).toEqual([7, 8, 9])
-    await stage.node.stop()
+    const server = await nodeOn(held, { bootstrap }).start()
+    expect(server.node.status().configuration.members.map(({ id }) => id)).toEqual(['n'])
+    expect(server.machine.values).toEqual([7, 8, 9])
+    await server.node.stop()
   })
 })
 
@@ -166,19 +166,19 @@ describe('an interrupted restore', () => {
     const outcomes: string[] = []
     for (let step = 0; step < 2 * steps.length; step++) {
       const plan = new CrashPlan()
-      plan.diesAt = step
+      plan.crashesAt = step
       const held = crashing(plan)
       expect(await errorOf(restoreBackup({ ...held, member, backup: stream(backup) }))).toMatchObject({
         message: 'died',
       })
-      plan.diesAt = Number.POSITIVE_INFINITY
+      plan.crashesAt = Number.POSITIVE_INFINITY
       const snapshot = await held.snapshotStore.latest()
       if (snapshot === null) await restoreBackup({ ...held, member, backup: stream(backup) })
       const again = await errorOf(restoreBackup({ ...held, member, backup: stream(backup) }))
       expect(again).toMatchObject({ code: 'RAFT_IDENTITY', message: expect.stringMatching(/restored here already/) })
-      const stage = await nodeOn(held).start()
-      expect(stage.machine.values).toEqual([7, 8, 9])
-      await stage.node.stop()
+      const server = await nodeOn(held).start()
+      expect(server.machine.values).toEqual([7, 8, 9])
+      await server.node.stop()
       outcomes.push(snapshot === null ? 'empty' : 'complete')
     }
     expect(outcomes.join(' ')).toBe(`${'empty '.repeat(5)}complete complete complete`)
@@ -186,10 +186,10 @@ describe('an interrupted restore', () => {
 
   it('a node refuses to start on an interrupted restore, and the restore can still be repeated', async () => {
     const plan = new CrashPlan()
-    plan.diesAt = 4
+    plan.crashesAt = 4
     const held = crashing(plan)
     await errorOf(restoreBackup({ ...held, member, backup: stream(backup) }))
-    plan.diesAt = Number.POSITIVE_INFINITY
+    plan.crashesAt = Number.POSITIVE_INFINITY
     for (const bootstrap of [undefined, [{ id: 'n', address: 'n:1' }]]) {
       const error = await errorOf(nodeOn(held, { bootstrap }).start())
       expect(error).toMatchObject({ code: 'RAFT_IDENTITY', message: expect.stringMatching(/interrupted/) })
@@ -222,7 +222,7 @@ function crashing(plan: CrashPlan): Stores {
 describe('non-empty stores and invalid options', () => {
   it('restoreBackup rejects a store that belongs to a node, even with an empty log, and leaves it unchanged', async () => {
     const held = stores()
-    const used = await new SnapshotStage({ bootstrap: undefined }, held).start()
+    const used = await new SingleNodeServer({ bootstrap: undefined }, held).start()
     await used.node.stop()
     const error = await errorOf(restoreBackup({ ...held, member, backup: stream(backup) }))
     expect(error).toMatchObject({ code: 'RAFT_IDENTITY', message: expect.stringMatching(/belongs to node 'a'/) })

@@ -1,11 +1,11 @@
 // A single-node cluster whose stores and network the test controls.
 import { MemorySnapshotStore, RaftNode, type RaftNodeOptions } from 'helios-raft'
-import { founded } from '../../support/founded.js'
-import { Adder, ManualClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
+import { preBootstrapped } from '../../support/founded.js'
+import { Adder, TestClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
 /** Builds a single voter and returns its parts, so that a test can inject faults. */
-export function single(changes: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
-  const clock = new ManualClock()
+export function createSingleVoter(changes: Partial<RaftNodeOptions<Uint8Array, number>> = {}) {
+  const clock = new TestClock()
   const network = new TestNetwork(clock)
   const logStore = new TestLogStore()
   const transport = network.transport('a')
@@ -13,7 +13,7 @@ export function single(changes: Partial<RaftNodeOptions<Uint8Array, number>> = {
   const options: RaftNodeOptions<Uint8Array, number> = {
     id: 'a',
     bootstrap: [{ id: 'a', address: 'a:1' }],
-    ...('bootstrap' in changes ? {} : founded('a')),
+    ...('bootstrap' in changes ? {} : preBootstrapped('a')),
     logStore,
     snapshotStore: new MemorySnapshotStore(),
     transport,

@@ -1,5 +1,5 @@
 // A single voter that can restart on the same stores, with a state machine whose snapshots the test controls.
-import { founded } from '../../support/founded.js'
+import { preBootstrapped } from '../../support/founded.js'
 import {
   bytesCodec,
   type Codec,
@@ -12,7 +12,7 @@ import {
   type SnapshotMeta,
   type StateMachine,
 } from 'helios-raft'
-import { ManualClock, TestNetwork } from '../../support/test-cluster.js'
+import { TestClock, TestNetwork } from '../../support/test-cluster.js'
 
 /** A state machine that holds a list of bytes. Its snapshot has one chunk per byte, as of the first pull. */
 export class ByteList implements StateMachine<Uint8Array, number> {
@@ -63,8 +63,8 @@ export interface LogLine {
   readonly fields: Readonly<Record<string, unknown>>
 }
 
-export class SnapshotStage {
-  readonly clock = new ManualClock()
+export class SingleNodeServer {
+  readonly clock = new TestClock()
   readonly network: TestNetwork = new TestNetwork(this.clock)
   readonly logStore: MemoryLogStore
   readonly snapshotStore: MemorySnapshotStore
@@ -80,19 +80,19 @@ export class SnapshotStage {
     this.#options = options
     this.logStore = stores.logStore ?? new MemoryLogStore()
     this.snapshotStore = stores.snapshotStore ?? new MemorySnapshotStore()
-    this.node = this.make()
+    this.node = this.createNode()
   }
 
   /** Creates a new node on the same stores, as after a restart. */
-  make(): RaftNode<Uint8Array, number> {
+  createNode(): RaftNode<Uint8Array, number> {
     this.machine = new ByteList()
-    const say = (level: string) => (fields: object, message: string) =>
+    const logAt = (level: string) => (fields: object, message: string) =>
       void this.lines.push({ level, message, fields: { ...fields } })
-    const logger: Logger = { debug: say('debug'), info: say('info'), warn: say('warn'), error: say('error') }
+    const logger: Logger = { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
     this.node = new RaftNode<Uint8Array, number>({
       id: 'a',
       bootstrap: [{ id: 'a', address: 'a:1' }],
-      ...('bootstrap' in this.#options ? {} : founded('a')),
+      ...('bootstrap' in this.#options ? {} : preBootstrapped('a')),
       logStore: this.logStore,
       snapshotStore: this.snapshotStore,
       transport: this.network.transport('a'),
@@ -114,7 +114,7 @@ export class SnapshotStage {
 
   async restart(): Promise<this> {
     await this.node.stop()
-    this.make()
+    this.createNode()
     return this.start()
   }
 
@@ -135,13 +135,13 @@ export class SnapshotStage {
   }
 
   /** Returns the bytes of the latest snapshot. */
-  async content(): Promise<number[]> {
+  async snapshotContent(): Promise<number[]> {
     const values: number[] = []
     for await (const chunk of (await this.snapshotStore.latest())?.read() ?? []) values.push(...chunk)
     return values
   }
 
-  said(message: string): readonly LogLine[] {
+  logged(message: string): readonly LogLine[] {
     return this.lines.filter((line) => line.message === message)
   }
 }

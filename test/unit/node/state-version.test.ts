@@ -5,7 +5,7 @@ import { MemoryNetwork, memoryStorage, RaftNode, recoverCluster, restoreBackup }
 import { bytes, TestCluster } from '../../support/test-cluster.js'
 
 /** Records each command with the version under which it was applied. */
-class Witness implements StateMachine<string, number> {
+class VersionRecorder implements StateMachine<string, number> {
   readonly version: number | undefined
   seen: [command: string, version: number][] = []
 
@@ -30,7 +30,7 @@ class Witness implements StateMachine<string, number> {
 }
 
 /** Requests version 2 only after it has applied a command. */
-class Hesitant extends Witness {
+class DeferredUpgrade extends VersionRecorder {
   get wantedVersion(): number {
     return this.seen.length === 0 ? 1 : 2
   }
@@ -42,7 +42,7 @@ function makeCluster() {
   const network = new MemoryNetwork()
   const stores = new Map<string, RaftStorage>(bootstrap.map(({ id }) => [id, memoryStorage()]))
   const make = (id: string, version?: number, maxVersion?: number) => {
-    const stateMachine = new Witness(version)
+    const stateMachine = new VersionRecorder(version)
     const storage = stores.get(id) ?? memoryStorage()
     const node = new RaftNode({ id, bootstrap, stateMachine, transport: network.transport(id), maxVersion, ...storage })
     onTestFinished(() => node.stop())
@@ -97,7 +97,8 @@ describe('state machine versions', () => {
   it("the state version is raised when the last member's wantedVersion changes through a snapshot, with no later entry", async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
-    for (const id of cluster.ids) cluster.make(id, { ...memoryStorage(), stateMachine: new Hesitant(2) as never })
+    for (const id of cluster.ids)
+      cluster.make(id, { ...memoryStorage(), stateMachine: new DeferredUpgrade(2) as never })
     const { leader, followers } = await cluster.start()
     // A node queries the versions only of peers whose hello it has received.
     const locals = cluster.ids.map((id) => cluster.network.local(id))
@@ -153,7 +154,7 @@ describe('state machine versions', () => {
       ['alone', restored],
       ['a', recovered],
     ] as const) {
-      const stateMachine = new Witness(2)
+      const stateMachine = new VersionRecorder(2)
       const node = new RaftNode({ id, stateMachine, transport: new MemoryNetwork().transport(id), ...storage })
       onTestFinished(() => node.stop())
       await node.start()
@@ -202,11 +203,11 @@ describe('state machine versions', () => {
     const storage = memoryStorage()
     const leader = new RaftNode({
       ...{ id: 'a', bootstrap: [{ id: 'a', address: 'a' }], transport: network.transport('a') },
-      ...{ stateMachine: new Witness(2), ...memoryStorage() },
+      ...{ stateMachine: new VersionRecorder(2), ...memoryStorage() },
     })
     const tooOld = new RaftNode({
       id: 'b',
-      stateMachine: new Witness(1),
+      stateMachine: new VersionRecorder(1),
       transport: network.transport('b'),
       ...storage,
     })

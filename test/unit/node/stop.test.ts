@@ -3,11 +3,11 @@ import type { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
 import { bytes, errorOf, settle } from '../../support/test-cluster.js'
-import { single } from './single-voter.js'
+import { createSingleVoter } from './single-voter.js'
 
 describe('stop', () => {
   test('stop() is idempotent, and harmless before start()', async () => {
-    const { node, logStore } = single()
+    const { node, logStore } = createSingleVoter()
     await Promise.all([node.stop(), node.stop()])
     expect(logStore.closeCount).toBe(0)
     expect(node.status().role).toBe('stopped')
@@ -15,7 +15,7 @@ describe('stop', () => {
 
   test('stop() at any point during start() ends the start and closes the log store (H109)', async () => {
     for (let turns = 0; turns < 12; turns++) {
-      const { node, logStore } = single()
+      const { node, logStore } = createSingleVoter()
       const starting = node.start().then(
         () => 'started',
         (error: RaftError) => error.code,
@@ -29,7 +29,7 @@ describe('stop', () => {
   })
 
   test('stop() waits for the write in flight before it closes the transport and the stores (H109)', async () => {
-    const { node, clock, logStore, transport } = single()
+    const { node, clock, logStore, transport } = createSingleVoter()
     await node.start()
     await clock.run(0)
     logStore.isHeld = true
@@ -47,7 +47,7 @@ describe('stop', () => {
   })
 
   test('stop() waits at most two election timeouts for a hung start(), which closes its stores when it resumes', async () => {
-    const { node, clock, logStore, transport } = single()
+    const { node, clock, logStore, transport } = createSingleVoter()
     logStore.isHeld = true
     const starting = errorOf(node.start())
     await clock.run(0)
@@ -68,7 +68,7 @@ describe('stop', () => {
   })
 
   test('stop() waits at most two election timeouts for a hung transport, then closes the stores', async () => {
-    const { node, clock, logStore, transport } = single()
+    const { node, clock, logStore, transport } = createSingleVoter()
     await node.start()
     await clock.run(0)
     transport.stop = () => new Promise<void>(() => undefined)
@@ -82,7 +82,7 @@ describe('stop', () => {
   })
 
   test('stop() leaves no timer running (H107)', async () => {
-    const { node, clock } = single()
+    const { node, clock } = createSingleVoter()
     await node.start()
     await clock.run(100)
     await node.stop()
@@ -91,7 +91,7 @@ describe('stop', () => {
   })
 
   test('Symbol.asyncDispose stops the node', async () => {
-    const { node } = single()
+    const { node } = createSingleVoter()
     await node.start()
     await node[Symbol.asyncDispose]()
     expect(node.status().role).toBe('stopped')

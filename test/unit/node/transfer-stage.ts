@@ -11,7 +11,7 @@ import {
   type SnapshotMeta,
 } from 'helios-raft'
 import type { InstallSnapshot } from 'helios-raft/core'
-import { ManualClock, memberOptions, type Sent, TestNetwork } from '../../support/test-cluster.js'
+import { TestClock, memberOptions, type Sent, TestNetwork } from '../../support/test-cluster.js'
 import { ByteList, type LogLine } from './snapshot-stage.js'
 
 const IDS = ['a', 'b', 'c'] as const
@@ -23,8 +23,8 @@ interface Member {
   readonly installed: SnapshotMeta[]
 }
 
-export class TransferStage {
-  readonly clock = new ManualClock()
+export class SnapshotTransferCluster {
+  readonly clock = new TestClock()
   readonly network: TestNetwork = new TestNetwork(this.clock)
   readonly logStores = new Map<string, MemoryLogStore>()
   readonly snapshotStores = new Map<string, MemorySnapshotStore>()
@@ -63,9 +63,9 @@ export class TransferStage {
   async startNode(id: string): Promise<Member> {
     const machine = new ByteList()
     const lines: LogLine[] = []
-    const say = (level: string) => (fields: object, message: string) =>
+    const logAt = (level: string) => (fields: object, message: string) =>
       void lines.push({ level, message, fields: { ...fields } })
-    const logger: Logger = { debug: say('debug'), info: say('info'), warn: say('warn'), error: say('error') }
+    const logger: Logger = { debug: logAt('debug'), info: logAt('info'), warn: logAt('warn'), error: logAt('error') }
     const node = new RaftNode<Uint8Array, number>({
       ...memberOptions(id, IDS, this.clock),
       logStore: this.logStores.get(id)!,
@@ -85,7 +85,7 @@ export class TransferStage {
   }
 
   /** Stops a follower, writes until the entries that it needs are compacted, and returns its id. */
-  async leaveBehind(values = 30): Promise<string> {
+  async compactPastFollower(values = 30): Promise<string> {
     const id = this.followerId
     await this.stop(id)
     for (let value = 1; value <= values; value++) await this.propose(value)
@@ -135,7 +135,7 @@ export class TransferStage {
   }
 
   /** Intercepts messages. `change` returns undefined to deliver a message, null to drop it, or a replacement. */
-  meddle(change: (message: Message, sent: Sent) => Message | null | undefined): void {
+  intercept(change: (message: Message, sent: Sent) => Message | null | undefined): void {
     this.network.isLost = (sent) => {
       const changed = change(sent.message, sent)
       if (changed === undefined) return false

@@ -20,7 +20,7 @@ afterEach(async () => {
 })
 
 /** Starts a single-node cluster whose `apply` throws. */
-async function spoiled(logger?: Logger): Promise<TestCluster> {
+async function startFailingCluster(logger?: Logger): Promise<TestCluster> {
   cluster = await new TestCluster({ ids: ['a'], options: logger === undefined ? {} : { logger } }).start()
   cluster.machine('a').onApply = () => {
     throw new TypeError('no such account')
@@ -30,7 +30,7 @@ async function spoiled(logger?: Logger): Promise<TestCluster> {
 
 describe('a node that fails', () => {
   it('without a listener or logger, a fatal error goes to stderr with its stack and sets exit code 1', async () => {
-    const { leader } = await spoiled()
+    const { leader } = await startFailingCluster()
     const error = await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toHaveLength(2)
     expect(said[0]).toMatch(/\[ERROR\] raft: Raft node failed node=a code=RAFT_STATE_MACHINE reason=".*no such account/)
@@ -40,7 +40,7 @@ describe('a node that fails', () => {
   })
 
   it('with a logger, a fatal error is logged with its stack and the exit code is not set', async () => {
-    const { leader } = await spoiled(consoleLogger('error'))
+    const { leader } = await startFailingCluster(consoleLogger('error'))
     await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect(said).toEqual([
       expect.stringMatching(/Raft node failed node=a code=RAFT_STATE_MACHINE reason=".*no such account[^"]*"$/),
@@ -50,7 +50,7 @@ describe('a node that fails', () => {
   })
 
   it('a fatal error does not overwrite an exit code that the application has set', async () => {
-    const { leader } = await spoiled()
+    const { leader } = await startFailingCluster()
     process.exitCode = 0
     await errorOf(cluster.settled(leader.propose(bytes(1))))
     expect([said.length, process.exitCode]).toEqual([2, 0])
@@ -58,10 +58,10 @@ describe('a node that fails', () => {
 
   it("a fatal error is not written to stderr if there is a 'fatal' listener or a logger", async () => {
     const failures: string[] = []
-    const { leader } = await spoiled()
+    const { leader } = await startFailingCluster()
     leader.on('fatal', ({ code }) => failures.push(code))
     await errorOf(cluster.settled(leader.propose(bytes(1))))
-    const logged = await spoiled(consoleLogger('silent'))
+    const logged = await startFailingCluster(consoleLogger('silent'))
     await errorOf(logged.settled(logged.leader.propose(bytes(1))))
     expect([failures, said, process.exitCode]).toEqual([['RAFT_STATE_MACHINE'], [], undefined])
   })

@@ -5,7 +5,7 @@ import { type Counter, Gauge, Registry, register as globalRegistry } from 'prom-
 import { describe, expect, test, vi } from 'vitest'
 import { samplesIn } from '../../support/samples.js'
 import { bytes, TestCluster, type TestNode } from '../../support/test-cluster.js'
-import { single } from '../node/single-voter.js'
+import { createSingleVoter } from '../node/single-voter.js'
 
 const read = async (register: Registry): Promise<Map<string, number>> => samplesIn(await register.metrics())
 
@@ -148,7 +148,7 @@ describe('entry counters', () => {
       const register = new Registry()
       const instrumentation = [prometheusInstrumentation({ register })]
       const options: Partial<RaftNodeOptions<Uint8Array, number>> = { ...storage, bootstrap, instrumentation }
-      const { node, clock } = single(options)
+      const { node, clock } = createSingleVoter(options)
       await node.start()
       await runUntilReady(node, clock)
       const written = node.proposeMany(Array.from({ length: count }, () => bytes(1)))
@@ -173,10 +173,12 @@ describe('prometheusInstrumentation', () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
     const transportOf = (failedDials: number) => {
-      return { ...single().transport, counters: { failedDials, note: 'no number' } }
+      return { ...createSingleVoter().transport, counters: { failedDials, note: 'no number' } }
     }
     const nodes = [3, 5].map(
-      (count) => single({ id: `n${count}`, bootstrap: undefined, instrumentation, transport: transportOf(count) }).node,
+      (count) =>
+        createSingleVoter({ id: `n${count}`, bootstrap: undefined, instrumentation, transport: transportOf(count) })
+          .node,
     )
     const samples = await read(register)
     const errors = [...samples].filter(([name]) => name.startsWith('raft_rpc_errors_total'))
@@ -190,7 +192,7 @@ describe('prometheusInstrumentation', () => {
   test("prometheusInstrumentation adds the user's labels to the metrics", async () => {
     const register = new Registry()
     const labels = { cluster: 'a "b"\\\n' }
-    const { node } = single({ instrumentation: [prometheusInstrumentation({ register, labels })] })
+    const { node } = createSingleVoter({ instrumentation: [prometheusInstrumentation({ register, labels })] })
     const [state] = parse(await register.metrics()).filter(({ name }) => name === 'raft_state')
     expect(state?.metrics).toEqual([{ value: '-1', labels: { node: 'a', ...labels } }])
     await node.stop()
@@ -198,7 +200,7 @@ describe('prometheusInstrumentation', () => {
 
   test('prometheusInstrumentation uses the global registry by default, even after it was cleared', async () => {
     for (let round = 0; round < 2; round += 1) {
-      const { node } = single({ instrumentation: [prometheusInstrumentation()] })
+      const { node } = createSingleVoter({ instrumentation: [prometheusInstrumentation()] })
       expect((await read(globalRegistry)).get('raft_state{node="a"}')).toBe(-1)
       await node.stop()
       globalRegistry.clear()
@@ -208,8 +210,8 @@ describe('prometheusInstrumentation', () => {
   test('a new node takes over the metrics of an earlier node with the same id', async () => {
     const register = new Registry()
     const instrumentation = [prometheusInstrumentation({ register })]
-    const earlier = single({ instrumentation }).node
-    const { node } = single({ instrumentation })
+    const earlier = createSingleVoter({ instrumentation }).node
+    const { node } = createSingleVoter({ instrumentation })
     await earlier.stop()
     expect((await read(register)).get('raft_leader_elections_total{node="a"}')).toBe(0)
     await node.stop()

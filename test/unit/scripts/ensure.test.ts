@@ -34,7 +34,7 @@ setTimeout(() => {
 }, 300)
 `
 
-function plantTree(): string {
+function createTree(): string {
   const tree = mkdtempSync(join(tmpdir(), 'ensure-test-'))
   trees.push(tree)
   mkdirSync(join(tree, 'scripts'))
@@ -82,7 +82,7 @@ afterEach(() => {
 
 describe('ensure.mjs', () => {
   it('ensure.mjs installs, compiles and runs the program, and exits with its exit code', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     const child = ensure(tree, ['node', '-e', 'process.exit(Number(process.argv[1]))', '23'])
     expect(await end(child)).toEqual({ code: 23, signal: null })
     expect(calls(tree)).toEqual(['install begins', 'install ends', 'compile'])
@@ -90,7 +90,7 @@ describe('ensure.mjs', () => {
   })
 
   it('ensure.mjs reinstalls only when the lockfile changes', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     await end(ensure(tree, []))
     await end(ensure(tree, []))
     writeFileSync(join(tree, 'package-lock.json'), '{ "lockfileVersion": 3 }')
@@ -99,14 +99,14 @@ describe('ensure.mjs', () => {
   })
 
   it('of several concurrent ensure.mjs runs, one installs and the others wait', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     const ends = await Promise.all([1, 2, 3].map(() => end(ensure(tree, ['node', '-e', '0']))))
     expect(ends).toEqual([1, 2, 3].map(() => ({ code: 0, signal: null })))
     expect(calls(tree)).toEqual(['install begins', 'install ends', 'compile', 'compile', 'compile'])
   })
 
   it('ensure.mjs takes over a lock left by a dead process', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     const dead = spawn(process.execPath, ['-e', '0'])
     await once(dead, 'exit')
     mkdirSync(join(tree, '.ensure-lock'))
@@ -115,7 +115,7 @@ describe('ensure.mjs', () => {
   })
 
   it('ensure.mjs exits with the code of a failed install, and retries on the next run', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     const failed = await end(ensure(tree, ['node', '-e', '0'], { NPM_FAILS: 'yes' }))
     expect(failed).toEqual({ code: 7, signal: null })
     expect(existsSync(join(tree, '.ensure-lock'))).toBe(false)
@@ -125,7 +125,7 @@ describe('ensure.mjs', () => {
   it.each(['SIGINT', 'SIGTERM'] as const)(
     'ensure.mjs forwards %s to the program and waits for it to exit',
     async (signal) => {
-      const tree = plantTree()
+      const tree = createTree()
       const program = `process.on('${signal}', () => { console.log('closing'); process.exit(5) }); console.log('up'); setInterval(() => {}, 1000)`
       const child = ensure(tree, ['node', '-e', program])
       let output = ''
@@ -139,7 +139,7 @@ describe('ensure.mjs', () => {
   )
 
   it.skipIf(process.platform === 'win32')("ensure.mjs stops the program when npm's shell is terminated", async () => {
-    const tree = plantTree()
+    const tree = createTree()
     const program =
       "process.on('SIGTERM', () => { console.log('closing'); process.exit() }); console.log('up'); setInterval(() => {}, 1000)"
     writeFileSync(join(tree, 'program.cjs'), program)
@@ -158,7 +158,7 @@ describe('ensure.mjs', () => {
   })
 
   it('ensure.mjs terminates with the signal that killed the program', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     expect(await end(ensure(tree, ['node', '-e', "process.kill(process.pid, 'SIGKILL')"]))).toEqual({
       code: null,
       signal: 'SIGKILL',
@@ -166,7 +166,7 @@ describe('ensure.mjs', () => {
   })
 
   it('ensure.mjs exits with 127 if the program does not exist', async () => {
-    const tree = plantTree()
+    const tree = createTree()
     expect(await end(ensure(tree, ['no-such-program']))).toEqual({ code: 127, signal: null })
   })
 })

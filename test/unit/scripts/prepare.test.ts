@@ -20,7 +20,7 @@ beforeEach(() => {
 
 afterEach(() => rmSync(tree, { recursive: true, force: true }))
 
-function plantCompiler(): void {
+function installFakeCompiler(): void {
   mkdirSync(join(tree, 'node_modules/typescript-native/bin'), { recursive: true })
   const program = "require('node:fs').writeFileSync('compiled', process.argv.slice(2).join(' '))"
   writeFileSync(join(tree, 'node_modules/typescript-native/bin/tsc'), program)
@@ -37,20 +37,20 @@ const isInstallNoted = () => existsSync(join(tree, 'node_modules/.helios-lock'))
 
 describe('prepare.mjs', () => {
   it('after an install in the checkout, prepare.mjs compiles only src and records the install', () => {
-    plantCompiler()
+    installFakeCompiler()
     expect(prepare('ci', tree)).toEqual({ status: 0, stderr: '' })
     expect(readFileSync(join(tree, 'compiled'), 'utf8')).toBe('-b src --noCheck')
     expect(isInstallNoted()).toBe(true)
   })
 
   it('prepare.mjs skips compiling if HELIOS_RAFT_BUILDS_LATER is set', () => {
-    plantCompiler()
+    installFakeCompiler()
     expect(prepare('ci', tree, { HELIOS_RAFT_BUILDS_LATER: 'yes' })).toEqual({ status: 0, stderr: '' })
     expect(existsSync(join(tree, 'compiled'))).toBe(false)
   })
 
   it('prepare.mjs records no install when the package is packed, or linked from another project', () => {
-    plantCompiler()
+    installFakeCompiler()
     expect(prepare('pack', tree).status).toBe(0)
     expect(prepare('install', tmpdir()).status).toBe(0)
     expect(existsSync(join(tree, 'compiled'))).toBe(true)

@@ -9,7 +9,7 @@ const START = 1_000_000
 const STEP_MS = 5
 
 /** A fake node that applies immediately, and holds items that expire by log time. */
-class Board extends EventEmitter {
+class FakeNode extends EventEmitter {
   isLeader = true
   logTime = 0
   ticks = 0
@@ -45,7 +45,7 @@ describe('DueTicker', () => {
   let manual: ManualClock
   let timers: number
   let wallOffset: number
-  let board: Board
+  let fakeNode: FakeNode
 
   beforeEach(() => {
     manual = new ManualClock({ wallTime: START })
@@ -68,18 +68,18 @@ describe('DueTicker', () => {
         return { cancel: () => (end(), timer.cancel()) }
       },
     }
-    board = new Board(() => clock.wallTime())
+    fakeNode = new FakeNode(() => clock.wallTime())
     const ticker = new DueTicker({
-      node: board as never,
-      nextDue: () => board.nextDue(),
-      logTime: () => board.logTime,
-      tick: () => board.tick(),
+      node: fakeNode as never,
+      nextDue: () => fakeNode.nextDue(),
+      logTime: () => fakeNode.logTime,
+      tick: () => fakeNode.tick(),
       clock,
     })
     onTestFinished(() => {
       ticker.stop()
       expect(timers).toBe(0)
-      expect(board.listenerCount('applied') + board.listenerCount('role')).toBe(0)
+      expect(fakeNode.listenerCount('applied') + fakeNode.listenerCount('role')).toBe(0)
     })
   })
 
@@ -92,95 +92,95 @@ describe('DueTicker', () => {
   }
 
   it('DueTicker proposes nothing while nothing can expire', async () => {
-    board.write()
+    fakeNode.write()
     await pass(5_000)
-    expect([board.ticks, timers]).toEqual([0, 0])
+    expect([fakeNode.ticks, timers]).toEqual([0, 0])
   })
 
   it('DueTicker proposes one tick when an item is due, and not earlier', async () => {
-    board.write('a', 500)
+    fakeNode.write('a', 500)
     await pass(495)
-    expect(board.ticks).toBe(0)
+    expect(fakeNode.ticks).toBe(0)
     await pass(10)
-    expect([board.ticks, board.ends.size]).toEqual([1, 0])
+    expect([fakeNode.ticks, fakeNode.ends.size]).toEqual([1, 0])
     await pass(1_000)
-    expect(board.ticks).toBe(1)
+    expect(fakeNode.ticks).toBe(1)
   })
 
   it('DueTicker reschedules after each expiry and when an earlier item is added', async () => {
-    board.write('late', 1_000)
-    board.write('early', 200)
+    fakeNode.write('late', 1_000)
+    fakeNode.write('early', 200)
     await pass(300)
-    expect([...board.ends.keys()]).toEqual(['late'])
+    expect([...fakeNode.ends.keys()]).toEqual(['late'])
     await pass(800)
-    expect([board.ticks, board.ends.size]).toEqual([2, 0])
+    expect([fakeNode.ticks, fakeNode.ends.size]).toEqual([2, 0])
   })
 
   it('DueTicker ticks on time even if another entry was written in the meantime', async () => {
-    board.write('a', 60_500)
+    fakeNode.write('a', 60_500)
     await pass(100)
-    board.write('b', 3_600_000)
+    fakeNode.write('b', 3_600_000)
     await pass(60_400)
-    expect([...board.ends.keys()]).toEqual(['b'])
+    expect([...fakeNode.ends.keys()]).toEqual(['b'])
   })
 
   it('DueTicker proposes nothing on a follower, and starts when the node becomes leader', async () => {
-    board.isLeader = false
-    board.write('a', 100)
+    fakeNode.isLeader = false
+    fakeNode.write('a', 100)
     await pass(1_000)
-    expect(board.ticks).toBe(0)
-    board.isLeader = true
-    board.emit('role', {})
+    expect(fakeNode.ticks).toBe(0)
+    fakeNode.isLeader = true
+    fakeNode.emit('role', {})
     await pass(1)
-    expect([board.ticks, board.ends.size]).toEqual([1, 0])
+    expect([fakeNode.ticks, fakeNode.ends.size]).toEqual([1, 0])
   })
 
   it('DueTicker ticks when the node becomes leader, and cancels its timer when it steps down', async () => {
-    board.write('a', 10_000)
-    board.emit('role', {})
+    fakeNode.write('a', 10_000)
+    fakeNode.emit('role', {})
     await pass(1)
-    expect(board.ticks).toBe(1)
-    board.isLeader = false
-    board.emit('role', {})
+    expect(fakeNode.ticks).toBe(1)
+    fakeNode.isLeader = false
+    fakeNode.emit('role', {})
     expect(timers).toBe(0)
   })
 
   it('DueTicker follows log time when the wall clock jumps an hour ahead, with a few ticks to check for a suspend', async () => {
-    board.write('a', 100_000)
-    const { logTime } = board
+    fakeNode.write('a', 100_000)
+    const { logTime } = fakeNode
     wallOffset = 3_600_000
     // Log time ignores the jump.
-    const write = board.write.bind(board)
-    board.write = () => {
+    const write = fakeNode.write.bind(fakeNode)
+    fakeNode.write = () => {
       wallOffset = 0
       write()
       wallOffset = 3_600_000
     }
     await pass(99_900)
-    expect(board.ends.size).toBe(1)
-    expect(board.ticks).toBeLessThanOrEqual(4)
+    expect(fakeNode.ends.size).toBe(1)
+    expect(fakeNode.ticks).toBeLessThanOrEqual(4)
     await pass(200)
-    expect(board.ends.size).toBe(0)
-    expect(board.logTime - logTime).toBeLessThan(100_200)
+    expect(fakeNode.ends.size).toBe(0)
+    expect(fakeNode.logTime - logTime).toBeLessThan(100_200)
   })
 
   it("DueTicker throttles ticks that expire nothing because the leader's clock went backwards", async () => {
-    board.write('a', 100)
+    fakeNode.write('a', 100)
     wallOffset = -3_600_000
     await pass(1_000)
-    expect(board.ends.size).toBe(1)
-    expect(board.ticks).toBeGreaterThan(1)
-    expect(board.ticks).toBeLessThanOrEqual(1_000 / 50)
+    expect(fakeNode.ends.size).toBe(1)
+    expect(fakeNode.ticks).toBeGreaterThan(1)
+    expect(fakeNode.ticks).toBeLessThanOrEqual(1_000 / 50)
   })
 
   it('DueTicker retries after failed proposals', async () => {
-    board.write('a', 100)
-    board.error = new Error('no leader')
+    fakeNode.write('a', 100)
+    fakeNode.error = new Error('no leader')
     await pass(300)
-    expect(board.ticks).toBeGreaterThan(1)
-    board.error = null
+    expect(fakeNode.ticks).toBeGreaterThan(1)
+    fakeNode.error = null
     await pass(100)
-    expect(board.ends.size).toBe(0)
+    expect(fakeNode.ends.size).toBe(0)
   })
 })
 

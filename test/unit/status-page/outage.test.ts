@@ -8,11 +8,11 @@ import { PageHandler } from '../../../src/status-page/handler.js'
 import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Recorder } from '../../../src/status-page/recorder.js'
 import { moment } from '../../../src/status-page/view/words.js'
-import { begin, endAll } from '../node/diagnosis/stage.js'
+import { startCluster, stopAllClusters } from '../node/diagnosis/stage.js'
 import { bytes, type TestCluster } from '../../support/test-cluster.js'
-import { type Answer, ask, look } from './reader.js'
+import { type PageResult, requestPage, renderPage } from './reader.js'
 
-afterEach(endAll)
+afterEach(stopAllClusters)
 
 const MINUTE_MS = 60_000
 
@@ -20,22 +20,22 @@ const running = (cluster: TestCluster): readonly RaftStatus[] =>
   [...cluster.nodes.values()].map((node) => node.status()).filter(({ role }) => role !== 'stopped')
 
 /** Builds the status page of a node, on the cluster's clock. */
-function pageOf(cluster: TestCluster, id: string): () => Promise<Answer> {
+function pageOf(cluster: TestCluster, id: string): () => Promise<PageResult> {
   const [node, clock] = [cluster.node(id), cluster.clock]
   const inquiry = new StatusPoller(() => running(cluster), 1)
   const handler = new PageHandler({ node, recorder: new Recorder(node, clock), inquiry, clock, queues: () => [] })
-  return () => ask((request, response) => handler.answer(request, response))
+  return () => requestPage((request, response) => handler.handle(request, response))
 }
 
 /** Returns the time that the page shows for an event, in ms since the epoch. */
-function timeOf({ body }: Answer, text: string): number {
+function timeOf({ body }: PageResult, text: string): number {
   const item = body.split('<li>').find((each) => each.replaceAll('&#39;', "'").includes(text)) ?? ''
   return Date.parse(/datetime="([^"]+)"/.exec(item)?.[1] ?? '')
 }
 
 describe('event times on the status page', () => {
   test("the leader's page shows when an outage began and ended, even if it was not viewed during the outage", async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const page = pageOf(cluster, 'a')
     await cluster.clock.run(2_000)
     const cutAt = cluster.clock.wallTime()
@@ -52,7 +52,7 @@ describe('event times on the status page', () => {
   test.each(['b', 'c'])(
     'the page on %s shows when the leader stopped, even if it is first viewed much later',
     async (id) => {
-      const cluster = await begin()
+      const cluster = await startCluster()
       const page = pageOf(cluster, id)
       const diedAt = cluster.clock.wallTime()
       await cluster.node('a').stop({ transferMs: 0 })
@@ -62,7 +62,7 @@ describe('event times on the status page', () => {
   )
 
   test("a follower's page shows a time range for an event that it can only infer from two views", async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const page = pageOf(cluster, 'c')
     cluster.network.isolate('b')
     await cluster.clock.run(1_000)
@@ -77,7 +77,7 @@ describe('event times on the status page', () => {
   })
 
   test('the status page stops sampling when the node stops', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     pageOf(cluster, 'a')
     await cluster.stop()
     await cluster.clock.run(MINUTE_MS)
@@ -98,7 +98,7 @@ describe('a missing member', () => {
   }
 
   async function without(...ids: readonly string[]): Promise<TestCluster> {
-    const cluster = await begin()
+    const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     await cluster.clock.run(100)
     for (const id of ids) await cluster.node(id).stop({ transferMs: 0 })
@@ -111,7 +111,10 @@ describe('a missing member', () => {
     ['its request fails for another reason', () => Promise.reject(new Error('HTTP 502'))],
   ])('the page shows a missing member as silent, not down, when %s', async (_, request) => {
     const cluster = await without('b')
-    const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), request()], timeoutMs: 1 })
+    const { words } = await renderPage(cluster.node('a'), {
+      others: () => [...running(cluster), request()],
+      timeoutMs: 1,
+    })
     expect(words).toMatch(/Warning: 'b' is silent: the leader has not heard from it for 2\.\d s\. It may be frozen, /)
     expect(words).toMatch(/ b b:1 State Silent voter /)
     expect(words).not.toMatch(/\bdown\b/i)
@@ -119,14 +122,19 @@ describe('a missing member', () => {
 
   test('the page shows a missing member as down when the connection to it is refused', async () => {
     const [cluster, error] = [await without('b'), await refusal()]
-    const { words } = await look(cluster.node('a'), { others: () => [...running(cluster), Promise.reject(error)] })
+    const { words } = await renderPage(cluster.node('a'), {
+      others: () => [...running(cluster), Promise.reject(error)],
+    })
     expect(words).toMatch(/ b b:1 State Down voter /)
     expect(words).not.toMatch(/silent/i)
   })
 
   test("the page shows missing members as silent when a refused connection could be either member's", async () => {
     const [cluster, error] = [await without('a', 'b'), await refusal()]
-    const { words } = await look(cluster.node('c'), { others: () => [Promise.reject(error), frozen()], timeoutMs: 1 })
+    const { words } = await renderPage(cluster.node('c'), {
+      others: () => [Promise.reject(error), frozen()],
+      timeoutMs: 1,
+    })
     expect(words).toContain("There is no leader, because 'a' and 'b' are silent")
     expect(words).not.toContain('State Down')
   })
@@ -134,35 +142,35 @@ describe('a missing member', () => {
   test('the Logs section lists a missing member with the last entry that it acknowledged', async () => {
     const cluster = await without('b')
     const { lastIndex } = cluster.leader.status()
-    const { words } = await look(cluster.node('c'), { others: () => running(cluster) })
+    const { words } = await renderPage(cluster.node('c'), { others: () => running(cluster) })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toContain(` b Silent. It has acknowledged entry ${lastIndex}. `)
   })
 
   test("the Logs section shows a member that reports its own stop as 'Stopped', not with zero indexes", async () => {
     const cluster = await without('b')
-    const { words } = await look(cluster.node('a'), { others: () => [cluster.node('b').status()] })
+    const { words } = await renderPage(cluster.node('a'), { others: () => [cluster.node('b').status()] })
     expect(/ Logs .* Recent events /.exec(words)?.[0]).toMatch(/ b Stopped\. .* c No answer\. /)
   })
 
   test("a follower that polls no other member shows the cluster as 'working', not 'healthy'", async () => {
-    const { words } = await look((await without('b')).node('c'))
+    const { words } = await renderPage((await without('b')).node('c'))
     expect(words).toContain('The cluster is working ')
     expect(words).not.toContain('healthy')
   })
 })
 
 test('the page marks queues as out of date while there is no leader', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const counts = { waiting: 0, delayed: 0, running: 3, done: 0, failed: 0 }
   const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, room: 3, isPaused: false }] }
-  expect((await ask(statusPage(source))).words).not.toContain('as last known')
+  expect((await requestPage(statusPage(source))).words).not.toContain('as last known')
   cluster.network.isolate('c')
   await cluster.clock.run(1_000)
-  expect((await ask(statusPage(source))).words).toContain('Queues, as last known')
+  expect((await requestPage(statusPage(source))).words).toContain('Queues, as last known')
 })
 
 test("the page marks an outage's events as past only once it is over", async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const page = pageOf(cluster, 'a')
   expect((await page()).words).toContain('None yet. Elections, membership changes, snapshots and outages will be')
   cluster.network.isolate('b')

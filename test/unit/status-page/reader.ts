@@ -1,7 +1,7 @@
 // Helpers that request the status page and extract its visible text.
 import { type PageNode, type PageRequest, statusPage, type StatusPageOptions } from 'helios-raft/status-page'
 
-export interface Answer {
+export interface PageResult {
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body: string
@@ -11,7 +11,10 @@ export interface Answer {
 
 export const asBrowser: PageRequest = { method: 'GET', headers: { accept: 'text/html,*/*;q=0.8' } }
 
-export async function ask(handler: ReturnType<typeof statusPage>, request: PageRequest = asBrowser): Promise<Answer> {
+export async function requestPage(
+  handler: ReturnType<typeof statusPage>,
+  request: PageRequest = asBrowser,
+): Promise<PageResult> {
   const headers: Record<string, string> = {}
   let body = ''
   const response = {
@@ -20,15 +23,15 @@ export async function ask(handler: ReturnType<typeof statusPage>, request: PageR
     end: (text: string) => void (body = text),
   }
   await handler(request, response)
-  return { status: response.statusCode, headers, body, words: wordsOf(body) }
+  return { status: response.statusCode, headers, body, words: visibleTextOf(body) }
 }
 
 /** Requests the page from a newly created handler. */
-export function look(node: PageNode, options: StatusPageOptions = {}): Promise<Answer> {
-  return ask(statusPage(node, options))
+export function renderPage(node: PageNode, options: StatusPageOptions = {}): Promise<PageResult> {
+  return requestPage(statusPage(node, options))
 }
 
-function wordsOf(body: string): string {
+function visibleTextOf(body: string): string {
   const text = body.replace(/<(style|script)>[^]*?<\/\1>/g, '').replace(/<[^>]*>/g, ' ')
   const entities = { amp: '&', lt: '<', gt: '>', quot: '"', '#39': "'" }
   const plain = Object.entries(entities).reduce(

@@ -3,21 +3,21 @@ import { createHash } from 'node:crypto'
 import type { RaftStatus } from 'helios-raft'
 import { type PageNode, statusPage } from 'helios-raft/status-page'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { begin, endAll } from '../node/diagnosis/stage.js'
+import { startCluster, stopAllClusters } from '../node/diagnosis/stage.js'
 import { bytes, type TestCluster } from '../../support/test-cluster.js'
-import { ask, asBrowser, look } from './reader.js'
+import { requestPage, asBrowser, renderPage } from './reader.js'
 
-afterEach(endAll)
+afterEach(stopAllClusters)
 
 const othersIn = (cluster: TestCluster, self: string) => (): readonly RaftStatus[] =>
   [...cluster.nodes.values()].map((node) => node.status()).filter(({ id, role }) => id !== self && role !== 'stopped')
 
 /** Requests the page of a node that can poll the other members. */
-const pageOf = (cluster: TestCluster, id: string) => look(cluster.node(id), { others: othersIn(cluster, id) })
+const pageOf = (cluster: TestCluster, id: string) => renderPage(cluster.node(id), { others: othersIn(cluster, id) })
 
 describe('status page content', () => {
   test('the page shows a healthy cluster with its leader and followers', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     await cluster.clock.run(100)
     for (const id of ['a', 'b']) {
@@ -34,15 +34,15 @@ describe('status page content', () => {
   })
 
   test("without `others`, the page states that it shows only this node's view", async () => {
-    const cluster = await begin()
-    const { words } = await look(cluster.node('b'))
+    const cluster = await startCluster()
+    const { words } = await renderPage(cluster.node('b'))
     expect(words).toContain("This is only what 'b' knows: the other members were not asked. Only the leader knows")
     expect(words).toMatch(/ a a:1 State Leader voter Follows nobody /)
     expect(words).toMatch(/ c c:1 State Not asked voter /)
   })
 
   test('the page shows a silent member and that no further voter may fail', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     await cluster.node('b').stop({ transferMs: 0 })
     await cluster.clock.run(1_000)
     const { words } = await pageOf(cluster, 'a')
@@ -56,7 +56,7 @@ describe('status page content', () => {
   })
 
   test('the page shows that there is no leader, and why', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     for (const id of ['a', 'b']) await cluster.node(id).stop({ transferMs: 0 })
     await cluster.clock.run(2_000)
     const { words } = await pageOf(cluster, 'c')
@@ -67,17 +67,17 @@ describe('status page content', () => {
   })
 
   test('the page ignores a status from another cluster and reports the mismatch', async () => {
-    const cluster = await begin({ options: { clusterId: 'shop' } })
-    const stray = await begin({ ids: ['c'], options: { clusterId: 'test' } })
+    const cluster = await startCluster({ options: { clusterId: 'shop' } })
+    const stray = await startCluster({ ids: ['c'], options: { clusterId: 'test' } })
     const told = { ...stray.node('c').status(), currentTerm: 99 }
-    const { words } = await look(cluster.node('b'), { others: () => [told] })
+    const { words } = await renderPage(cluster.node('b'), { others: () => [told] })
     expect(words).toContain("'a' leads in term 1.")
     expect(words).toMatch(/'[bc]' belongs to another cluster/)
     expect(words).toMatch(/ c c:1 State No answer voter /)
   })
 
   test('the page shows how far a member is lagging', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
     for (let i = 0; i < 3; i += 1) await cluster.settled(cluster.leader.propose(bytes(i)))
     await cluster.clock.run(35_000)
@@ -91,7 +91,7 @@ describe('escaping untrusted text', () => {
   const EVIL = `<script>alert(1)</script><img src=x onerror='alert("2")'>\u202e&amp;`
 
   test('the page escapes HTML in ids, addresses, metadata and explanations', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const status = cluster.node('a').status()
     const members = status.configuration.members.map((member) => ({
       ...member,
@@ -107,7 +107,7 @@ describe('escaping untrusted text', () => {
       configuration: { members, votersOutgoing: [] },
     }
     const node: PageNode = { id: EVIL, status: () => told, on: (...event) => cluster.leader.on(...event) }
-    const { body } = await look(node, { others: () => Promise.reject(new Error(EVIL)) })
+    const { body } = await renderPage(node, { others: () => Promise.reject(new Error(EVIL)) })
     expect(body.match(/<script/g)).toHaveLength(1)
     expect(body).not.toMatch(/<img/)
     expect(body).not.toContain('\u202e')
@@ -119,21 +119,21 @@ describe('escaping untrusted text', () => {
 
 describe('polling the other members', () => {
   test('the page ignores member responses that are malformed, late or failed', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const answers = [
       new Promise(() => undefined),
       Promise.reject(new Error('down')),
       ...[null, 7, 'text', [], {}, { id: 'c', role: 'leader' }, { ...cluster.node('c').status(), peers: [null] }],
       cluster.node('a').status(),
     ]
-    const { words } = await look(cluster.node('b'), { others: () => answers, timeoutMs: 1 })
+    const { words } = await renderPage(cluster.node('b'), { others: () => answers, timeoutMs: 1 })
     expect(words).toContain('The cluster is healthy')
     expect(words).toMatch(/ a a:1 State Leader voter Follows nobody Term 1 /)
     expect(words).toMatch(/ c c:1 State Follower voter Follows a Term – /)
   })
 
   test("the page renders correctly when any field of a member's status has the wrong type", async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     await cluster.settled(cluster.leader.propose(bytes(1)))
     const node = cluster.node('b')
     const { configuration, ...status } = cluster.leader.status()
@@ -144,26 +144,26 @@ describe('polling the other members', () => {
     )
     expect(told.length).toBeGreaterThan(400)
     for (const one of told) {
-      const { status: code, words } = await look(node, { others: () => [one] })
+      const { status: code, words } = await renderPage(node, { others: () => [one] })
       expect([code, /undefined|NaN|\[object/.exec(words)]).toEqual([200, null])
     }
   })
 
   test('the page ignores a status with too many members, which would take a minute to process', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const { configuration, ...status } = cluster.node('c').status()
     const members = Array.from({ length: 300 }, (_, at) => ({ id: `m${at}`, address: 'm:1', suffrage: 'voter' }))
     const told = { ...status, currentTerm: 9, role: 'leader', configuration: { ...configuration, members } }
-    const { words } = await look(cluster.node('b'), { others: () => [told] })
+    const { words } = await renderPage(cluster.node('b'), { others: () => [told] })
     expect(words).not.toContain('m299')
   })
 
   test("an out-of-range time in a member's status does not break the page", async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const status = cluster.leader.status()
     const peers = status.peers.map((peer) => ({ ...peer, silent: true, lastContactMs: 1e16 }))
     const handler = statusPage(cluster.node('b'), { others: () => [{ ...status, peers }] })
-    expect((await ask(handler)).status).toBe(200)
+    expect((await requestPage(handler)).status).toBe(200)
   })
 
   test.each([
@@ -178,16 +178,16 @@ describe('polling the other members', () => {
     ['never settles', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
     ['does not return an array', () => ({}) as never, 'others did not return an array'],
   ])('the page still renders when `others` %s', async (_, others, reason) => {
-    const cluster = await begin()
-    const { status, words } = await look(cluster.node('a'), { others, timeoutMs: 1 })
+    const cluster = await startCluster()
+    const { status, words } = await renderPage(cluster.node('a'), { others, timeoutMs: 1 })
     expect(status).toBe(200)
     expect(words).toContain(`The other members could not be asked: ${reason}`)
   })
 
   test('`others` receives the members to poll and a signal that aborts when the page stops waiting', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const asked: { ids: readonly string[]; signal: AbortSignal }[] = []
-    await look(cluster.node('a'), {
+    await renderPage(cluster.node('a'), {
       others: ({ members, signal }) => {
         asked.push({ ids: members.map(({ id }) => id), signal })
         return []
@@ -198,55 +198,55 @@ describe('polling the other members', () => {
   })
 
   test('concurrent page requests share one call to `others`', async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     let calls = 0
     const others = (): readonly unknown[] => {
       calls += 1
       return [new Promise(() => undefined)]
     }
     const handler = statusPage(cluster.node('a'), { others, timeoutMs: 1 })
-    const pages = await Promise.all(Array.from({ length: 50 }, () => ask(handler)))
+    const pages = await Promise.all(Array.from({ length: 50 }, () => requestPage(handler)))
     expect(new Set(pages.map(({ body }) => body)).size).toBe(1)
     expect(calls).toBe(1)
   })
 })
 
 test('the page lists queues with escaped names and explains why jobs are waiting', async () => {
-  const node = (await begin()).node('a')
+  const node = (await startCluster()).node('a')
   const counts = { waiting: 1_200, delayed: 2, running: 0, done: 4, failed: 5 }
   const queues = () => [
     { name: '<b>mails', counts, room: 0, isPaused: false },
     { name: 'images', counts, room: 30, isPaused: true },
   ]
-  const { words } = await ask(statusPage({ node, queues }))
+  const { words } = await requestPage(statusPage({ node, queues }))
   expect(words).toContain(
     '<b>mails Workers none jobs wait until a process calls work() Waiting 1,200 Delayed 2 Running 0 Done 4 Failed 5',
   )
   expect(words).toContain('images Workers paused')
-  expect((await look(node)).words).not.toContain('Queues')
+  expect((await renderPage(node)).words).not.toContain('Queues')
 })
 
 describe('HTTP requests', () => {
   test("a JSON request returns the node's status, which another node's page can consume", async () => {
-    const cluster = await begin()
+    const cluster = await startCluster()
     const json = { headers: { accept: 'application/json' } }
-    const { headers, body } = await ask(statusPage(cluster.node('a')), json)
+    const { headers, body } = await requestPage(statusPage(cluster.node('a')), json)
     expect(headers['content-type']).toBe('application/json')
     expect(JSON.parse(body)).toMatchObject({ id: 'a', role: 'leader' })
     const others = async (): Promise<readonly unknown[]> => [JSON.parse(body)]
-    const { words } = await look(cluster.node('b'), { others })
+    const { words } = await renderPage(cluster.node('b'), { others })
     expect(words).toMatch(/ c c:1 State Follower /)
   })
 
   test('the page responds to HEAD without a body and to POST with 405', async () => {
-    const handler = statusPage((await begin()).node('a'))
-    expect(await ask(handler, { ...asBrowser, method: 'HEAD' })).toMatchObject({ status: 200, body: '' })
-    const refused = await ask(handler, { ...asBrowser, method: 'POST' })
+    const handler = statusPage((await startCluster()).node('a'))
+    expect(await requestPage(handler, { ...asBrowser, method: 'HEAD' })).toMatchObject({ status: 200, body: '' })
+    const refused = await requestPage(handler, { ...asBrowser, method: 'POST' })
     expect([refused.status, refused.headers['allow'], refused.body]).toEqual([405, 'GET, HEAD', ''])
   })
 
   test('the page is self-contained, and its CSP allows only its own script and style', async () => {
-    const { headers, body } = await look((await begin()).node('a'))
+    const { headers, body } = await renderPage((await startCluster()).node('a'))
     const policy = headers['content-security-policy'] ?? ''
     expect(policy).toMatch(/^default-src 'none'; /)
     for (const name of ['script', 'style']) {
@@ -262,16 +262,16 @@ describe('HTTP requests', () => {
 })
 
 test("creating a handler per request leaks no listeners and does not swallow 'fatal' events", async () => {
-  const { leader } = await begin()
+  const { leader } = await startCluster()
   statusPage(leader)
   const before = leader.listenerCount('applied')
-  for (let i = 0; i < 10; i += 1) await look(leader)
+  for (let i = 0; i < 10; i += 1) await renderPage(leader)
   expect(leader.listenerCount('applied')).toBe(before)
   expect(leader.listenerCount('fatal')).toBe(0)
 })
 
 test("the status page's timer is not captured by a test's fake timers", async () => {
-  const { leader } = await begin()
+  const { leader } = await startCluster()
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   onTestFinished(() => void vi.useRealTimers())
   statusPage(leader)

@@ -9,7 +9,7 @@ import type { LogEntry } from '../../../src/core/types.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
-import { openStore, promptAccess } from '../../support/crashing-log.js'
+import { openStore, immediateAccess } from '../../support/crashing-log.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
 
 const LEVEL = new URL('../../golden/level-schema-1.txt', import.meta.url)
@@ -104,7 +104,7 @@ test('the WAL segments and the high-water mark file match the golden files', asy
 /** Without and with the `reached` file, which older releases didn't write. */
 test.each([[[WAL]], [[WAL, REACHED]]])('a WAL written with format version 1 is still readable', async (from) => {
   const files = new VirtualFiles()
-  const directory = files.attach(promptAccess(files), () => 0)
+  const directory = files.attach(immediateAccess(files), () => 0)
   const texts = await Promise.all(from.map((file) => readFile(file, 'utf8')))
   for (const text of texts.flatMap((each) => each.trim().split('\n\n'))) {
     const [name = '', ...lines] = text.split('\n')

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
-import { judgeLog } from '../../tools/src/crash/log-judge.js'
+import { checkRestoredLog } from '../../tools/src/crash/log-judge.js'
 import { NumberedLog } from '../../tools/src/crash/numbered-log.js'
 import {
   keyText,
@@ -32,7 +32,7 @@ function storeOn(level: VirtualLevel, onWrite: (changes: readonly LevelChange[],
 async function restart(disk: VirtualLevel, acknowledged: number): Promise<void> {
   const level = copyOf(disk)
   const store = storeOn(level, async (changes, sync) => level.apply(changes, sync))
-  const judgement = await judgeLog(store, await store.open(), { least: acknowledged, most: acknowledged + 1 })
+  const judgement = await checkRestoredLog(store, await store.open(), { least: acknowledged, most: acknowledged + 1 })
   expect(judgement).toMatchObject({ lost: [], invented: [] })
   await store.close()
 }

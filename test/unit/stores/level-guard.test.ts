@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { crc32c } from '../../../src/stores/level/crc32c.js'
-import { refuseDamage } from '../../../src/stores/level/directory-guard.js'
+import { verifyDatabase } from '../../../src/stores/level/directory-guard.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { scanJournal } from '../../../src/stores/level/journal.js'
 import { unpackSnappy } from '../../../src/stores/level/snappy.js'
@@ -34,13 +34,13 @@ async function newest(directory: string, kind: RegExp): Promise<string> {
   return join(directory, 'log', names.sort().at(-1) ?? '')
 }
 
-/** Creates a log that was opened `lives` times, with one entry and one vote written each time. */
-async function closedLog(lives: number): Promise<string> {
+/** Creates a log that was opened `openCount` times, with one entry and one vote written each time. */
+async function closedLog(openCount: number): Promise<string> {
   const directory = join(root, 'node')
-  for (let life = 1; life <= lives; life++) {
+  for (let opening = 1; opening <= openCount; opening++) {
     const { logStore } = levelStorage({ directory })
     await logStore.open()
-    await logStore.write({ entries: [command(life, 1)], hardState: { currentTerm: life, votedFor: 'a' } })
+    await logStore.write({ entries: [command(opening, 1)], hardState: { currentTerm: opening, votedFor: 'a' } })
     await logStore.close()
   }
   return directory
@@ -112,7 +112,7 @@ describe('a cleanly closed LevelDB log', () => {
     await logStore.open()
     await logStore.close()
     const folder = join(directory, 'log')
-    await expect(refuseDamage(folder, 0)).resolves.toBeUndefined()
+    await expect(verifyDatabase(folder, 0)).resolves.toBeUndefined()
     let seen = 0
     for (const name of (await readdir(folder)).filter((file) => file.endsWith('.ldb'))) {
       const path = join(folder, name)
@@ -121,8 +121,10 @@ describe('a cleanly closed LevelDB log', () => {
       const damaged = Buffer.from(bytes)
       damaged.writeUInt8(damaged.readUInt8(middle) ^ 1, middle)
       await writeFile(path, damaged)
-      expect(await rejection(refuseDamage(folder, Number.POSITIVE_INFINITY))).toMatchObject({ code: 'RAFT_CORRUPTION' })
-      if ((await rejection(refuseDamage(folder, 0))) === undefined) seen++
+      expect(await rejection(verifyDatabase(folder, Number.POSITIVE_INFINITY))).toMatchObject({
+        code: 'RAFT_CORRUPTION',
+      })
+      if ((await rejection(verifyDatabase(folder, 0))) === undefined) seen++
       await writeFile(path, bytes)
     }
     expect(seen).toBeGreaterThan(0)

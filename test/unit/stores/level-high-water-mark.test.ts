@@ -29,7 +29,7 @@ afterEach(async () => {
 const entry = (index: number) => ({ ...command(index, 1), data: new Uint8Array(100).fill(index) })
 
 /** Opens the log, appends `count` entries and closes it. */
-async function live(count: number): Promise<void> {
+async function appendAndClose(count: number): Promise<void> {
   const { logStore } = levelStorage({ directory })
   const { lastIndex } = await logStore.open()
   for (let index = lastIndex + 1; index <= lastIndex + count; index++) await logStore.write({ entries: [entry(index)] })
@@ -63,7 +63,7 @@ async function newestJournal(folder: string): Promise<string> {
 const cutTo = (bytes: number) => async (folder: string) => truncate(await newestJournal(folder), bytes)
 
 test('a closed log truncated at any point fails with RAFT_CORRUPTION and the file name, never opening shorter', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   expect(length).toBeGreaterThan(ENTRIES * 100)
   for (const bytes of [0, 1, 700, 1_000, length - 200, length - 30, length - 1]) {
@@ -74,7 +74,7 @@ test('a closed log truncated at any point fails with RAFT_CORRUPTION and the fil
 })
 
 test('a zeroed sector anywhere in a closed log fails with RAFT_CORRUPTION', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   const { length } = await readFile(await newestJournal(join(directory, 'log')))
   for (let sector = 0; sector < length; sector += 512) {
     const answer = await start(async (folder) => {
@@ -86,7 +86,7 @@ test('a zeroed sector anywhere in a closed log fails with RAFT_CORRUPTION', asyn
 })
 
 test('a log directory that contains only the high-water mark file fails with RAFT_CORRUPTION', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     for (const name of await readdir(folder)) if (name !== 'reached') await rm(join(folder, name), { recursive: true })
   })
@@ -94,20 +94,20 @@ test('a log directory that contains only the high-water mark file fails with RAF
 })
 
 test('a log opens when its high-water mark file is missing or truncated', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   expect(await start((folder) => rm(join(folder, 'reached')))).toBe(ENTRIES)
   for (const bytes of [0, 5, 20])
     expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
 })
 
 test('the high-water mark is updated every time the log is opened and closed', async () => {
-  for (const count of [ENTRIES, 5, 0, 3]) await live(count)
+  for (const count of [ENTRIES, 5, 0, 3]) await appendAndClose(count)
   expect(await start()).toBe(ENTRIES + 8)
   expect(await start(cutTo(100))).toMatchObject({ code: 'RAFT_CORRUPTION' })
 })
 
 test('a log opens after an older release wrote to it and a crash tore that write', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     const level = new Level<Uint8Array, Uint8Array>(folder, { keyEncoding: 'view', valueEncoding: 'view' })
     await level.put(Uint8Array.of(9), new Uint8Array(100))
@@ -118,7 +118,7 @@ test('a log opens after an older release wrote to it and a crash tore that write
 })
 
 test("a log opens after a crash during LevelDB's open or shortly afterwards", async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   // LevelDB has created its next journal, but the manifest doesn't list it yet.
   expect(await start((folder) => writeFile(join(folder, '000007.log'), ''))).toBe(ENTRIES)
   // Freeze timers, so that the store's one-second update of the high-water mark doesn't run.
@@ -169,7 +169,7 @@ test('a deletion that starts a new journal does not move the high-water mark to 
 })
 
 test('a torn deletion at the end of a journal does not invalidate the writes in the next one', async () => {
-  await live(ENTRIES)
+  await appendAndClose(ENTRIES)
   const answer = await start(async (folder) => {
     const journal = join(folder, '000003.log')
     const bytes = await readFile(journal)
@@ -180,7 +180,7 @@ test('a torn deletion at the end of a journal does not invalidate the writes in 
     // The power was cut after LevelDB had switched to the next journal, with half of a deletion written to this one.
     await writeFile(journal, bytes.subarray(0, cut + 20))
     const file = new HighWaterMarkFile(folder)
-    await file.note({ journal: 9, write: 22 })
+    await file.update({ journal: 9, write: 22 })
     await file.close()
   })
   expect(answer).toBe(ENTRIES)

@@ -21,7 +21,7 @@ const problemOf = async (directory: string): Promise<unknown> =>
     .catch((error: unknown) => error)
 
 async function closedLog(): Promise<string> {
-  for (let life = 0; life < 2; life++) {
+  for (let opening = 0; opening < 2; opening++) {
     const { logStore } = levelStorage({ directory: root })
     const { lastIndex } = await logStore.open()
     await logStore.write({ entries: commands(lastIndex + 1, lastIndex + 9, 1) })

@@ -1,12 +1,12 @@
-// MachineNote is the file by which a machine recognizes the owners that ran on it. It is in a world-writable directory.
+// MachineMarker is the file by which a machine recognizes the owners that ran on it. It is in a world-writable directory.
 import { execFileSync } from 'node:child_process'
 import { mkdtemp, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { MachineNote } from '../../../src/stores/files/machine.js'
+import { MachineMarker } from '../../../src/stores/files/machine.js'
 
-test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineNote does not block startup', async () => {
+test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineMarker does not block startup', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'helios-note-'))
   const { dev, ino } = await stat(directory)
   const path = `/dev/shm/helios-raft-${process.getuid?.()}-${dev}-${ino}`
@@ -14,7 +14,7 @@ test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineNote 
     // Inodes are reused, so a process that another test killed may have left its file under this one.
     await rm(path, { force: true })
     execFileSync('mkfifo', [path])
-    const note = await MachineNote.about(directory)
+    const note = await MachineMarker.forDirectory(directory)
     expect(await note.holds('a text\n')).toBe(false)
     await note.write('a text\n')
     expect(await note.holds('a text\n')).toBe(true)

@@ -3,7 +3,7 @@ import { mkdtemp, open, readFile, rm, utimes } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { OwnerFiles, SERVES, STARTS } from '../../../src/stores/files/owner-files.js'
+import { OwnerFiles, STATE_OWNER, STATE_STARTING } from '../../../src/stores/files/owner-files.js'
 
 const NAME = 'owner-1-a'
 const text = (state: string, beat: number): string => `{${state},"pid":1,"beat":"${beat}"}\n`
@@ -33,20 +33,20 @@ test.each([false, true])(
   async (isFull) => {
     const makeRoom = isFull ? await fillDisk() : () => undefined
     const [own, other] = [new OwnerFiles(directory), new OwnerFiles(directory)]
-    await own.create(NAME, text(STARTS, 0))
+    await own.create(NAME, text(STATE_STARTING, 0))
     const seen = [await other.read(NAME)]
-    expect(seen[0]).toContain(STARTS)
+    expect(seen[0]).toContain(STATE_STARTING)
     for (let beat = 1; beat < 5; beat++) {
-      const isOwn = (found: string): boolean => found === text(beat === 1 ? STARTS : SERVES, beat - 1)
-      expect(await own.renew(NAME, text(SERVES, beat), isOwn)).toBe(true)
+      const isOwn = (found: string): boolean => found === text(beat === 1 ? STATE_STARTING : STATE_OWNER, beat - 1)
+      expect(await own.renew(NAME, text(STATE_OWNER, beat), isOwn)).toBe(true)
       seen.push(await other.read(NAME))
-      expect(seen.at(-1)).toContain(SERVES)
+      expect(seen.at(-1)).toContain(STATE_OWNER)
     }
     expect(new Set(seen).size).toBe(5)
     makeRoom()
-    expect(await own.renew(NAME, text(SERVES, 5), (found) => found === text(SERVES, 4))).toBe(true)
-    expect(await readFile(join(directory, NAME), 'utf8')).toBe(text(SERVES, 5))
-    expect(await other.read(NAME)).toBe(text(SERVES, 5))
+    expect(await own.renew(NAME, text(STATE_OWNER, 5), (found) => found === text(STATE_OWNER, 4))).toBe(true)
+    expect(await readFile(join(directory, NAME), 'utf8')).toBe(text(STATE_OWNER, 5))
+    expect(await other.read(NAME)).toBe(text(STATE_OWNER, 5))
   },
 )
 
@@ -54,20 +54,20 @@ test.each([1970, 1980, 2000, 2010, 2026, 2037])(
   'an owner recognizes its own file when the modification time is in %s',
   async (year) => {
     const files = new OwnerFiles(directory)
-    await files.create(NAME, text(SERVES, 1))
+    await files.create(NAME, text(STATE_OWNER, 1))
     const time = new Date(Date.UTC(year, 0, 1))
     await utimes(join(directory, NAME), time, time)
-    expect(await files.renew(NAME, text(SERVES, 2), (found) => found === text(SERVES, 1))).toBe(true)
+    expect(await files.renew(NAME, text(STATE_OWNER, 2), (found) => found === text(STATE_OWNER, 1))).toBe(true)
   },
 )
 
 test('OwnerFiles.renew neither overwrites a file that another process changed nor recreates a missing one', async () => {
   const files = new OwnerFiles(directory)
-  await files.create(NAME, text(SERVES, 7))
-  expect(await files.renew(NAME, text(SERVES, 2), (found) => found === text(SERVES, 1))).toBe(false)
-  expect(await files.read(NAME)).toBe(text(SERVES, 7))
+  await files.create(NAME, text(STATE_OWNER, 7))
+  expect(await files.renew(NAME, text(STATE_OWNER, 2), (found) => found === text(STATE_OWNER, 1))).toBe(false)
+  expect(await files.read(NAME)).toBe(text(STATE_OWNER, 7))
   await files.remove(NAME)
   await files.remove(NAME)
-  expect(await files.renew(NAME, text(SERVES, 8), () => true)).toBe(false)
+  expect(await files.renew(NAME, text(STATE_OWNER, 8), () => true)).toBe(false)
   expect([await files.read(NAME), await files.names()]).toEqual([null, []])
 })

@@ -16,18 +16,18 @@ interface Task {
 /** The kind of pause, which determines whether the process's monotonic clock keeps running. */
 export type Pause = 'stopped process' | 'sleeping machine'
 
-export class World {
+export class SharedDirectory {
   readonly random: SimulationRandom
   readonly owners: Owner[] = []
   readonly files = new Map<string, { text: string }>()
-  /** The MachineNote of each machine. */
+  /** The MachineMarker of each machine. */
   readonly notes = new Map<number, string>()
   now = 0
   /** The process that acquired the directory last. */
   heldBy: Owner | null = null
   /** Minimum duration of a step, ms. */
   leastStepMs = 0
-  #standsUntil = 0
+  #stalledUntil = 0
   #tasks: Task[] = []
 
   constructor(seed: number) {
@@ -49,15 +49,15 @@ export class World {
   }
 
   /** Stalls the directory's file server for `ms`. */
-  standStill(ms: number): void {
-    this.#standsUntil = Math.max(this.#standsUntil, this.now + ms)
+  stall(ms: number): void {
+    this.#stalledUntil = Math.max(this.#stalledUntil, this.now + ms)
   }
 
   /** Runs one step of `process` after a random delay. `effect` becomes visible to all processes atomically. */
   step<T>(process: Owner, effect: () => T): Promise<T> {
     return new Promise((resolve, reject) => {
       this.at(
-        Math.max(this.now, this.#standsUntil) + this.leastStepMs + this.random.integer(0, STEP_MS),
+        Math.max(this.now, this.#stalledUntil) + this.leastStepMs + this.random.integer(0, STEP_MS),
         process,
         () => {
           try {
@@ -81,8 +81,8 @@ export class World {
       this.now = Math.max(this.now, next.dueAt)
       const { process, run } = next
       if (process?.isDead === true) continue
-      if (process !== null && process.standsUntil > this.now) {
-        this.at(process.standsUntil + this.random.integer(0, 5), process, run)
+      if (process !== null && process.pausedUntil > this.now) {
+        this.at(process.pausedUntil + this.random.integer(0, 5), process, run)
         continue
       }
       run()
@@ -96,7 +96,7 @@ export class World {
 export class Owner {
   readonly machine: number
   readonly id: string
-  standsUntil = 0
+  pausedUntil = 0
   isDead = false
   /** Result of the claim, or null while it is in progress. */
   outcome: 'owner' | 'refused' | 'lost' | null = null
@@ -104,45 +104,45 @@ export class Owner {
   overtaken = 0
   acknowledged = 0
   readonly #claim: Claim
-  readonly #world: World
+  readonly #directory: SharedDirectory
   readonly #isBrief: boolean
   #sleptMs = 0
   #wallAheadMs = 0
   #released: Promise<void> | null = null
 
-  constructor(world: World, machine: number, isBrief: boolean) {
-    this.#world = world
+  constructor(directory: SharedDirectory, machine: number, isBrief: boolean) {
+    this.#directory = directory
     this.machine = machine
     this.#isBrief = isBrief
-    this.id = `${world.random.integer(100, 999)}-${world.owners.length}`
+    this.id = `${directory.random.integer(100, 999)}-${directory.owners.length}`
     this.#claim = new Claim('/shared', this.id, {
       files: this.#files(),
       socket: {
         listen: async () => false,
         // A socket is reachable only from its own machine.
-        ask: (name) => world.step(this, () => (this.#sees((id) => name === `lock-${id}`) ? 'lives' : 'refused')),
+        ask: (name) => directory.step(this, () => (this.#sees((id) => name === `lock-${id}`) ? 'lives' : 'refused')),
         close: async () => undefined,
       },
-      note: {
-        holds: async (text) => world.notes.get(machine)?.includes(text) === true,
-        write: async (text) => void world.notes.set(machine, text),
+      marker: {
+        holds: async (text) => directory.notes.get(machine)?.includes(text) === true,
+        write: async (text) => void directory.notes.set(machine, text),
         remove: async () => {
-          if (this.outcome === 'owner' || this.outcome === 'lost') world.notes.delete(machine)
+          if (this.outcome === 'owner' || this.outcome === 'lost') directory.notes.delete(machine)
         },
       },
       machine: {
-        now: () => world.now - this.#sleptMs,
-        wallTime: () => world.now + this.#wallAheadMs,
-        sleep: (ms) => new Promise((resolve) => world.at(world.now + ms, this, resolve)),
+        now: () => directory.now - this.#sleptMs,
+        wallTime: () => directory.now + this.#wallAheadMs,
+        sleep: (ms) => new Promise((resolve) => directory.at(directory.now + ms, this, resolve)),
         every: (ms, tick) => this.#every(ms, tick),
         isRunning: (pid) => this.#sees((id) => id !== this.id && id.startsWith(`${pid}-`)),
       },
     })
-    void this.#live()
+    void this.#run()
   }
 
-  stand(kind: Pause, ms: number): void {
-    this.standsUntil = Math.max(this.standsUntil, this.#world.now + ms)
+  pause(kind: Pause, ms: number): void {
+    this.pausedUntil = Math.max(this.pausedUntil, this.#directory.now + ms)
     if (kind === 'sleeping machine') this.#sleptMs += ms
   }
 
@@ -151,7 +151,7 @@ export class Owner {
    * hide the suspend.
    */
   setClock(aheadMs: number): void {
-    if (this.standsUntil <= this.#world.now) this.#wallAheadMs = aheadMs
+    if (this.pausedUntil <= this.#directory.now) this.#wallAheadMs = aheadMs
   }
 
   async stop(): Promise<void> {
@@ -160,18 +160,20 @@ export class Owner {
     this.isDead = true
   }
 
-  async #live(): Promise<void> {
-    const world = this.#world
+  async #run(): Promise<void> {
+    const directory = this.#directory
     try {
       await this.#claim.take()
       this.outcome = 'owner'
-      world.heldBy = this
+      directory.heldBy = this
       for (;;) {
-        const isOwn = await this.#claim.guard(() => world.step(this, () => world.heldBy === this))
+        const isOwn = await this.#claim.guard(() => directory.step(this, () => directory.heldBy === this))
         this.acknowledged += 1
         if (!isOwn) this.overtaken += 1
         if (this.#isBrief) break
-        await new Promise<void>((resolve) => world.at(world.now + world.random.integer(0, 400), this, resolve))
+        await new Promise<void>((resolve) =>
+          directory.at(directory.now + directory.random.integer(0, 400), this, resolve),
+        )
       }
     } catch (error) {
       if (!isRaftError(error, 'RAFT_LOCKED')) throw error
@@ -182,7 +184,7 @@ export class Owner {
 
   /** Returns whether a process with a matching id is running on this machine. */
   #sees(matches: (id: string) => boolean): boolean {
-    return this.#world.owners.some(({ id, machine, isDead }) => matches(id) && machine === this.machine && !isDead)
+    return this.#directory.owners.some(({ id, machine, isDead }) => matches(id) && machine === this.machine && !isDead)
   }
 
   #every(ms: number, tick: () => void): () => void {
@@ -190,18 +192,18 @@ export class Owner {
     const next = (): void => {
       if (!isOn) return
       tick()
-      this.#world.at(this.#world.now + ms, this, next)
+      this.#directory.at(this.#directory.now + ms, this, next)
     }
-    this.#world.at(this.#world.now + ms, this, next)
+    this.#directory.at(this.#directory.now + ms, this, next)
     return () => {
       isOn = false
     }
   }
 
   #files(): LockEnvironment['files'] {
-    const world = this.#world
-    const { files } = world
-    const step = <T>(effect: () => T): Promise<T> => world.step(this, effect)
+    const directory = this.#directory
+    const { files } = directory
+    const step = <T>(effect: () => T): Promise<T> => directory.step(this, effect)
     return {
       names: () => step(() => [...files.keys()]),
       create: (name, text) => step(() => void files.set(name, { text })),

@@ -2,7 +2,7 @@
 // second crash during recovery (H80, H81, H84, H123).
 import { describe, expect, test } from 'vitest'
 import { VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
-import { type Call, type Held, NOTHING, type Play, play, type Wreck } from '../../support/crashing-log.js'
+import { type Call, type Held, EMPTY_CONTENTS, type Play, play, type CrashImage } from '../../support/crashing-log.js'
 import { entries, entry } from '../../support/log-entries.js'
 import { sized } from '../../support/sized.js'
 
@@ -68,14 +68,14 @@ function more({ restored: { lastIndex } }: Held): readonly Call[] {
 
 type Options = Omit<Play, 'onWreck'>
 
-async function wrecksOf(files: VirtualFiles, options: Options): Promise<readonly Wreck[]> {
-  const wrecks: Wreck[] = []
+async function crashStatesOf(files: VirtualFiles, options: Options): Promise<readonly CrashImage[]> {
+  const wrecks: CrashImage[] = []
   await play(files, { ...options, onWreck: (wreck) => void wrecks.push(wreck) })
   return wrecks
 }
 
 /** Reopens the log after each crash, runs `calls`, and returns the first five problems. */
-async function problemsOf(wrecks: readonly Wreck[], calls: Options['calls']): Promise<readonly string[]> {
+async function problemsOf(wrecks: readonly CrashImage[], calls: Options['calls']): Promise<readonly string[]> {
   const problems: string[] = []
   for (const { name, files, allowed } of wrecks) {
     await play(files, { allowed, calls }).catch((error: unknown) => problems.push(`${name}: ${String(error)}`))
@@ -85,22 +85,26 @@ async function problemsOf(wrecks: readonly Wreck[], calls: Options['calls']): Pr
 
 describe.each([false, true])('WAL crash recovery, with slow segment preallocation: %s', (isSlowToPrepare) => {
   test('after a crash, the WAL has all acknowledged writes, all or none of the write in flight, and accepts more', async () => {
-    const wrecks = await wrecksOf(new VirtualFiles(), { allowed: [NOTHING], calls: () => SCRIPT, isSlowToPrepare })
+    const wrecks = await crashStatesOf(new VirtualFiles(), {
+      allowed: [EMPTY_CONTENTS],
+      calls: () => SCRIPT,
+      isSlowToPrepare,
+    })
     expect(wrecks.length).toBeGreaterThan(300)
     expect(await problemsOf(wrecks, more)).toEqual([])
   })
 
   test('the WAL recovers regardless of which sectors and bytes of the last write survive', async () => {
-    const options = { allowed: [NOTHING], calls: () => SHORT, isSlowToPrepare, isThorough: true }
-    expect(await problemsOf(await wrecksOf(new VirtualFiles(), options), () => [])).toEqual([])
+    const options = { allowed: [EMPTY_CONTENTS], calls: () => SHORT, isSlowToPrepare, isThorough: true }
+    expect(await problemsOf(await crashStatesOf(new VirtualFiles(), options), () => [])).toEqual([])
   })
 
   test('the WAL recovers from a second crash during recovery', async () => {
-    const options = { allowed: [NOTHING], calls: () => SHORT, isSlowToPrepare, isQuiet: true }
-    const first = await wrecksOf(new VirtualFiles(), options)
+    const options = { allowed: [EMPTY_CONTENTS], calls: () => SHORT, isSlowToPrepare, isQuiet: true }
+    const first = await crashStatesOf(new VirtualFiles(), options)
     const stride = sized({ quick: 11, long: 1 })
     for (const { name, files, allowed } of first.filter((_, at) => at % stride === 0)) {
-      const second = await wrecksOf(files, { allowed, calls: more, isQuiet: true })
+      const second = await crashStatesOf(files, { allowed, calls: more, isQuiet: true })
       expect([name, ...(await problemsOf(second, () => []))]).toEqual([name])
     }
   })

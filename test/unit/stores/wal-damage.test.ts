@@ -6,13 +6,13 @@ import { type FileAccess, type FileChange, VirtualFiles } from '../../../src/tes
 import { WalLogStore } from '../../../src/stores/wal/index.js'
 import {
   type Call,
-  expectHeld,
-  heldAfter,
+  expectContents,
+  contentsAfter,
   type Held,
-  NOTHING,
+  EMPTY_CONTENTS,
   openStore,
   play,
-  promptAccess,
+  immediateAccess,
   SEGMENT_BYTES,
 } from '../../support/crashing-log.js'
 import { entries, entry } from '../../support/log-entries.js'
@@ -29,13 +29,13 @@ const SCRIPT: readonly Call[] = [
 
 async function closedLog(calls = SCRIPT): Promise<{ readonly files: VirtualFiles; readonly held: Held }> {
   const files = new VirtualFiles()
-  await play(files, { allowed: [NOTHING], calls: () => calls })
-  return { files, held: heldAfter(NOTHING, calls).at(-1) ?? NOTHING }
+  await play(files, { allowed: [EMPTY_CONTENTS], calls: () => calls })
+  return { files, held: contentsAfter(EMPTY_CONTENTS, calls).at(-1) ?? EMPTY_CONTENTS }
 }
 
 /** Opens the log and returns the error, or null if all of `held` is there. */
 async function refusalOf(files: VirtualFiles, held: Held): Promise<unknown> {
-  return await expectHeld(openStore(files), [held]).then(
+  return await expectContents(openStore(files), [held]).then(
     () => null,
     (error: unknown) => error,
   )
@@ -122,7 +122,7 @@ describe('corruption in a cleanly closed WAL', () => {
   test('the WAL refuses to open if its segments were replaced by those of another log', async () => {
     const { files } = await closedLog()
     const other = new VirtualFiles()
-    const otherFiles = other.attach(promptAccess(other), () => 7)
+    const otherFiles = other.attach(immediateAccess(other), () => 7)
     await new WalLogStore({ directory: 'd', segmentBytes: SEGMENT_BYTES, files: otherFiles }).open()
     const [first = '', ...more] = segmentsOf(files)
     for (const name of more) files.forget(name)
@@ -137,7 +137,7 @@ describe('corruption in a WAL after a crash', () => {
 
   async function openLog(inAWhile?: FileAccess['inAWhile']): Promise<VirtualFiles> {
     const files = new VirtualFiles()
-    const store = openStore(files, { ...promptAccess(files), inAWhile })
+    const store = openStore(files, { ...immediateAccess(files), inAWhile })
     await store.open()
     await store.write({ entries: entries(1, 3, { term: 1 }) })
     await store.write(last.write)
@@ -149,12 +149,12 @@ describe('corruption in a WAL after a crash', () => {
     const files = await openLog()
     const [name = ''] = files.names
     const end = usedBytes(files.bytesOf(name))
-    const held = heldAfter(NOTHING, [{ write: { entries: entries(1, 3, { term: 1 }) } }])
+    const held = contentsAfter(EMPTY_CONTENTS, [{ write: { entries: entries(1, 3, { term: 1 }) } }])
     // The batch has a 24-byte header and entries of 52 bytes each.
     for (let position = end - 24 - 4 * 52; position < end; position++) {
       const damaged = new VirtualFiles(files)
       damaged.flip(name, { position, bits: 0x80 })
-      expect([position, await refusalOf(damaged, held[0] ?? NOTHING)]).toEqual([position, null])
+      expect([position, await refusalOf(damaged, held[0] ?? EMPTY_CONTENTS)]).toEqual([position, null])
     }
   })
 
@@ -236,18 +236,18 @@ describe('a disk that fails', () => {
         await store.close()
         expect(files.openCount).toBe(0)
         const states = [
-          NOTHING,
-          ...heldAfter(
-            NOTHING,
+          EMPTY_CONTENTS,
+          ...contentsAfter(
+            EMPTY_CONTENTS,
             RUN.map((write) => ({ write })),
           ),
         ]
-        const held = await expectHeld(openStore(files), states.slice(done, done + 2))
+        const held = await expectContents(openStore(files), states.slice(done, done + 2))
         files.cutPower(
           (count) => count,
           () => true,
         )
-        await expectHeld(openStore(files), [held])
+        await expectContents(openStore(files), [held])
       }
     },
   )

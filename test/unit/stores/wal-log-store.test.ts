@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
 import { WalLogStore } from '../../../src/stores/wal/index.js'
 import { type FileAccess, VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
-import { openStore, promptAccess, SEGMENT_BYTES } from '../../support/crashing-log.js'
+import { openStore, immediateAccess, SEGMENT_BYTES } from '../../support/crashing-log.js'
 import { entries, entry } from '../../support/log-entries.js'
 
 const ALL = Number.MAX_SAFE_INTEGER
@@ -35,7 +35,7 @@ describe('WalLogStore', () => {
 
   test('WalLogStore keeps an empty segment that a sealed one refers to, even after segmentBytes changes', async () => {
     const files = new VirtualFiles()
-    const prompt = promptAccess(files)
+    const prompt = immediateAccess(files)
     let writes = 0
     // The power is cut in the first batch of the second segment.
     const access: FileAccess = {
@@ -61,7 +61,7 @@ describe('WalLogStore', () => {
 
   test('a concurrent WalLogStore read sees the log entirely before or after a write', async () => {
     const files = new VirtualFiles()
-    const prompt = promptAccess(files)
+    const prompt = immediateAccess(files)
     const reads: Promise<readonly LogEntry[]>[] = []
     let readNow: (() => void) | null = null
     const access: FileAccess = {
@@ -91,7 +91,7 @@ describe('WalLogStore', () => {
 
   test('two WalLogStores in one process share no buffer while a write is in flight', async () => {
     const logs = [new VirtualFiles(), new VirtualFiles()].map((files, number) => {
-      const prompt = promptAccess(files)
+      const prompt = immediateAccess(files)
       // The buffer is read late, as by a slow disk.
       const access: FileAccess = {
         ...prompt,
@@ -116,7 +116,7 @@ describe('WalLogStore', () => {
 
   test('WalLogStore reads a large segment in chunks of at most 1 MiB, at open and at the first read', async () => {
     const files = new VirtualFiles()
-    const prompt = promptAccess(files)
+    const prompt = immediateAccess(files)
     const pieces: number[] = []
     const access: FileAccess = {
       ...prompt,
@@ -153,7 +153,7 @@ describe('WalLogStore', () => {
 
   test('WalLogStore does not recycle a segment while it is being read', async () => {
     const files = new VirtualFiles()
-    const prompt = promptAccess(files)
+    const prompt = immediateAccess(files)
     let isHeld = false
     const waiting: (() => void)[] = []
     const access: FileAccess = {

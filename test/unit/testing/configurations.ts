@@ -1,7 +1,7 @@
 // A compact notation for configurations, and helpers that feed them to the invariant checker. Shared by the tests of
 // the membership checkers.
 import { type Configuration, encodeConfiguration, type LogEntry, type Member } from '../../../src/core/index.js'
-import { chainOf, EMPTY_CHAIN, type HeldConfiguration } from '../../../src/testing/checkers/committed-log.js'
+import { chainOf, EMPTY_CHAIN, type IndexedConfiguration } from '../../../src/testing/checkers/committed-log.js'
 import type { Invariants } from '../../../src/testing/checkers/invariants.js'
 
 /** Parses `a b c?` or the joint form `a b / b c`. A `?` marks a learner, and the outgoing voters follow the slash. */
@@ -10,7 +10,7 @@ export function configuration(text: string): Configuration {
   return { members: membersOf(incoming), votersOutgoing: membersOf(outgoing) }
 }
 
-export function heldAt(index: number, text: string): HeldConfiguration {
+export function heldAt(index: number, text: string): IndexedConfiguration {
   return { index, configuration: configuration(text) }
 }
 

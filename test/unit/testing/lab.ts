@@ -2,7 +2,7 @@
 // History.
 import type { CoreState } from '../../../src/core/index.js'
 import type { HardState, LogEntry } from '../../../src/core/types.js'
-import { chainOf, EMPTY_CHAIN, type JudgedEntry } from '../../../src/testing/checkers/committed-log.js'
+import { chainOf, EMPTY_CHAIN, type ChainedEntry } from '../../../src/testing/checkers/committed-log.js'
 import { type CallRecord, History } from '../../../src/testing/checkers/history.js'
 import { Invariants } from '../../../src/testing/checkers/invariants.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
@@ -16,7 +16,7 @@ export const entry = (index: number, term: number, byte = index): LogEntry => {
 }
 
 /** Returns the entries as one log, each with its chain hash. */
-export function logOf(...entries: LogEntry[]): JudgedEntry[] {
+export function logOf(...entries: LogEntry[]): ChainedEntry[] {
   let chain = EMPTY_CHAIN
   return entries.map((one) => {
     chain = chainOf(chain, one)
@@ -42,7 +42,7 @@ export function coreState({ lastIndex, terms }: { lastIndex: number; terms: read
 }
 
 /** Virtual disks by node id, and the checkers that observe them. */
-export class Lab {
+export class CheckedDisks {
   readonly timeline = new Timeline()
   readonly disks = new Map<string, VirtualDisk>()
   readonly invariants = new Invariants(this.timeline, this.disks)
@@ -65,7 +65,7 @@ export class Lab {
   }
 
   /** Reports the entries to the checker as committed and applied on `a`. */
-  commit(...judged: JudgedEntry[]): void {
+  commit(...judged: ChainedEntry[]): void {
     for (const one of judged) {
       this.invariants.commits('a', one, one.entry.term)
       this.invariants.applied('a', one.entry.index, one.entry.data[0])

@@ -22,15 +22,19 @@ type Loose = (...args: readonly unknown[]) => unknown
 const loose = (call: unknown): Loose => call as Loose
 
 const GET = { client: 1, input: { op: 'get', key: 'k' }, invokedMs: 1, returnedMs: 2, outcome: 'ok', output: null }
-const judge = (...args: readonly unknown[]): unknown => loose(checkLinearizability)(...args)
+const checkHistory = (...args: readonly unknown[]): unknown => loose(checkLinearizability)(...args)
 
 const CALLS: readonly (readonly [name: string, call: () => unknown, message: RegExp])[] = [
-  ['a missing model', () => judge(), /^the model is undefined: use an object with init, step/],
-  ['a model factory that was not called', () => judge(models.kv, []), /^the model is a function: call it first/],
-  ['a model without step', () => judge({ init: () => 0 }, []), /^the model has no method 'step'/],
-  ['a missing history', () => judge(models.kv()), /^the history is undefined: use an array/],
-  ['a null operation', () => judge(models.kv(), [null]), /^an operation is null/],
-  ['an unknown outcome', () => judge(models.kv(), [{ ...GET, outcome: 'fine' }]), /the outcome 'fine': use 'ok'/],
+  ['a missing model', () => checkHistory(), /^the model is undefined: use an object with init, step/],
+  ['a model factory that was not called', () => checkHistory(models.kv, []), /^the model is a function: call it first/],
+  ['a model without step', () => checkHistory({ init: () => 0 }, []), /^the model has no method 'step'/],
+  ['a missing history', () => checkHistory(models.kv()), /^the history is undefined: use an array/],
+  ['a null operation', () => checkHistory(models.kv(), [null]), /^an operation is null/],
+  [
+    'an unknown outcome',
+    () => checkHistory(models.kv(), [{ ...GET, outcome: 'fine' }]),
+    /the outcome 'fine': use 'ok'/,
+  ],
   ['a missing trace', () => loose(replay)(), /^the trace is undefined: use its text/],
   ['an object as a trace', () => loose(replay)({}), /^the trace is an object/],
   ['a number as a range', () => loose(arbCluster)({ voters: 3 }), /^voters is 3: use \[min, max\]/],

@@ -1,7 +1,7 @@
 // Connection behaviour that real sockets can't reproduce on demand: here the kernel never accepts a byte.
 import { Duplex } from 'node:stream'
 import { describe, expect, it } from 'vitest'
-import { Connection, type ConnectionOwner, type Ending } from '../../../src/transports/tcp/connection.js'
+import { Connection, type ConnectionOwner, type CloseReason } from '../../../src/transports/tcp/connection.js'
 import { makeFrame } from '../../../src/transports/tcp/frame.js'
 import { MAX_QUEUED_BEFORE_PONG_BYTES, MUTE_SWEEPS, SILENT_SWEEPS } from '../../../src/transports/tcp/limits.js'
 import { platformOf } from '../../../src/transports/tcp/platform.js'
@@ -27,9 +27,9 @@ class StuckSocket extends Duplex {
   }
 }
 
-function connection(): { socket: StuckSocket; connection: Connection; endings: Ending[] } {
+function connection(): { socket: StuckSocket; connection: Connection; endings: CloseReason[] } {
   const socket = new StuckSocket()
-  const endings: Ending[] = []
+  const endings: CloseReason[] = []
   const owner: ConnectionOwner = {
     platform: platformOf({}),
     maxPayloadBytes: 1000,

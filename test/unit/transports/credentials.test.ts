@@ -2,7 +2,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { resolveOptions } from '../../../src/transports/tcp/options.js'
-import { Expiry } from '../../../src/transports/tcp/security/expiry.js'
+import { ExpiryWarner } from '../../../src/transports/tcp/security/expiry.js'
 import { ModeFallback } from '../../../src/transports/tcp/security/mode-fallback.js'
 import { sharedKeysOf } from '../../../src/transports/tcp/security/shared-secrets.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
@@ -46,7 +46,7 @@ describe('certificate expiry warnings', () => {
   const at = (time: string): number => Date.parse(time)
 
   it("a certificate's expiry is warned about once a day, starting two weeks before", () => {
-    const [year, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT'), new Expiry()]
+    const [year, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT'), new ExpiryWarner()]
     expect(expiry.warning(year, at('2026-12-17T23:59:59Z'))).toBeNull()
     expect(expiry.warning(year, at('2026-12-18T00:00:00Z'))).toMatch(/ends on 2027-01-01T.*give it a new one/)
     expect(expiry.warning(year, at('2026-12-18T23:59:59Z'))).toBeNull()
@@ -56,7 +56,7 @@ describe('certificate expiry warnings', () => {
   })
 
   it("a one-day certificate's expiry is warned about in the last tenth of its lifetime", () => {
-    const [day, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT'), new Expiry()]
+    const [day, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT'), new ExpiryWarner()]
     expect(expiry.warning(day, at('2026-01-01T21:35:00Z'))).toBeNull()
     expect(expiry.warning(day, at('2026-01-01T21:36:00Z'))).toMatch(/ends on/)
   })

@@ -4,7 +4,7 @@ import { Backoff } from '../../../src/transports/tcp/backoff.js'
 import { CounterSet } from '../../../src/transports/tcp/counters.js'
 import { BulkFallback } from '../../../src/transports/tcp/bulk-fallback.js'
 import { HalfOpen } from '../../../src/transports/tcp/half-open.js'
-import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_REST_MS } from '../../../src/transports/tcp/limits.js'
+import { MAX_HALF_OPEN, MAX_HALF_OPEN_PER_ADDRESS, REFUSED_COOLDOWN_MS } from '../../../src/transports/tcp/limits.js'
 import { formatHostPort, formatRemote, parseHostPort, resolveOptions } from '../../../src/transports/tcp/options.js'
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../src/transports/tcp/platform.js'
 import { TcpTransport } from '../../../src/transports/tcp/transport.js'
@@ -124,22 +124,22 @@ describe('HalfOpen', () => {
     expect(places.admit('10.0.2.2', 0)).toBe(false)
   })
 
-  it('HalfOpen holds the slot of a failed TLS handshake for REFUSED_REST_MS before releasing it', () => {
+  it('HalfOpen holds the slot of a failed TLS handshake for REFUSED_COOLDOWN_MS before releasing it', () => {
     const places = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
       expect(places.admit('10.0.0.1', 0)).toBe(true)
-      places.rest('10.0.0.1', count)
+      places.releaseAfterCooldown('10.0.0.1', count)
     }
-    expect(places.admit('10.0.0.1', REFUSED_REST_MS - 1)).toBe(false)
-    expect(places.admit('10.0.0.1', REFUSED_REST_MS)).toBe(true)
-    expect(places.admit('10.0.0.1', REFUSED_REST_MS)).toBe(false)
+    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS - 1)).toBe(false)
+    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(true)
+    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(false)
   })
 
   it('HalfOpen admits known member addresses even when unknown addresses fill all slots', () => {
     const places = new HalfOpen()
     for (let count = 0; count <= MAX_HALF_OPEN; count += 1) {
       places.admit(`10.0.0.${count}`, 0)
-      places.welcome(`10.0.0.${count}`)
+      places.releaseForMember(`10.0.0.${count}`)
     }
     for (let count = 0; count < MAX_HALF_OPEN; count += 1) expect(places.admit(`10.0.1.${count}`, 0)).toBe(true)
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) expect(places.admit('10.0.0.1', 0)).toBe(true)
@@ -154,7 +154,7 @@ describe('HalfOpen', () => {
     for (let now = 0; now < 10_000; now += 1) {
       const address = `10.0.0.${now % 200}`
       if (!places.admit(address, now)) continue
-      places.rest(address, now)
+      places.releaseAfterCooldown(address, now)
       failures += 1
     }
     expect(failures).toBeGreaterThan(500)
@@ -174,18 +174,18 @@ describe('BulkFallback', () => {
   it('BulkFallback is over once the peer has received everything or the connection has closed', () => {
     const questions: (() => void)[] = []
     const connection = { isEstablished: true, whenReceived: (onReceived: () => void) => questions.push(onReceived) }
-    const detour = new BulkFallback(
+    const fallback = new BulkFallback(
       () => 0,
       () => undefined,
     )
-    expect(detour.isOver).toBe(true)
-    detour.sent(connection as never, 10)
-    expect(detour.isOver).toBe(false)
+    expect(fallback.isDrained).toBe(true)
+    fallback.sent(connection as never, 10)
+    expect(fallback.isDrained).toBe(false)
     questions.pop()?.()
-    expect(detour.isOver).toBe(true)
-    detour.sent(connection as never, 10)
+    expect(fallback.isDrained).toBe(true)
+    fallback.sent(connection as never, 10)
     connection.isEstablished = false
-    expect(detour.isOver).toBe(true)
+    expect(fallback.isDrained).toBe(true)
   })
 })
 
@@ -194,16 +194,16 @@ describe('CounterSet', () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     try {
       const warnings: string[] = []
-      const ledger = new CounterSet((warning) => void warnings.push(warning))
-      ledger.note('rejectedFrames', 'first')
-      ledger.note('rejectedFrames', 'second')
-      ledger.note('rejectedHellos', 'of another kind')
+      const counterSet = new CounterSet((warning) => void warnings.push(warning))
+      counterSet.record('rejectedFrames', 'first')
+      counterSet.record('rejectedFrames', 'second')
+      counterSet.record('rejectedHellos', 'of another kind')
       vi.advanceTimersByTime(9_999)
-      ledger.note('rejectedFrames', 'third')
+      counterSet.record('rejectedFrames', 'third')
       vi.advanceTimersByTime(1)
-      ledger.note('rejectedFrames', 'fourth')
+      counterSet.record('rejectedFrames', 'fourth')
       expect(warnings).toEqual(['first', 'of another kind', 'fourth (and 2 more like it)'])
-      expect(ledger.counters).toMatchObject({ rejectedFrames: 4, rejectedHellos: 1, lateHellos: 0 })
+      expect(counterSet.counters).toMatchObject({ rejectedFrames: 4, rejectedHellos: 1, lateHellos: 0 })
     } finally {
       vi.useRealTimers()
     }
@@ -211,7 +211,10 @@ describe('CounterSet', () => {
 
   it("CounterSet escapes control characters from a peer's name in its warnings", () => {
     const warnings: string[] = []
-    new CounterSet((warning) => void warnings.push(warning)).note('rejectedHellos', "'n1\nforged\u001b[2J' was refused")
+    new CounterSet((warning) => void warnings.push(warning)).record(
+      'rejectedHellos',
+      "'n1\nforged\u001b[2J' was refused",
+    )
     expect(warnings).toEqual(["'n1\\x0aforged\\x1b[2J' was refused"])
   })
 })

@@ -43,9 +43,11 @@ describe('unusable TLS credentials', () => {
 
 it("Certificates.doubt warns when the node's own certificate does not chain to a CA in tls.ca", async () => {
   const other = await makeAuthority()
-  expect(new Certificates(OWN, OWN).doubt).toBeNull()
+  expect(new Certificates(OWN, OWN).warning).toBeNull()
   const foreign = { ...OWN, ca: other.cert }
-  expect(new Certificates(foreign, foreign).doubt).toMatch(/will refuse .* put the intermediate certificates after it/)
+  expect(new Certificates(foreign, foreign).warning).toMatch(
+    /will refuse .* put the intermediate certificates after it/,
+  )
   const both = { ...OWN, ca: other.cert + authority.cert }
-  expect(new Certificates(both, both).doubt).toBeNull()
+  expect(new Certificates(both, both).warning).toBeNull()
 })

@@ -7,7 +7,7 @@ import { AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './at
 afterEach(cleanUp)
 
 /** Starts a standalone server. */
-async function alone(id: string, ...flags: readonly string[]) {
+async function startStandalone(id: string, ...flags: readonly string[]) {
   const [resp = 0, raft = 0] = await freePorts(2)
   const directory = temporaryDirectory()
   const start = (...more: readonly string[]): AtlasProcess =>
@@ -20,7 +20,7 @@ async function alone(id: string, ...flags: readonly string[]) {
       ...more,
     ])
   const server = start()
-  await server.says(/is the LEADER/)
+  await server.waitForOutput(/is the LEADER/)
   return { directory, resp, raft, start, server }
 }
 
@@ -32,17 +32,17 @@ async function ask(port: number, ...words: readonly string[]): Promise<unknown> 
 it('a standalone server that was never written to can join another cluster with --raft-join', {
   timeout: 180_000,
 }, async () => {
-  const first = await alone('node-1')
+  const first = await startStandalone('node-1')
   expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
-  const second = await alone('node-2')
+  const second = await startStandalone('node-2')
   await second.server.kill()
   const joined = second.start(`--raft-join=127.0.0.1:${first.resp}`)
-  await joined.says('Joined the cluster')
+  await joined.waitForOutput('Joined the cluster')
   expect(await ask(second.resp, 'GET', 'k')).toBe('v')
   expect(readdirSync(second.directory).filter((name) => name.startsWith('raft.unused-'))).toHaveLength(1)
   await joined.kill()
   // From now on it is a member, regardless of its flags.
-  await second.start().says(/Leader is node-/)
+  await second.start().waitForOutput(/Leader is node-/)
   expect(await ask(second.resp, 'GET', 'k')).toBe('v')
 })
 
@@ -72,7 +72,7 @@ interface Listed {
 }
 
 async function expectOneCluster(nodes: readonly Listed[], servers: readonly AtlasProcess[]): Promise<void> {
-  for (const server of servers) await server.says(/voters=node-1,node-2,node-3 /)
+  for (const server of servers) await server.waitForOutput(/voters=node-1,node-2,node-3 /)
   for (const { resp } of nodes) await poll(async () => /raft_ready:1/.test(String(await ask(resp, 'RAFT', 'STATUS'))))
   for (const [i, { resp }] of nodes.entries()) expect(await ask(resp, 'INCR', 'n')).toBe(i + 1)
 }
@@ -81,7 +81,7 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
   it('three unused standalone servers form one cluster when restarted with --raft-peers', async () => {
     const nodes = await threeNodes()
     for (const server of nodes.map((node) => node.alone())) {
-      await server.says(/is the LEADER/)
+      await server.waitForOutput(/is the LEADER/)
       await server.kill('SIGINT')
     }
     await expectOneCluster(
@@ -96,13 +96,13 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
   it('a standalone server with data keeps it when given --raft-peers, and its peers do not bootstrap without it', async () => {
     const [first, ...others] = await threeNodes()
     const before = first.alone()
-    await before.says(/is the LEADER/)
+    await before.waitForOutput(/is the LEADER/)
     expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
     await before.kill()
     const [kept, waiting] = [first.withPeers(), others.map((node) => node.withPeers())]
-    await kept.says('CLUSTER OF ONE: --raft-peers changes nothing')
-    await kept.says('Peer refused node=node-1 code=RAFT_IDENTITY')
-    for (const server of waiting) await server.says('Waiting for node-1 to create the cluster (2 of 3')
+    await kept.waitForOutput('CLUSTER OF ONE: --raft-peers changes nothing')
+    await kept.waitForOutput('Peer refused node=node-1 code=RAFT_IDENTITY')
+    for (const server of waiting) await server.waitForOutput('Waiting for node-1 to create the cluster (2 of 3')
     expect([await ask(first.resp, 'GET', 'k'), first.setAside()]).toEqual(['v', 0])
   })
 
@@ -110,11 +110,11 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
     const nodes = await threeNodes()
     const [first, ...others] = nodes
     const called = first.alone()
-    await called.says(/Configuration committed.* index=5/)
+    await called.waitForOutput(/Configuration committed.* index=5/)
     const waiting = others.map((node) => node.withPeers())
-    await called.says(/Waits to be taken in.*start it again on the same --data-dir with them as its peers/)
+    await called.waitForOutput(/Waits to be taken in.*start it again on the same --data-dir with them as its peers/)
     for (const server of waiting)
-      await server.says('it was started without --raft-peers, start it again with that list')
+      await server.waitForOutput('it was started without --raft-peers, start it again with that list')
     expect(called.stdout).not.toContain('start it without --raft-peers')
     await called.kill('SIGINT')
     await expectOneCluster(nodes, [first.withPeers(), ...waiting])
@@ -122,15 +122,15 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
 })
 
 it('RAFT ADD adds a running standalone server only if it was never written to', { timeout: 180_000 }, async () => {
-  const first = await alone('node-1', '--election-timeout=2s')
+  const first = await startStandalone('node-1', '--election-timeout=2s')
   expect(await ask(first.resp, 'SET', 'k', 'v')).toBe('OK')
-  const [unused, used] = [await alone('node-2'), await alone('node-3')]
+  const [unused, used] = [await startStandalone('node-2'), await startStandalone('node-3')]
   const client = await RespClient.connect(used.resp)
   expect(await client.call('SET', 'mine', '1')).toBe('OK')
   expect(await ask(first.resp, 'RAFT', 'ADD', 'node-2', `127.0.0.1:${unused.raft}`)).toBe('OK')
   expect(await ask(unused.resp, 'GET', 'k')).toBe('v')
   void ask(first.resp, 'RAFT', 'ADD', 'node-3', `127.0.0.1:${used.raft}`).catch(() => {})
-  await used.server.says('Peer refused node=node-3 code=RAFT_IDENTITY')
+  await used.server.waitForOutput('Peer refused node=node-3 code=RAFT_IDENTITY')
   // Its client connections are unaffected.
   expect(await client.call('GET', 'mine')).toBe('1')
   client.close()

@@ -52,7 +52,7 @@ export class AtlasProcess {
   }
 
   /** Waits until a text has been printed; rejects when the process ends without it. */
-  async says(text: string | RegExp): Promise<void> {
+  async waitForOutput(text: string | RegExp): Promise<void> {
     const matches = (): boolean => (typeof text === 'string' ? this.stdout.includes(text) : text.test(this.stdout))
     while (!matches()) {
       if (this.child.exitCode !== null || this.child.signalCode !== null) {
@@ -218,7 +218,7 @@ export class AtlasCluster {
 
   /** The same, for one that was one of them before, at its old place. */
   async rejoin(id: string, member: number): Promise<void> {
-    await this.startJoining(id, member).says('Joined the cluster')
+    await this.startJoining(id, member).waitForOutput('Joined the cluster')
   }
 
   /** Starts it so that it asks to be added, and no more. */

@@ -99,7 +99,7 @@ describe('disaster recovery', () => {
     const server = new AtlasProcess('helios-atlasd.js', ['--raft-node-id=node-9', ...place, ...served], {
       cwd: directory,
     })
-    await server.says('Serving clients')
+    await server.waitForOutput('Serving clients')
     await poll(async () => (await fetch(`http://127.0.0.1:${http}/readyz`)).status === 200)
     for (let key = 0; key < before; key++) {
       const answer = await fetch(`http://127.0.0.1:${http}/kv/key-${key}`)

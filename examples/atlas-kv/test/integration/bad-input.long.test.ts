@@ -95,7 +95,7 @@ describe('helios-atlasd', () => {
   it('helios-atlasd refuses a directory locked by another process, which keeps running', async () => {
     const directory = temporaryDirectory()
     const first = await single(directory)
-    await first.says('Serving clients')
+    await first.waitForOutput('Serving clients')
     await fails(await single(directory), 1, /--raft-data-dir/, /lock|use/i)
     expect(await first.kill('SIGTERM')).toEqual({ code: 0, signal: null })
   })
@@ -103,22 +103,22 @@ describe('helios-atlasd', () => {
   it("helios-atlasd refuses another node's directory and leaves it intact", async () => {
     const directory = temporaryDirectory()
     const first = await single(directory)
-    await first.says('no peers configured: running as a single-node cluster')
-    await first.says(/is the LEADER/)
+    await first.waitForOutput('no peers configured: running as a single-node cluster')
+    await first.waitForOutput(/is the LEADER/)
     // Wait for the bootstrap record: it supplies the member list, which says nothing about another node.
     await poll(async () => existsSync(join(directory, 'founding.json')))
     await first.kill('SIGTERM')
     const other = ['--raft-node-id=node-9', '--raft-peers=node-2:127.0.0.1:1']
     await fails(await single(directory, ...other), 1, /--raft-data-dir/, /belongs to node 'node-1'.*'node-9'/)
     const again = await single(directory)
-    await again.says(/is the LEADER/)
+    await again.waitForOutput(/is the LEADER/)
   })
 
   it('helios-atlasd keeps the stored membership when --raft-peers differs, and logs that the flag is ignored', async () => {
     const directory = temporaryDirectory()
     const [port = 0, peer] = await freePorts(2)
     const first = await single(directory, `--listen=127.0.0.1:${port}`)
-    await first.says(/is the LEADER/)
+    await first.waitForOutput(/is the LEADER/)
     // Without a write, it would discard its own cluster and bootstrap a new one with the peers.
     const client = await RespClient.connect(port)
     expect(await client.call('SET', 'k', 'v')).toBe('OK')
@@ -126,8 +126,8 @@ describe('helios-atlasd', () => {
     await first.kill('SIGTERM')
     rmSync(join(directory, 'founding.json'), { force: true })
     const again = await single(directory, '--raft-node-id=node-1', `--raft-peers=node-2:127.0.0.1:${peer}`)
-    await again.says('--raft-peers (node-1, node-2) is ignored: the members of this cluster are node-1')
-    await again.says(/is the LEADER/)
+    await again.waitForOutput('--raft-peers (node-1, node-2) is ignored: the members of this cluster are node-1')
+    await again.waitForOutput(/is the LEADER/)
   })
 
   it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
@@ -136,17 +136,17 @@ describe('helios-atlasd', () => {
       const directory = temporaryDirectory()
       const [port = 0] = await freePorts(1)
       const first = await single(directory, `--listen=127.0.0.1:${port}`)
-      await first.says(/is the LEADER/)
+      await first.waitForOutput(/is the LEADER/)
       const client = await RespClient.connect(port)
       expect(await client.call('SET', 'k', 'v')).toBe('OK')
       client.close()
       expect(first.stdout).toMatch(/\[WARN\] atlas: CLUSTER OF ONE: .* though --raft-addr speaks of a cluster/)
       await first.kill('SIGTERM')
       const again = await single(directory, '--raft-node-id=node-1', flag)
-      await again.says(
+      await again.waitForOutput(
         /\[WARN\] atlas: CLUSTER OF ONE: --raft-(join|peers) changes nothing, because .* already holds a cluster/,
       )
-      await again.says(/is the LEADER/)
+      await again.waitForOutput(/is the LEADER/)
       expect(again.stdout).not.toContain('lready a member')
     },
   )
@@ -167,14 +167,14 @@ describe('helios-atlasd', () => {
       `--raft-addr=127.0.0.1:${two}`,
       `--raft-peers=node-1:127.0.0.1:${one},node-3:127.0.0.1:${three}`,
     )
-    await Promise.race([first.says(/Peer refused/), second.says(/Peer refused/)])
+    await Promise.race([first.waitForOutput(/Peer refused/), second.waitForOutput(/Peer refused/)])
     await poll(async () => (await fetch(`http://127.0.0.1:${http}/readyz`)).status === 503)
     expect(first.stdout + second.stdout).not.toMatch(/is the LEADER/)
   })
 
   it("helios-atlasd exits when its parent's IPC channel closes", async () => {
     const server = await single(temporaryDirectory())
-    await server.says('Serving clients')
+    await server.waitForOutput('Serving clients')
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
   })
@@ -187,7 +187,7 @@ describe('helios-atlasd', () => {
       '--raft-node-id=node-1',
       `--raft-peers=node-2:127.0.0.1:${one},node-3:127.0.0.1:${two}`,
     )
-    await server.says('Serving clients')
+    await server.waitForOutput('Serving clients')
     const client = await RespClient.connect(resp ?? 0)
     const answer = client.call('SET', 'a', '1').catch((error: Error) => error)
     // Two kinds, because two pending signals of one kind are delivered as one.
@@ -200,7 +200,7 @@ describe('helios-atlasd', () => {
   it('helios-atlasd warns when it listens on all interfaces', async () => {
     const [resp] = await freePorts(1)
     const server = await single(temporaryDirectory(), `--listen=:${resp}`)
-    await server.says(`[WARN] atlas: --listen :${resp} is open to all interfaces`)
+    await server.waitForOutput(`[WARN] atlas: --listen :${resp} is open to all interfaces`)
   })
 })
 

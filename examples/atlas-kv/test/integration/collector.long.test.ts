@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, test, vi } from 'vitest'
 import { AtlasCluster, cleanUp, freePorts } from './atlas-process.js'
-import { cleanUp as removeAll, follow, removeLater } from '../../../../test/integration/docs/samples.js'
+import { cleanUp as removeAll, killOnCleanUp, removeLater } from '../../../../test/integration/docs/samples.js'
 
 const source = fileURLToPath(new URL('../collector', import.meta.url))
 const isWanted = process.env['WITH_COLLECTOR'] === '1'
@@ -38,7 +38,7 @@ test.runIf(isWanted)(
     const file = join(directory, 'collector.yaml')
     writeFileSync(file, configurationFor(port))
     const collector = spawn(program, ['--config', `file:${file}`], { stdio: ['ignore', 'ignore', 'pipe'] })
-    follow(collector)
+    killOnCleanUp(collector)
     const lines: string[] = []
     await new Promise<void>((ready, failed) => {
       collector.once('exit', () => failed(new Error(lines.join('\n'))))

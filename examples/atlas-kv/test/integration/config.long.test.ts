@@ -41,7 +41,7 @@ async function ask(port: number, ...command: string[]): Promise<unknown> {
 /** Starts the nodes, each given by its client port and flags, then writes on the first and reads on the last. */
 async function expectCluster(cwd: string, nodes: readonly (readonly [resp: number, ...flags: string[]])[]) {
   const processes = nodes.map(([, ...flags]) => new AtlasProcess('helios-atlasd.js', flags, { cwd }))
-  await Promise.all(processes.map((process) => process.says(/is the LEADER|is a FOLLOWER/)))
+  await Promise.all(processes.map((process) => process.waitForOutput(/is the LEADER|is a FOLLOWER/)))
   expect(await ask(nodes[0]?.[0] ?? 0, 'SET', 'k', 'v')).toBe('OK')
   expect(await ask(nodes.at(-1)?.[0] ?? 0, 'GET', 'k')).toBe('v')
   return processes
@@ -79,9 +79,9 @@ it('raft-example also reads its addresses from raft.yaml', async () => {
   const nodes = ['node1', 'node2', 'node3'].map(
     (id) => new AtlasProcess('raft-example.js', ['--log-level', 'debug', id, ...flags], { cwd }),
   )
-  await Promise.race(nodes.map((node) => node.says('[DEBUG]')))
-  await Promise.race(nodes.map((node) => node.says('✓ Set user:2:name = Bob (TTL: 5m)')))
-  await nodes[1]?.says(`Node node2 started on localhost:${portOf(8082)}`)
+  await Promise.race(nodes.map((node) => node.waitForOutput('[DEBUG]')))
+  await Promise.race(nodes.map((node) => node.waitForOutput('✓ Set user:2:name = Bob (TTL: 5m)')))
+  await nodes[1]?.waitForOutput(`Node node2 started on localhost:${portOf(8082)}`)
 })
 
 it.skipIf(process.platform === 'win32')(
@@ -93,11 +93,11 @@ it.skipIf(process.platform === 'win32')(
     const good = readFileSync(file, 'utf8')
     writeFileSync(file, good.replace('"info"', '"debug"').replace('./data/single', './elsewhere'))
     server?.child.kill('SIGHUP')
-    await server?.says('New value setting=log-level value=debug')
-    await server?.says(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
+    await server?.waitForOutput('New value setting=log-level value=debug')
+    await server?.waitForOutput(/atlas\.data_dir \(.*\) has changed, but needs a restart/)
     writeFileSync(file, good.replace('  data_dir', '\tdata_dir'))
     server?.child.kill('SIGHUP')
-    await server?.says(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
+    await server?.waitForOutput(/The settings stay as they were: .*default\.yaml:\d+:1: a tab/)
     expect(await ask(portOf(6379), 'GET', 'k')).toBe('v')
     expect(await server?.kill('SIGTERM')).toEqual({ code: 0, signal: null })
   },
@@ -108,6 +108,6 @@ it.skipIf(process.platform === 'win32')('SIGHUP changes nothing on a server with
   const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
   const [server] = await expectCluster(temporaryDirectory(), [[port, ...flags]])
   server?.child.kill('SIGHUP')
-  await server?.says('Settings read again changed=0')
+  await server?.waitForOutput('Settings read again changed=0')
   expect(await ask(port, 'GET', 'k')).toBe('v')
 })

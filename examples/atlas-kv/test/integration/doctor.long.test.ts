@@ -7,14 +7,14 @@ import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirector
 const PRELOAD = fileURLToPath(new URL('ailing-node.mjs', import.meta.url))
 let cluster: AtlasCluster
 
-interface Ailment {
+interface Fault {
   readonly clockMs?: number
   readonly writeMs?: number
   readonly isFull?: boolean
   readonly mutePorts?: readonly number[]
 }
 
-const give = (id: string, ailment: Ailment): void => void cluster.processes.get(id)!.child.send(ailment)
+const injectFault = (id: string, ailment: Fault): void => void cluster.processes.get(id)!.child.send(ailment)
 const httpOf = (id: string): string => `127.0.0.1:${cluster.node(id).http}`
 
 async function doctor(...addresses: readonly string[]): Promise<readonly Complaint[]> {
@@ -28,7 +28,7 @@ async function doctor(...addresses: readonly string[]): Promise<readonly Complai
  * Polls until doctor reports this finding, and prints it. Other findings are ignored, because the test machine may
  * cause some.
  */
-async function says(kind: Complaint['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
+async function waitForFinding(kind: Complaint['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
   const leader = await cluster.leader()
   await poll(async () => {
     const found = (await doctor(httpOf(leader), ...more)).find((each) => each.kind === kind && cause.test(each.cause))
@@ -44,12 +44,15 @@ async function write(resp: number): Promise<void> {
 }
 
 /** Starts a single-node cluster with data, on either a member's ports or its own. */
-async function alone(id: string, ports: { readonly resp: number; readonly raft: number; readonly http: number }) {
+async function startStandalone(
+  id: string,
+  ports: { readonly resp: number; readonly raft: number; readonly http: number },
+) {
   const process = new AtlasProcess('helios-atlasd.js', [
     ...[`--raft-node-id=${id}`, `--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
     ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`],
   ])
-  await process.says('is the LEADER')
+  await process.waitForOutput('is the LEADER')
   await write(ports.resp)
   return process
 }
@@ -72,29 +75,29 @@ describe('atlasctl doctor', () => {
 
   it('doctor reports clock skew', async () => {
     const id = await follower()
-    give(id, { clockMs: 90_000 })
-    await says('clock', new RegExp(`^The clock of '${id}' is \\d+ s ahead of those of the others\\.$`))
-    give(id, { clockMs: 0 })
+    injectFault(id, { clockMs: 90_000 })
+    await waitForFinding('clock', new RegExp(`^The clock of '${id}' is \\d+ s ahead of those of the others\\.$`))
+    injectFault(id, { clockMs: 0 })
   }, 360_000)
 
   it('doctor reports an asymmetric partition', async () => {
     const id = await follower()
-    give(id, { mutePorts: cluster.nodes.map(({ raft }) => raft) })
-    await says('partition', new RegExp(`^Messages pass in one direction only: '${id}' hears`))
-    give(id, { mutePorts: [] })
+    injectFault(id, { mutePorts: cluster.nodes.map(({ raft }) => raft) })
+    await waitForFinding('partition', new RegExp(`^Messages pass in one direction only: '${id}' hears`))
+    injectFault(id, { mutePorts: [] })
     await cluster.ready()
   }, 360_000)
 
   it('doctor reports a nearly full disk', async () => {
     const id = await follower()
-    give(id, { isFull: true })
-    await says('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MB are free\\.$`))
-    give(id, { isFull: false })
+    injectFault(id, { isFull: true })
+    await waitForFinding('fullDisk', new RegExp(`^The disk of '${id}' is nearly full: 0 of \\d+ MB are free\\.$`))
+    injectFault(id, { isFull: false })
   }, 360_000)
 
   it('doctor reports a member that was added with a wrong address', async () => {
     const [resp = 0, raft = 0, http = 0, wrong = 0] = await freePorts(4)
-    const lost = await alone('node-4', { resp, raft, http })
+    const lost = await startStandalone('node-4', { resp, raft, http })
     const { http: member } = cluster.node(await cluster.leader())
     const adding = new AtlasProcess('atlasctl.js', [
       ...['members', 'add', 'node-4', `127.0.0.1:${wrong}`, '--learner'],
@@ -102,7 +105,11 @@ describe('atlasctl doctor', () => {
     ])
     await adding.exited
     const truth = `127.0.0.1:${wrong}, and it is at 127.0.0.1:${raft}, in a cluster of its own`
-    await says('wrongAddress', new RegExp(`^The address of 'node-4' is wrong: .* ${truth}\\.$`), `127.0.0.1:${http}`)
+    await waitForFinding(
+      'wrongAddress',
+      new RegExp(`^The address of 'node-4' is wrong: .* ${truth}\\.$`),
+      `127.0.0.1:${http}`,
+    )
     await lost.kill()
     await cluster.ask(member, 'DELETE', '/admin/nodes/node-4')
   }, 360_000)
@@ -110,9 +117,9 @@ describe('atlasctl doctor', () => {
   it('doctor reports a member that is down, and then a different cluster at its address', async () => {
     const id = await follower()
     await cluster.kill(id)
-    await says('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
-    const stranger = await alone(id, cluster.node(id))
-    await says('otherCluster', new RegExp(`^'${id}' belongs to another cluster, '`))
+    await waitForFinding('down', new RegExp(`^'${id}' is down: '.*' leads and has not heard from it`))
+    const stranger = await startStandalone(id, cluster.node(id))
+    await waitForFinding('otherCluster', new RegExp(`^'${id}' belongs to another cluster, '`))
     await stranger.kill()
     cluster.startNode(id)
     await cluster.ready()
@@ -121,11 +128,14 @@ describe('atlasctl doctor', () => {
   it('doctor reports a slow disk, the lagging learner that it causes, and an even number of voters', async () => {
     const id = await follower()
     await cluster.ask(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
-    give(id, { writeMs: 40_000 })
+    injectFault(id, { writeMs: 40_000 })
     await write(cluster.node(await cluster.leader()).resp)
-    await says('slowDisk', new RegExp(`^The disk of '${id}' is slow: a write of the log took`))
-    await says('behind', new RegExp(`^The learner '${id}' does not catch up: it has lacked entries for 3\\d s`))
-    await says('evenVoters', /^There are two voters: when either of them is away, nothing can be written\.$/)
-    give(id, { writeMs: 0 })
+    await waitForFinding('slowDisk', new RegExp(`^The disk of '${id}' is slow: a write of the log took`))
+    await waitForFinding(
+      'behind',
+      new RegExp(`^The learner '${id}' does not catch up: it has lacked entries for 3\\d s`),
+    )
+    await waitForFinding('evenVoters', /^There are two voters: when either of them is away, nothing can be written\.$/)
+    injectFault(id, { writeMs: 0 })
   }, 540_000)
 })

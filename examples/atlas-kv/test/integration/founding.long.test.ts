@@ -42,7 +42,7 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
     const [survivor, third] = ['node-1', 'node-2', 'node-3'].filter((id) => id !== wiped) as [string, string]
     const [first, second] = [cluster.startNode('node-1'), cluster.startNode('node-2')]
     for (const process of [first, second]) {
-      await process.says('Waiting for node-3 to create the cluster (2 of 3 members present)')
+      await process.waitForOutput('Waiting for node-3 to create the cluster (2 of 3 members present)')
     }
     await longEnough()
     for (const id of ['node-1', 'node-2']) {
@@ -57,7 +57,7 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
     await cluster.kill(wiped)
     cluster.wipe(wiped)
     const again = cluster.startNode(wiped)
-    await cluster.processes.get(survivor)?.says(new RegExp(`Peer refused.*${wiped}.*wiped`))
+    await cluster.processes.get(survivor)?.waitForOutput(new RegExp(`Peer refused.*${wiped}.*wiped`))
     await cluster.kill(third)
     const before = await cluster.status(survivor)
     await longEnough()
@@ -108,10 +108,10 @@ describe('H122: accepting messages from other nodes', () => {
     // If the leader has already refused its hello, the explanation comes from the leader.
     const byItself = /'node-4' is a member, but .* another store .*RAFT REMOVE node-4/
     const byLeader = /'node-4' is already a member with store .*: remove 'node-4'/
-    await wiped.says(new RegExp(`${byItself.source}|${byLeader.source}`))
+    await wiped.waitForOutput(new RegExp(`${byItself.source}|${byLeader.source}`))
     expect(wiped.stdout).not.toContain('Joined the cluster')
     await admin(http, 'DELETE', '/nodes/node-4')
-    await wiped.says('Joined the cluster')
+    await wiped.waitForOutput('Joined the cluster')
     await cluster.ready()
     await admin(http, 'POST', '/transfer', { to: 'node-4' })
     await poll(async () => (await cluster.status('node-4')).role === 'leader')

@@ -44,7 +44,7 @@ async function call(...words: [string, ...string[]]): Promise<unknown> {
 describe('the log of a server', () => {
   it('a server keeps using the store its log was created with, and rejects a conflicting --store', async () => {
     const first = server('--store=level')
-    await first.says(/is the LEADER/)
+    await first.waitForOutput(/is the LEADER/)
     expect(await call('SET', 'k', 'v')).toBe('OK')
     await first.kill()
 
@@ -56,15 +56,15 @@ describe('the log of a server', () => {
     expect(readdirSync(join(data, 'raft'))).not.toContain('wal')
 
     const again = server()
-    await again.says(/The existing log stays in its store.*level/)
-    await again.says(/is the LEADER/)
+    await again.waitForOutput(/The existing log stays in its store.*level/)
+    await again.waitForOutput(/is the LEADER/)
     expect(await call('GET', 'k')).toBe('v')
     await again.kill('SIGTERM')
   })
 
   it('atlasctl log verify and dump work offline, and verify refuses while the server is running', async () => {
     const running = server()
-    await running.says(/is the LEADER/)
+    await running.waitForOutput(/is the LEADER/)
     for (let key = 0; key < 50; key++) expect(await call('SET', `k${key}`, 'secret')).toBe('OK')
     const busy = await atlasctl('log', 'verify', data)
     expect(busy).toMatchObject({ code: 1, stdout: '' })
@@ -85,7 +85,7 @@ describe('the log of a server', () => {
     'atlasctl log dump exits cleanly when its output pipe closes early',
     async () => {
       const running = server()
-      await running.says(/is the LEADER/)
+      await running.waitForOutput(/is the LEADER/)
       for (let i = 0; i < 5; i++) expect(await call('SET', 'large', 'x'.repeat(900_000))).toBe('OK')
       await running.kill('SIGTERM')
       const pipe = `"${process.execPath}" "${ATLASCTL}" log dump "${data}" --values | head -c 10; exit \${PIPESTATUS[0]}`

@@ -101,7 +101,7 @@ class Drill {
 }
 
 /** Runs all steps, given the first leader. The other two initial members stay throughout. */
-async function live(drill: Drill, first: string): Promise<void> {
+async function runAllSteps(drill: Drill, first: string): Promise<void> {
   const { cluster } = drill
   await drill.step('3 to 4: node-4 joins', () => cluster.join('node-4', drill.any))
   await drill.step('4 to 5: node-5 joins', () => cluster.join('node-5', drill.any))
@@ -159,7 +159,7 @@ describe('membership changes under redis-benchmark', () => {
       const staying = cluster.nodes.map(({ id }) => id).filter((id) => id !== first)
       const drill = new Drill(cluster, staying)
       try {
-        await live(drill, first)
+        await runAllSteps(drill, first)
         const { nodes } = await admin(drill.any, 'GET', '/nodes')
         const expected = [...staying, 'node-6'].map((id) => `${id} voter`)
         expect(nodes.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual(expected)

@@ -105,8 +105,8 @@ it('a server warns that --requirepass is visible in the process list, and exits 
   const [resp = 0, raft = 0] = await freePorts(2)
   const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${temporaryDirectory()}`]
   const server = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass=first-pass'])
-  await server.says('--requirepass is visible in the process list')
-  await server.says('Serving clients')
+  await server.waitForOutput('--requirepass is visible in the process list')
+  await server.waitForOutput('Serving clients')
   await server.kill()
   const refused = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass-file=/nonexistent/file'])
   expect(await refused.exited).toEqual({ code: 1, signal: null })

@@ -42,14 +42,14 @@ describe('raft-example', () => {
     const start = (): AtlasProcess[] =>
       ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))
     const first = start()
-    await Promise.race(first.map((node) => node.says('✓ Set counter = 1')))
-    await Promise.all(first.map((node) => node.says(/Leader is node-|is the LEADER/)))
+    await Promise.race(first.map((node) => node.waitForOutput('✓ Set counter = 1')))
+    await Promise.all(first.map((node) => node.waitForOutput(/Leader is node-|is the LEADER/)))
     for (const node of first) {
       expect(await node.kill('SIGINT')).toEqual({ code: 0, signal: null })
       expect(node.stdout).toMatch(/^\d{4}\/\d\d\/\d\d \d\d:\d\d:\d\d \[INFO\] raft: Starting Raft node/m)
     }
     const second = start()
-    await Promise.race(second.map((node) => node.says('Sample keys are there already')))
+    await Promise.race(second.map((node) => node.waitForOutput('Sample keys are there already')))
     for (const node of second) await node.kill()
     expect(second.map((node) => node.stdout).join('')).not.toContain('Writing test data...')
   }, 180_000)

@@ -59,12 +59,12 @@ describe('atlasctl recover', () => {
     const old = [cluster.startNode('node-2'), cluster.startNode('node-3')]
     await set(two.resp, 'theirs')
     expect(await call(two.resp, 'GET', 'new')).toBeNull()
-    await survivor.says(/Peer refused.*founding.*must be wiped and added again/)
+    await survivor.waitForOutput(/Peer refused.*founding.*must be wiped and added again/)
     // The node that is dialled does the refusing, so node-2 must be a member for the survivor to dial it.
     const at = `http://127.0.0.1:${one.http}/admin/nodes`
     const learner = JSON.stringify({ id: 'node-2', address: `127.0.0.1:${two.raft}`, suffrage: 'learner' })
     expect((await fetch(at, { method: 'POST', body: learner })).ok).toBe(true)
-    await old[0]?.says(/Peer refused.*peer 'node-1' belongs to founding/)
+    await old[0]?.waitForOutput(/Peer refused.*peer 'node-1' belongs to founding/)
     expect((await fetch(`${at}/node-2`, { method: 'DELETE' })).ok).toBe(true)
     expect(await call(one.resp, 'GET', 'theirs')).toBeNull()
     expect(await cluster.status('node-1')).toMatchObject({ role: 'leader', currentTerm: before.currentTerm })
@@ -102,7 +102,7 @@ describe('atlasctl recover', () => {
       '--listen=127.0.0.1:0',
       `--raft-addr=127.0.0.1:${raft}`,
     ])
-    await server.says(/is the LEADER/)
+    await server.waitForOutput(/is the LEADER/)
     await server.kill('SIGTERM')
     const other = await atlasctl('recover', '--data-dir', data, '--members', 'node-2=h:1')
     expect(other.code).toBe(1)

@@ -13,7 +13,7 @@ afterEach(async () => {
 })
 
 /** Sends the text and never reads the response. */
-function shout(port: number, text: string): Socket {
+function sendWithoutReading(port: number, text: string): Socket {
   const socket = createConnection({ host: '127.0.0.1', port })
   sockets.push(socket.pause())
   socket.on('error', () => {})
@@ -32,13 +32,13 @@ it('a leader keeps its term and serves writes while misbehaving clients flood al
   const client = await RespClient.connect(leader.resp)
   await client.call('SET', 'big', 'x'.repeat(1_000_000))
 
-  for (let i = 0; i < 60; i++) shout(leader.resp, `MGET${' big'.repeat(60)}\n`)
+  for (let i = 0; i < 60; i++) sendWithoutReading(leader.resp, `MGET${' big'.repeat(60)}\n`)
   for (let i = 0; i < 300; i++)
-    shout(leader.http, 'PUT /kv/x HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 9\r\n\r\nhalf')
-  for (let i = 0; i < 100; i++) shout(leader.raft, 'SSH-2.0-what\r\n')
+    sendWithoutReading(leader.http, 'PUT /kv/x HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 9\r\n\r\nhalf')
+  for (let i = 0; i < 100; i++) sendWithoutReading(leader.raft, 'SSH-2.0-what\r\n')
   const pairs = Array.from({ length: 20_000 }, (_, i) => [`k${i}`, 'v']).flat()
-  for (let i = 0; i < 5; i++) shout(leader.resp, command('MSET', ...pairs))
-  shout(leader.resp, command('PING').repeat(100_000))
+  for (let i = 0; i < 5; i++) sendWithoutReading(leader.resp, command('MSET', ...pairs))
+  sendWithoutReading(leader.resp, command('PING').repeat(100_000))
 
   for (let i = 0; i < WRITES; i++) expect(await client.call('INCR', 'count')).toBe(i + 1)
   client.close()

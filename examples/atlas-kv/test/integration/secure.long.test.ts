@@ -66,7 +66,7 @@ describe('a cluster with TLS on every port and a password', () => {
     const cluster = await AtlasCluster.start([], await protection())
     const { id, raft } = cluster.node('node-1')
     const stranger = connectPlain(raft, '127.0.0.1', () => void stranger.write('HELR'))
-    await cluster.processes.get(id)?.says('it speaks without TLS')
+    await cluster.processes.get(id)?.waitForOutput('it speaks without TLS')
     stranger.destroy()
   })
 
@@ -110,7 +110,7 @@ describe('a cluster with TLS on every port and a password', () => {
       }
     })
     await fillDirectory({ directory: by.directory, nodes: ['node-1', 'node-2', 'node-3'], days: 1, newKeys: true })
-    await Promise.all([...cluster.processes.values()].map((node) => node.says('New certificate')))
+    await Promise.all([...cluster.processes.values()].map((node) => node.waitForOutput('New certificate')))
     const after = await Promise.all(ports.map((port) => serialAt(port, by)))
     expect(after.filter((serial, at) => serial === before[at])).toEqual([])
     const target = acknowledged + 100

@@ -7,7 +7,7 @@ import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, commandsOf, removeLater, root, typed } from '../../../../test/integration/docs/samples.js'
+import { cleanUp, commandsOf, removeLater, root, runShell } from '../../../../test/integration/docs/samples.js'
 
 const PAGE = 'docs/how-to/secure-a-cluster.md'
 const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
@@ -20,13 +20,13 @@ it('the security guide starts three Atlas KV nodes that clients reach with TLS a
   const [makeCertificates = '', startNodes = '', useThem = '', ...others] = await movedCommands()
   expect(others).toEqual([])
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
-  expect(await once(typed(makeCertificates, directory), 'exit')).toEqual([0, null])
-  const nodes = typed(startNodes, directory)
+  expect(await once(runShell(makeCertificates, directory), 'exit')).toEqual([0, null])
+  const nodes = runShell(startNodes, directory)
   let log = ''
   const knowLeader = () => new Set([...log.matchAll(/Leader is .* node=(\S+)/g)].map(([, id]) => id)).size
   while (knowLeader() < 3) log += String(await once(nodes.stdout ?? nodes, 'data'))
   if (!hasClients) return
-  const client = typed(useThem, directory)
+  const client = runShell(useThem, directory)
   let printed = ''
   for (const stream of [client.stdout, client.stderr]) stream?.on('data', (chunk: Buffer) => (printed += chunk))
   expect(await once(client, 'close')).toEqual([0, null])
@@ -47,14 +47,14 @@ it("the security guide's commands to renew and replace certificates succeed", { 
   const within = [...readFileSync(join(root, PAGE), 'utf8').matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
   expect(within.length).toBeGreaterThan(2)
   for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, text = '']) => text)]) {
-    expect([command, await once(typed(command, directory), 'exit')]).toEqual([command, [0, null]])
+    expect([command, await once(runShell(command, directory), 'exit')]).toEqual([command, [0, null]])
   }
 })
 
 it('the server accepts the command lines that helios-certs prints', { timeout: 180_000 }, async () => {
   const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
   const [makeCertificates = ''] = commandsOf(PAGE)
-  const program = typed(makeCertificates, directory)
+  const program = runShell(makeCertificates, directory)
   let printed = ''
   program.stdout?.on('data', (chunk: Buffer) => (printed += chunk))
   expect(await once(program, 'close')).toEqual([0, null])

@@ -25,7 +25,7 @@ it.runIf(process.platform === 'linux')(
       `--listen=127.0.0.1:${resp}`,
       `--raft-addr=127.0.0.1:${raft}`,
     ])
-    await server.says(/is the LEADER/)
+    await server.waitForOutput(/is the LEADER/)
     const client = await RespClient.connect(resp)
     await client.call('SET', 'big', 'x'.repeat(1_000_000))
     const before = residentBytes(server.child.pid)

@@ -54,7 +54,7 @@ function write(cluster: AtlasCluster, ids: readonly string[]): void {
  * Checks that the page fits a phone screen, and optionally takes a screenshot.
  * @param picture - the screenshot's file name
  */
-async function look(page: Page, picture: string | null): Promise<void> {
+async function checkLayout(page: Page, picture: string | null): Promise<void> {
   await page.setViewportSize(PHONE)
   const widths = await page.evaluate(() => [document.documentElement.scrollWidth, document.documentElement.clientWidth])
   expect(widths[0]).toBe(widths[1])
@@ -84,14 +84,14 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     expect(await rowOf(page, other)).toMatch(new RegExp(`Follower voter .*${leader}`))
     // A slow write on a busy machine is reported for a minute.
     if (TAKES_PICTURES) await shows(page, 'The cluster is healthy')
-    await look(page, 'cluster-healthy')
+    await checkLayout(page, 'cluster-healthy')
 
     await cluster.kill(leader)
     await shows(page, `Warning: '${leader}' is down`)
     await shows(page, '2 of 3 members take part')
     expect(await rowOf(page, leader)).toMatch(/Down voter/)
     expect(await page.locator('#logs ~ table tr', { hasText: leader }).innerText()).toContain('Down.')
-    await look(page, 'cluster-leader-killed')
+    await checkLayout(page, 'cluster-leader-killed')
     expect(complaints).toEqual([])
 
     cluster.startNode(leader)
@@ -128,7 +128,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
     cluster.startNode(wiped)
     await shows(page, `Error: '${leader}' leads and refuses '${wiped}'`)
     expect(await rowOf(page, wiped)).toMatch(/Refused voter/)
-    await look(page, null)
+    await checkLayout(page, null)
     expect(complaints).toEqual([])
   })
 
@@ -149,7 +149,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
       const row = [...document.querySelectorAll('tbody tr')].find((each) => each.textContent?.includes(id))
       return /Behind[^]*entries/.test(row?.textContent ?? '')
     }, slow)
-    await look(page, 'cluster-lagging')
+    await checkLayout(page, 'cluster-lagging')
     expect(complaints).toEqual([])
   })
 

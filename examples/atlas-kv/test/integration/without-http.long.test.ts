@@ -12,7 +12,7 @@ it.each([[{}], [{ ATLAS_REQUIREPASS: 'a password for tests' }]])(
   async (env) => {
     const [port = 0, raft = 0, nobody = 0] = await freePorts(3)
     const flags = [`--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
-    await new AtlasProcess('helios-atlasd.js', flags, { env }).says(/Configuration committed.* index=5/)
+    await new AtlasProcess('helios-atlasd.js', flags, { env }).waitForOutput(/Configuration committed.* index=5/)
     const status = (at: number, variables: NodeJS.ProcessEnv, more: object = {}) => {
       const command = resolveAtlasctlOptions(['status', `--addr=127.0.0.1:${at}`], variables) as OperatorCommand
       return runOperatorCommand({ ...command, ...more })

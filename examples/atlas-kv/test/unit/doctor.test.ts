@@ -15,7 +15,7 @@ afterEach(async () => {
 })
 
 /** Returns an address where nothing listens. */
-async function deadPlace(): Promise<string> {
+async function unusedAddress(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
@@ -106,7 +106,7 @@ describe('atlasctl doctor', () => {
 
   it('doctor examines the cluster even if one of the given addresses is down, including the first', async () => {
     const doctor = await serve(['a', 'b', 'c'])
-    const place = await deadPlace()
+    const place = await unusedAddress()
     const answer = { text: `warning: ${place} does not answer.`, isHealthy: false }
     expect(await doctor('simple', place)).toEqual(answer)
     expect(await doctor('simple', place, 'own')).toEqual(answer)

@@ -103,7 +103,7 @@ describe('/admin', () => {
     expect((await send('POST', '/admin/nodes', node4)).status).toBe(200)
     const learner = '{"id":"node5","address":"[::1]:8085","suffrage":"learner","metadata":{"zone":"b"}}'
     expect(await send('POST', '/admin/nodes', learner)).toMatchObject({ status: 201, body: { suffrage: 'learner' } })
-    expect(node.wishes[2]).toEqual([
+    expect(node.adminCalls[2]).toEqual([
       'add',
       { id: 'node5', address: '[::1]:8085', suffrage: 'learner', metadata: { zone: 'b' } },
     ])
@@ -125,7 +125,7 @@ describe('/admin', () => {
   ])('POST /admin/nodes returns 400 for the body %s', async (body) => {
     const answer = await send('POST', '/admin/nodes', body)
     expect(answer).toMatchObject({ status: 400, body: { error: { code: 'BAD_REQUEST', outcome: 'rejected' } } })
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
   })
 
   it("POST /admin/nodes reports outcome 'unknown' if an unreachable node was added only as a learner", async () => {
@@ -160,7 +160,7 @@ describe('/admin', () => {
     ] as const) {
       expect(await send(method, path), path).toMatchObject({ status: 404, body: { error: { code: 'NOT_FOUND' } } })
     }
-    expect(node.wishes.map(([wish]) => wish)).toEqual(['demote', 'promote', 'remove'])
+    expect(node.adminCalls.map(([wish]) => wish)).toEqual(['demote', 'promote', 'remove'])
   })
 
   it("PATCH changes a member's address, and DELETE forces a removal with ?force=true", async () => {
@@ -172,7 +172,7 @@ describe('/admin', () => {
     }
     expect((await send('DELETE', '/admin/nodes/node-2?force=1')).status).toBe(400)
     expect((await send('DELETE', '/admin/nodes/node-2?force=true')).status).toBe(200)
-    expect(node.wishes).toEqual([
+    expect(node.adminCalls).toEqual([
       ['update', 'node-2', { address: 'localhost:8084' }],
       ['remove', 'node-2', 'force'],
     ])
@@ -193,7 +193,7 @@ describe('/admin', () => {
   it('a membership change is retried while another one is briefly pending', async () => {
     node.refusals.push(new RaftError('RAFT_CONFIGURATION_PENDING', 'why'))
     expect((await send('DELETE', '/admin/nodes/node-2')).status).toBe(200)
-    expect(node.wishes).toHaveLength(2)
+    expect(node.adminCalls).toHaveLength(2)
   })
 
   it('a membership change without a leader fails with RAFT_NO_LEADER before it is attempted', async () => {
@@ -202,7 +202,7 @@ describe('/admin', () => {
     const answer = await send('DELETE', '/admin/nodes/node-2')
     expect(answer).toMatchObject({ status: 503, body: { error: { code: 'RAFT_NO_LEADER', outcome: 'rejected' } } })
     expect(answer.body.error.message).toContain('it waits for node-2')
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
   })
 
   it('POST /admin/snapshot takes a snapshot', async () => {
@@ -212,7 +212,7 @@ describe('/admin', () => {
   it('POST /admin/transfer transfers leadership to the named node, or by default to the best one', async () => {
     expect((await send('POST', '/admin/transfer', '{"to":"node-2"}')).status).toBe(200)
     expect((await send('POST', '/admin/transfer')).status).toBe(200)
-    expect(node.wishes).toEqual([
+    expect(node.adminCalls).toEqual([
       ['transfer', 'node-2'],
       ['transfer', undefined],
     ])
@@ -226,7 +226,7 @@ describe('/admin', () => {
     expect(await send('POST', '/admin/transfer', '{"to":"node-3"}')).toMatchObject({ body: { leader: 'node-3' } })
     expect(seen[0]).toMatchObject({ body: '{"to":"node-3"}', request: { url: '/admin/transfer' } })
     await send('POST', '/admin/transfer', '', { 'X-Forwarded-By': 'node-2' })
-    expect(node.wishes).toEqual([['transfer', undefined]])
+    expect(node.adminCalls).toEqual([['transfer', undefined]])
     await follow(400, { error: { code: 'RAFT_INVALID_OPTION', message: 'no voter', outcome: 'rejected' } })
     expect(await send('POST', '/admin/transfer')).toMatchObject({
       status: 400,

@@ -86,7 +86,7 @@ describe('unsupported parameters and headers', () => {
       for (const name of CONDITIONS)
         expect([route, name, await statusOf(method, path, { [name]: '*' })]).toEqual([route, name, 400])
     }
-    expect([node.calls, node.wishes]).toEqual([[], []])
+    expect([node.calls, node.adminCalls]).toEqual([[], []])
   })
 
   it.each([

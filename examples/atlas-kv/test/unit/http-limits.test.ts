@@ -8,7 +8,7 @@ import { OPEN } from './access.js'
 import { SingleNode } from './single-node.js'
 
 const MAX_BACKUPS = 2
-const PLACES = 20
+const SLOTS = 20
 const MIB = 1024 * 1024
 
 describe('the HTTP server', () => {
@@ -43,7 +43,7 @@ describe('the HTTP server', () => {
       commandBytes: 7 * MIB,
       report: (error: unknown) => reported.push(error),
     }
-    server = new HttpServer(options as never, null, PLACES)
+    server = new HttpServer(options as never, null, SLOTS)
     await server.listen()
   })
 
@@ -96,7 +96,7 @@ describe('the HTTP server', () => {
 
   it('the HTTP server stays responsive when more clients than it has slots send incomplete requests', async () => {
     const half = 'PUT /kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: 100\r\n\r\n{'
-    for (let i = 0; i < 3 * PLACES; i++) await connect(i % 2 === 0 ? half : 'GET /')
+    for (let i = 0; i < 3 * SLOTS; i++) await connect(i % 2 === 0 ? half : 'GET /')
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 404])
     expect(reported).toEqual([])
   })
@@ -107,9 +107,9 @@ describe('the HTTP server', () => {
       open = resolve
     })
     const busy = await Promise.all(
-      Array.from({ length: PLACES }, () => connect('GET /kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n')),
+      Array.from({ length: SLOTS }, () => connect('GET /kv/a HTTP/1.1\r\nHost: localhost\r\n\r\n')),
     )
-    await vi.waitFor(() => expect(node.calls).toHaveLength(PLACES), 30_000)
+    await vi.waitFor(() => expect(node.calls).toHaveLength(SLOTS), 30_000)
     expect([await ask('/healthz'), await ask('/kv/a')]).toEqual([200, 503])
     const answers = busy.map((socket) => once(socket, 'data'))
     open()

@@ -44,7 +44,7 @@ describe('HTTP with a password', () => {
       expect(await statusOf('GET', path)).toBe(401)
     expect(await statusOf('PUT', '/kv/a', {}, '{"value":"1"}')).toBe(401)
     expect(await statusOf('POST', '/admin/snapshot')).toBe(401)
-    expect([node.calls, node.wishes]).toEqual([[], []])
+    expect([node.calls, node.adminCalls]).toEqual([[], []])
   })
 
   it('a 401 response lists the authentication schemes and does not reveal the members', async () => {

@@ -32,11 +32,11 @@ function httpMember(bodies: string[], answers: (readonly [status: number, body: 
 }
 
 /** No leader has contacted the node. */
-const STRANGER = { configuration: { members: [] }, suffrage: 'none', leaderContactMs: null }
+const NOT_CONTACTED = { configuration: { members: [] }, suffrage: 'none', leaderContactMs: null }
 
 function joinLoop(
   members: readonly { host: string; port: number }[],
-  status: object | (() => object) = STRANGER,
+  status: object | (() => object) = NOT_CONTACTED,
   patienceMs?: number,
 ) {
   const statusNow = () => (typeof status === 'function' ? status() : status) as never
@@ -49,7 +49,7 @@ function joinLoop(
   return { lines, loop: new JoinLoop({ node, members, joiner: JOINER, logger, settleMs: 0, patienceMs }) }
 }
 
-const insideOnce = (isInside: boolean) => ({
+const membershipStatus = (isInside: boolean) => ({
   configuration: { members: isInside ? [{ id: 'node-4' }] : [] },
   suffrage: isInside ? 'voter' : 'none',
 })
@@ -78,7 +78,7 @@ describe('JoinLoop', () => {
   it('JoinLoop finishes once it is told that it is already a member and the cluster contacts it', async () => {
     const seen: string[] = []
     const member = await listen(httpMember(seen, [[200, {}]]))
-    const { loop, lines } = joinLoop([member], () => insideOnce(seen.length > 0))
+    const { loop, lines } = joinLoop([member], () => membershipStatus(seen.length > 0))
     await loop.run()
     expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
   })
@@ -97,7 +97,7 @@ describe('JoinLoop', () => {
         ]),
       )
       let suffrage = 'voter'
-      const status = () => (seen.length === 0 ? STRANGER : { ...insideOnce(true), suffrage })
+      const status = () => (seen.length === 0 ? NOT_CONTACTED : { ...membershipStatus(true), suffrage })
       const read = async (query: () => unknown) => {
         suffrage = current
         return { value: query() }
@@ -149,7 +149,7 @@ describe('JoinLoop', () => {
         })
       }),
     )
-    const { loop, lines } = joinLoop([member], () => insideOnce(seen !== ''))
+    const { loop, lines } = joinLoop([member], () => membershipStatus(seen !== ''))
     await loop.run()
     expect(seen).toBe('*4\r\n$4\r\nRAFT\r\n$3\r\nADD\r\n$6\r\nnode-4\r\n$14\r\n127.0.0.1:7003\r\n')
     expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
@@ -185,7 +185,7 @@ describe('JoinLoop', () => {
   it('JoinLoop also asks the next member while one hangs', async () => {
     const hung = await listen(createServer((socket) => void socket.on('error', () => {}).resume()))
     const member = await listen(httpMember([], [[201, {}]]))
-    const { loop, lines } = joinLoop([hung, member], STRANGER, 1)
+    const { loop, lines } = joinLoop([hung, member], NOT_CONTACTED, 1)
     await loop.run()
     expect(lines.slice(0, 3)).toEqual([
       'Asking to join',
@@ -205,7 +205,7 @@ describe('JoinLoop', () => {
     const status = () => {
       looks += 1
       if (looks === 5) catchesUp()
-      return { ...STRANGER, leaderContactMs: 0 }
+      return { ...NOT_CONTACTED, leaderContactMs: 0 }
     }
     const { loop, lines } = joinLoop(members, status, 1)
     await loop.run()
@@ -219,7 +219,9 @@ describe('JoinLoop', () => {
       const seen: string[] = []
       const refusal = { error: { message: "'node-4' is already a member at localhost:7003: update or remove it" } }
       const member = await listen(httpMember(seen, [[409, refusal]]))
-      const { loop, lines } = joinLoop([member], () => (seen.length > 0 ? { ...insideOnce(true), suffrage } : STRANGER))
+      const { loop, lines } = joinLoop([member], () =>
+        seen.length > 0 ? { ...membershipStatus(true), suffrage } : NOT_CONTACTED,
+      )
       await loop.run()
       expect(lines).toEqual(['Asking to join', 'Joined the cluster'])
     },
@@ -233,8 +235,8 @@ describe('JoinLoop', () => {
       [200, {}],
     ] as const
     const member = await listen(httpMember(seen, [...answers]))
-    const learner = { ...insideOnce(true), suffrage: 'learner' }
-    const { loop, lines } = joinLoop([member], () => (seen.length > 0 ? learner : STRANGER))
+    const learner = { ...membershipStatus(true), suffrage: 'learner' }
+    const { loop, lines } = joinLoop([member], () => (seen.length > 0 ? learner : NOT_CONTACTED))
     await loop.run()
     expect(lines).toEqual([
       'Asking to join',

@@ -1,6 +1,6 @@
 // For each promise, the promises page names tests that exist under exactly those titles.
 import { expect, it } from 'vitest'
-import { complaintsIn, read } from '../../../../test/unit/docs/named-places.js'
+import { brokenReferencesIn, read } from '../../../../test/unit/docs/named-places.js'
 
 const page = read('examples/atlas-kv/docs/promises.md')
 const rows = [...page.matchAll(/^\| (?!-|promise|what goes wrong)(.+) \| ([^|]+) \|$/gm)]
@@ -10,7 +10,7 @@ it('every documented promise names a test that exists', () => {
   const complaints = rows.flatMap(([, promise, proof = '']) => {
     if (!/^`[^`]+` "[^"]+"/.test(proof)) return [`${promise}: no test is named`]
     const judge = (name: string) => `${name} is no file of tests`
-    return complaintsIn(proof, judge, { isExact: true }).map((complaint) => `${promise}: ${complaint}`)
+    return brokenReferencesIn(proof, judge, { isExact: true }).map((complaint) => `${promise}: ${complaint}`)
   })
   expect(complaints).toEqual([])
 })

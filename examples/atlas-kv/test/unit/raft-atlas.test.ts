@@ -28,7 +28,7 @@ async function create(...args: Parameters<typeof RaftAtlas.create>): Promise<Raf
   return atlas
 }
 
-async function alone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
+async function createStandalone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
   const [port = 0] = await freePorts(1)
   return create({ dataDir, maxValue: '64kb' }, { enabled: false, bindAddr: `127.0.0.1:${port}` })
 }
@@ -36,13 +36,13 @@ async function alone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
 describe('RaftAtlas', () => {
   it('a single RaftAtlas node keeps its data across a restart', async () => {
     const dataDir = newDirectory()
-    const first = await alone(dataDir)
+    const first = await createStandalone(dataDir)
     await first.set('größe', 'XL')
     await first.set('bytes', Uint8Array.of(255, 0))
     expect(first.isLeader()).toBe(true)
     expect(first.stats()).toEqual({ raft_state: 'Leader', raft_term: expect.any(Number), raft_leader: 'node-1' })
     await first.close()
-    const second = await alone(dataDir)
+    const second = await createStandalone(dataDir)
     expect(await second.get('größe')).toBe('XL')
     expect(await second.getBytes('bytes')).toEqual(Uint8Array.of(255, 0))
     expect(await second.del('größe', 'bytes', 'none')).toBe(2)
@@ -76,7 +76,7 @@ describe('RaftAtlas', () => {
   })
 
   it('RaftAtlas expires a key after its ttlMs', async () => {
-    const atlas = await alone()
+    const atlas = await createStandalone()
     await atlas.set('k', 'v', { ttlMs: 1 })
     // Log time comes from the entries: a later one is past the expiry.
     const gone = new Promise<void>((resolve) => {
@@ -96,7 +96,7 @@ describe('RaftAtlas', () => {
     await expect(RaftAtlas.create({ dataDir }, { bindAddr: '7000', electionTimeout: 'soon' })).rejects.toThrow(
       /^raft\.bindAddr is "7000", but HOST:PORT is needed.*\nraft\.electionTimeout is "soon"/,
     )
-    const atlas = await alone()
+    const atlas = await createStandalone()
     await expect(atlas.set('k', 'x'.repeat(70_000))).rejects.toMatchObject({
       code: 'RAFT_TOO_LARGE',
       outcome: 'rejected',

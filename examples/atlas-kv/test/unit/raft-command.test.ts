@@ -24,7 +24,7 @@ describe('RAFT', () => {
     expect(await runner.ask('RAFT', 'TRANSFER')).toBe('+OK\r\n')
     expect(await runner.ask('RAFT', 'TRANSFER', 'node-2')).toBe('+OK\r\n')
     expect(await runner.ask('RAFT', 'SNAPSHOT')).toBe(':7\r\n')
-    expect(node.wishes).toEqual([
+    expect(node.adminCalls).toEqual([
       ['add', { id: 'node-4', address: 'localhost:7003', suffrage: 'voter' }],
       ['add', { id: 'node-5', address: '[::1]:7004', suffrage: 'learner' }],
       ['promote', 'node-5'],
@@ -60,7 +60,7 @@ describe('RAFT', () => {
     const reply = await runner.ask(...line.split(' '))
     expect(reply).toMatch(/^-.*\r\n$/)
     expect(reply.slice(1, -2)).toMatch(error)
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
   })
 
   it.each([
@@ -85,7 +85,7 @@ describe('RAFT', () => {
   it('RAFT ADD without a quorum returns CLUSTERDOWN and attempts no change', async () => {
     node.error = new RaftError('RAFT_TIMEOUT', 'late')
     expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe('-CLUSTERDOWN No raft leader\r\n')
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
   })
 
   it('RAFT TRANSFER on a follower that cannot forward it names the leader', async () => {

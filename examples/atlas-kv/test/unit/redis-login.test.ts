@@ -2,7 +2,7 @@
 import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { accessOf, accessOfUsers } from './access.js'
-import { hasRedis, inWordsOf70, RedisServer } from '../clients/src/differences/redis-server.js'
+import { hasRedis, asRedis70Reply, RedisServer } from '../clients/src/differences/redis-server.js'
 import { CommandRunner } from './resp-commands.js'
 
 const READER = ['--user', 'ann', 'on', '>a', '~*', '+@read', '+@connection', '-@dangerous']
@@ -55,7 +55,7 @@ describe.skipIf(!hasRedis).each([
         const redis = await server.connect()
         for (const line of ['AUTH default secret', 'FLUSHALL', 'RESET', ...lines]) {
           const words = line.split(' ')
-          const expected = inWordsOf70(await redis.send(words.map((word) => Buffer.from(word))))
+          const expected = asRedis70Reply(await redis.send(words.map((word) => Buffer.from(word))))
           const actual = await runner.ask(...words)
           // The HELLO reply contains server-specific versions and ids.
           if (expected.startsWith('*14')) expect(actual.slice(0, 3), lines.join('; ')).toBe('*14')

@@ -89,7 +89,7 @@ describe('a server with passwords', () => {
     expect(await exchange('AUTH bob b', 'SET a 1', ...operator)).toBe(
       `+OK\r\n+OK\r\n${['flushall', 'raft|remove', 'raft|snapshot', 'bgsave', 'config|get', 'client|list'].map(noPermission).join('')}`,
     )
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
     expect(await exchange('AUTH secret', 'FLUSHALL', 'RAFT REMOVE node-2')).toBe('+OK\r\n+OK\r\n+OK\r\n')
   })
 

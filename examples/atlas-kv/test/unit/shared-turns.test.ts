@@ -33,7 +33,7 @@ async function turn(...clients: string[]): Promise<void> {
 }
 
 /** Makes two concurrent calls, so that later calls are batched. */
-async function withCompany(): Promise<void> {
+async function enableBatching(): Promise<void> {
   await turn('x', 'y')
   await turn()
   begun = []
@@ -50,7 +50,7 @@ describe('SharedTurns', () => {
   })
 
   it('calls from several clients are held back as long as each turn brings more', async () => {
-    await withCompany()
+    await enableBatching()
     await turn('a')
     await turn('b', 'c')
     expect(begun).toEqual(['', ''])
@@ -59,7 +59,7 @@ describe('SharedTurns', () => {
   })
 
   it('calls are held back no longer than GATHER_MS', async () => {
-    await withCompany()
+    await enableBatching()
     await turn('a')
     now += GATHER_MS
     await turn('b')
@@ -67,7 +67,7 @@ describe('SharedTurns', () => {
   })
 
   it('calls that start together settle independently', async () => {
-    await withCompany()
+    await enableBatching()
     await turn('a', 'b')
     await turn()
     const reason = new Error('no quorum')

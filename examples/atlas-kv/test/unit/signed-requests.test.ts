@@ -66,7 +66,7 @@ describe('a signed request', () => {
     expect(await clientOf(access).ask(at(port), SNAPSHOT)).toEqual({ status: 200, text: '{"index":7,"term":3}' })
     const add = { ...SNAPSHOT, path: '/admin/nodes', body: { id: 'node-4', address: 'h:4' } }
     expect((await clientOf(access).ask(at(port, 'node-1'), add)).status).toBe(201)
-    expect(node.wishes.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
+    expect(node.adminCalls.map(([wish]) => wish)).toEqual(['snapshot', 'add'])
   })
 
   it('a signed request is rejected by a node with another password, and by a node it is not addressed to', async () => {
@@ -76,7 +76,7 @@ describe('a signed request', () => {
     expect(wrong).toMatchObject({ status: 401, text: expect.stringContaining('the password is wrong') })
     const astray = await clientOf(access).ask(at(port, 'node-9'), SNAPSHOT)
     expect(astray).toMatchObject({ status: 401, text: expect.stringContaining('for node-9, which is another node') })
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
   })
 
   it('a signed request cannot be altered or replayed', async () => {
@@ -92,10 +92,10 @@ describe('a signed request', () => {
     expect(await post('/admin/transfer', '{"to":"node-3"}')).toBe(401)
     expect(await post('/admin/transfer?x=1', body)).toBe(401)
     expect(await post('/admin/snapshot', body)).toBe(401)
-    expect(node.wishes).toEqual([])
+    expect(node.adminCalls).toEqual([])
     expect(await post('/admin/transfer', body)).toBe(200)
     expect(await post('/admin/transfer', body)).toBe(401)
-    expect(node.wishes).toEqual([['transfer', 'node-2']])
+    expect(node.adminCalls).toEqual([['transfer', 'node-2']])
   })
 
   it('a signed request does not reveal the password, and an unsigned response is rejected', async () => {
@@ -132,7 +132,7 @@ describe('joining a cluster with a password', () => {
       const member = { host: '127.0.0.1', port: protocol === 'resp' ? resp.port : await httpNode() }
       const { signal } = SNAPSHOT
       expect(await requestJoin(member, joinerOf(access), signal)).toBe(protocol === 'resp' ? 'member' : 'added')
-      expect(node.wishes).toEqual([['add', expect.objectContaining({ id: 'node-4', address: 'h:4' })]])
+      expect(node.adminCalls).toEqual([['add', expect.objectContaining({ id: 'node-4', address: 'h:4' })]])
       const wrong = requestJoin(member, joinerOf(await accessOf({ password: 'another password' })), signal)
       await expect(wrong).rejects.toThrow(/the password is wrong/)
       await expect(requestJoin(member, joinerOf(await accessOf({})), signal)).rejects.toThrow(/--requirepass-file FILE/)

@@ -35,7 +35,7 @@ export class SingleNode {
   /** What `status().configuration` holds. */
   members: readonly Member[] = STATUS.configuration.members
   /** The operator's calls, in order. */
-  readonly wishes: (readonly unknown[])[] = []
+  readonly adminCalls: (readonly unknown[])[] = []
   /** Errors for the operator's calls, one after the other. */
   readonly refusals: unknown[] = []
   /** Of the state machine, as the cluster has it. */
@@ -119,7 +119,7 @@ export class SingleNode {
   }
 
   async #wish(wish: readonly unknown[], members: readonly Member[]): Promise<Configuration> {
-    this.wishes.push(wish)
+    this.adminCalls.push(wish)
     await this.gate
     const refusal = this.refusals.shift()
     if (refusal !== undefined) throw refusal

@@ -10,20 +10,20 @@ const CONSISTENT = 'All commit indices match'
 let server: Server
 /** The commit index that the member reports at each poll; the last one repeats. */
 let commits: readonly number[]
-let looks: number
+let polls: number
 let lossesBorne: unknown
 
 beforeEach(async () => {
-  looks = 0
+  polls = 0
   lossesBorne = undefined
   server = createServer((request, response) => {
     const http = `127.0.0.1:${(server.address() as AddressInfo).port}`
     const row = { id: 'a', address: 'a:1', suffrage: 'voter', change: null, isLeader: true, http, resp: null }
     const nodes = [{ ...row, replication: null, lag: null, lastContactMs: 0 }]
     const view = { leader: 'a', term: 2, commitIndex: 10, seenBy: 'a', isJoint: false, nodes }
-    const commitIndex = commits[Math.min(looks, commits.length - 1)]
+    const commitIndex = commits[Math.min(polls, commits.length - 1)]
     const status = { role: 'leader', currentTerm: 2, commitIndex, lastApplied: 10, ready: true, quorumOk: true }
-    if (request.url === '/admin/status') looks += 1
+    if (request.url === '/admin/status') polls += 1
     response
       .setHeader('Connection', 'close')
       .end(JSON.stringify(request.url === '/admin/nodes' ? view : { ...status, lossesBorne }))
@@ -41,7 +41,7 @@ const status = async (...more: string[]): Promise<string> => {
 it("atlasctl status polls again when a member's commit index lags", async () => {
   commits = [9, 10]
   expect(await status()).toContain(CONSISTENT)
-  expect(looks).toBe(2)
+  expect(polls).toBe(2)
 })
 
 it('atlasctl status does not report matching commit indexes if they never converge', async () => {

@@ -27,7 +27,7 @@ beforeEach(() => {
 afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 /** Runs the node standalone on its directory, like a server without peers. */
-async function runAlone(use: (node: Node) => Promise<unknown> = async () => {}, store: 'wal' | 'level' = 'wal') {
+async function runStandalone(use: (node: Node) => Promise<unknown> = async () => {}, store: 'wal' | 'level' = 'wal') {
   const { logStore, snapshotStore } = await storageFor(join(directory, 'raft'), store, '--data-dir')
   const node: Node = new RaftNode<KvCommand, KvResult>({
     id: self.id,
@@ -80,7 +80,7 @@ describe('leaveUnusedCluster', () => {
   it.each(['wal', 'level'] as const)(
     'with --raft-join, an unused standalone log in the %s store is moved aside',
     async (store) => {
-      await runAlone((node) => node.propose({ type: 'tick' }), store)
+      await runStandalone((node) => node.propose({ type: 'tick' }), store)
       await leave()
       expect(left()).toEqual([false, 1, undefined])
       expect(lines).toEqual([expect.stringMatching(/^Leaves its cluster of one, which nobody has ever written to/)])
@@ -91,7 +91,7 @@ describe('leaveUnusedCluster', () => {
   )
 
   it('with --raft-peers, an unused standalone log is moved aside even for non-loopback addresses', async () => {
-    await runAlone()
+    await runStandalone()
     await leave('--raft-peers=node-2:10.0.0.2:7000 --raft-addr=10.0.0.1:7000 --insecure')
     expect(left()).toEqual([false, 1, undefined])
   })
@@ -145,14 +145,14 @@ describe('leaveUnusedCluster', () => {
       },
     ],
   ])('a standalone log is kept if it has %s', async (_what, use) => {
-    await runAlone(use)
+    await runStandalone(use)
     await leave()
     await leave('--raft-peers=node-2:127.0.0.1:7001')
     expect(left()).toEqual([true, 0, [self]])
   })
 
   it('a standalone log is kept while in use, without a join flag, or for an unauthenticated join over the network', async () => {
-    await runAlone(async () => {
+    await runStandalone(async () => {
       await leave()
       expect(left()).toEqual([true, 0, [self]])
     })
@@ -162,7 +162,7 @@ describe('leaveUnusedCluster', () => {
   })
 
   it('the log is kept if the node bootstrapped with peers or joined a cluster', async () => {
-    await runAlone()
+    await runStandalone()
     for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
       await writeFounding(directory, founders)
       await leave()
@@ -171,7 +171,7 @@ describe('leaveUnusedCluster', () => {
   })
 
   it('a bootstrap record inside the log directory is moved aside with the log', async () => {
-    await runAlone()
+    await runStandalone()
     renameSync(join(directory, 'founding.json'), join(directory, 'raft', 'founding.json'))
     await leave(
       `--raft-join=127.0.0.1:8080 --raft-data-dir=${join(directory, 'raft')} --data-dir=${join(directory, 'raft')}`,
@@ -180,7 +180,7 @@ describe('leaveUnusedCluster', () => {
   })
 
   it('an unused log is kept if its directory also holds certificates or other files', async () => {
-    await runAlone()
+    await runStandalone()
     writeFileSync(join(directory, 'raft', 'node-1.key'), 'secret')
     await leave()
     expect(left()).toEqual([true, 0, [self]])
@@ -188,7 +188,7 @@ describe('leaveUnusedCluster', () => {
   })
 
   it('an unused log is moved aside even if --raft-data-dir ends with a slash', async () => {
-    await runAlone()
+    await runStandalone()
     await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${sep}`)
     expect(left()).toEqual([false, 1, undefined])
   })
@@ -196,7 +196,7 @@ describe('leaveUnusedCluster', () => {
   it.each(['', sep])(
     'an unused log is kept if "raft%s" is a symlink, because the new log would be on another disk',
     async (end) => {
-      await runAlone()
+      await runStandalone()
       renameSync(join(directory, 'raft'), join(directory, 'disk'))
       symlinkSync(join(directory, 'disk'), join(directory, 'raft'), 'junction')
       await leave(`--raft-peers=node-2:127.0.0.1:7001 --raft-data-dir=${join(directory, 'raft')}${end}`)
@@ -206,7 +206,7 @@ describe('leaveUnusedCluster', () => {
   )
 
   it('leaveUnusedCluster completes a move that a crash interrupted between its two steps', async () => {
-    await runAlone()
+    await runStandalone()
     renameSync(join(directory, 'raft'), join(directory, 'raft.unused-1'))
     await leave()
     expect(left()).toEqual([false, 1, undefined])

@@ -1,6 +1,6 @@
 // Adds jobs: a single job, a batch, or a flow across several queues. A job whose id already exists isn't added again,
 // but may gain a parent.
-import type { AddedId, FullBull, JobName, NewJob, Refused } from './commands.js'
+import type { AddedId, BullLimit, JobName, NewJob, Refused } from './commands.js'
 import { deduplicate } from './deduplication.js'
 import { fits, list, wakeIfFree } from './flows.js'
 import { type BullJob, keyOf, newJob, parentOf, sizeOf } from './job.js'
@@ -29,7 +29,7 @@ function isLost(id: string | Refused | undefined): boolean {
   return typeof id !== 'string'
 }
 
-function limitOf(store: Store, jobs: readonly NewJob[]): FullBull | null {
+function limitOf(store: Store, jobs: readonly NewJob[]): BullLimit | null {
   const names = new Set<string>()
   let size = 0
   for (const given of jobs) {

@@ -16,16 +16,16 @@ import { Store } from './store.js'
 import { BullTable } from './table.js'
 
 /** The commands that may create a queue. `add` does its own check, because it may name several. */
-const MAKERS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
+const QUEUE_CREATING_COMMANDS: readonly BullCommand['type'][] = ['open', 'schedule', 'meta', 'pause', 'limit']
 
 export class BullQueues implements StatePart<BullCommand, BullAnswer> {
   /** Callers must treat the store as read-only. */
   readonly store: Store = new Store()
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   #loading = new BullTable('')
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
   }
 
   get digest(): string {
@@ -38,7 +38,8 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
     store.logTime = Math.floor(timestamp)
     store.now = command.now
     const isOneTooMany = store.tables.size >= BULL_LIMITS.queues && !store.tables.has(command.queue)
-    if (isOneTooMany && MAKERS.includes(command.type)) return { type: 'bullmq', outcome: { refused: 'queues' } }
+    if (isOneTooMany && QUEUE_CREATING_COMMANDS.includes(command.type))
+      return { type: 'bullmq', outcome: { refused: 'queues' } }
     const outcome = command.type === 'add' ? add(store, command.jobs) : this.#outcomeOf(command, process)
     this.#settle(process)
     return { type: 'bullmq', outcome }
@@ -65,7 +66,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
       store.setKey(store.touch(key.queue), key.key, null)
     }
     for (let left: number = BULL_LIMITS.atOnce; left > 0; left--) {
-      const job = store.firstToForget
+      const job = store.firstToEvict
       if (job === undefined) break
       // This eviction wasn't requested by the application, so don't unblock a parent that is waiting for the failed
       // child.
@@ -165,7 +166,7 @@ export class BullQueues implements StatePart<BullCommand, BullAnswer> {
       if (table.isEmpty) store.tables.delete(table.name)
     }
     const names = [...store.touched].map(({ name }) => name)
-    this.#tell('bullmq', names, store.given.splice(0))
+    this.#queueEvent('bullmq', names, store.given.splice(0))
     store.touched.clear()
   }
 }

@@ -3,7 +3,7 @@ import type { Asked, Fields, Outcome } from './commands.js'
 import { kindOf, list } from './flows.js'
 import { type BullJob, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS } from './limits.js'
-import { line, toDelayed, toWaiting } from './moves.js'
+import { pushWaiting, toDelayed, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import type { BullTable } from './table.js'
 
@@ -33,7 +33,7 @@ export function changeJob(
       return 1
     case 'prioritize': {
       const { priority, isLifo } = command
-      if (job.stage === 'wait' || job.stage === 'prioritized') line(store, { ...job, priority }, isLifo)
+      if (job.stage === 'wait' || job.stage === 'prioritized') pushWaiting(store, { ...job, priority }, isLifo)
       else store.put(job, { priority })
       return 1
     }

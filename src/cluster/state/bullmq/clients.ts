@@ -53,7 +53,7 @@ export class Clients {
   }
 
   /** Removes a closed client once its last run has ended. */
-  forgetIfOver(process: Incarnation, client: number): void {
+  removeIfFinished(process: Incarnation, client: number): void {
     const own = this.get(process, client)
     if (own === undefined || !own.isClosed || own.runs.size > 0) return
     this.#leave(own)

@@ -188,9 +188,9 @@ export type Refusal =
   | 'notPaused'
   | 'hasActive'
   | 'noClient'
-  | FullBull
+  | BullLimit
 
-export type FullBull = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize'
+export type BullLimit = 'queues' | 'clients' | 'schedulers' | 'openJobs' | 'openSize' | 'metaSize'
 
 export interface Refused {
   readonly refused: Refusal

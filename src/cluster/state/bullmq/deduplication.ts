@@ -24,7 +24,7 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
     store.setKey(table, rule.id, { queue: table.name, key: rule.id, number: store.number(), ...values })
     return null
   }
-  const tell = (kept: JobName, other: JobName): void =>
+  const emitDeduplicated = (kept: JobName, other: JobName): void =>
     store.emitOf(kept, 'deduplicated', 'deduplicationId', rule.id, 'deduplicatedJobId', other.id)
   if (key === undefined) return set({ jobId: job.id, until, next: null })
   const { jobId } = key
@@ -34,13 +34,13 @@ export function deduplicate(store: Store, job: BullJob, rule: Deduplication): st
     // work.
     store.remove(holder)
     store.emitOf(holder, 'removed', 'prev', 'delayed')
-    tell(job, holder)
+    emitDeduplicated(job, holder)
     return set({ jobId: job.id, until: until > 0 && !rule.extends ? key.until : until, next: null })
   }
   if (rule.keepsLast && holder?.stage === 'active') set({ jobId, until: 0, next: job })
   else if (rule.replaces) return jobId
   else if (rule.extends && until > 0) set({ jobId, until, next: key.next })
-  tell({ queue: job.queue, id: jobId }, job)
+  emitDeduplicated({ queue: job.queue, id: jobId }, job)
   if (rule.reschedules && holder?.stage === 'delayed') toDelayed(store, { ...holder, delay: job.delay }, job.timestamp)
   return jobId
 }

@@ -38,7 +38,7 @@ export function take(store: Store, client: Client, room?: number): number {
   else if (room !== undefined) store.clients.change(client, { room: Math.min(room, BULL_LIMITS.jobsOfWorker) })
   const job = limitedMs > 0 ? undefined : table.next
   if (job !== undefined && client.runs.size < (room === undefined ? BULL_LIMITS.jobsOfWorker : client.room)) {
-    give(store, job, client)
+    assign(store, job, client)
   }
   return limitedMs
 }
@@ -53,7 +53,7 @@ export function rest(store: Store, { client: number, runs, closes }: Asked<'rest
     const processedOn = attemptsStarted === 0 ? null : job.processedOn
     toWaiting(store, { ...job, attemptsStarted, processedOn }, { isFirst: true, from: 'active' })
   }
-  store.clients.forgetIfOver(process, number)
+  store.clients.removeIfFinished(process, number)
   return 1
 }
 
@@ -81,7 +81,7 @@ export function processEnded(store: Store, process: Incarnation, isClosed: boole
       if (isClosed && job.run?.isLocked) toWaiting(store, job, { isFirst: true, from: 'active' })
       else stall(store, { ...job, isOrphan: true }, client.maxStalls)
     }
-    store.clients.forgetIfOver(process, client.client)
+    store.clients.removeIfFinished(process, client.client)
   }
 }
 
@@ -99,7 +99,7 @@ export function settle(store: Store, table: BullTable, author: Incarnation | nul
     const mustAsk = client.process !== author && (job.stalls > 0 || client.maxStalls === 0)
     // A live process notices that its client's capacity was reset, and fetches again.
     if (isLimited || mustAsk) store.clients.change(client, { room: 0 })
-    else give(store, job, client)
+    else assign(store, job, client)
   }
 }
 
@@ -115,7 +115,7 @@ export function promoteDue(store: Store, table: BullTable): void {
   }
 }
 
-function give(store: Store, job: BullJob, client: Client): void {
+function assign(store: Store, job: BullJob, client: Client): void {
   const { table, process, workerName } = client
   if (table.maxOr(client.max) > 0 && job.doom === '') countInWindow(store, client)
   const number = store.number()

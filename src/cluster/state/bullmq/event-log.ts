@@ -25,7 +25,7 @@ export class EventLog {
     this.#all.push(event)
     this.#size += sizeOf(event)
     if (own.size > keep) this.trim(event.queue, keep)
-    while (this.#size > MAX_SIZE) this.#forgetOldest()
+    while (this.#size > MAX_SIZE) this.#evictOldest()
   }
 
   count(queue: string): number {
@@ -43,7 +43,7 @@ export class EventLog {
     return this.#byQueue.get(queue)?.after(number, count) ?? []
   }
 
-  #forgetOldest(): void {
+  #evictOldest(): void {
     const event = this.#all.shift()
     this.#size -= sizeOf(event)
     const own = this.#byQueue.get(event.queue)

@@ -27,7 +27,7 @@ export function kindOf(store: Store, child: BullJob): Kind | undefined {
 export function list(store: Store, child: BullJob, kind: Kind | null, value = ''): void {
   const parent = store.job(child.parent)
   if (parent === undefined) return
-  const [family, key] = [madeFamily(store.touch(parent.queue), parent.id), keyOf(child)]
+  const [family, key] = [ensureFamily(store.touch(parent.queue), parent.id), keyOf(child)]
   // Count the key twice: once whole, and once as its queue and id.
   const size = RECORD_SIZE + 2 * key.length
   let { familySize } = parent
@@ -42,7 +42,7 @@ export function list(store: Store, child: BullJob, kind: Kind | null, value = ''
   store.put(parent, { familySize })
 }
 
-export function madeFamily({ families }: BullTable, id: string): Family {
+export function ensureFamily({ families }: BullTable, id: string): Family {
   let family = families.get(id)
   if (family === undefined) {
     family = Object.fromEntries(KINDS.map((kind) => [kind, new Map<string, Child>()])) as Family
@@ -69,7 +69,7 @@ export function childFailed(store: Store, child: BullJob, reason: string): void 
   else list(store, child, onFailure === 'forgets' ? null : 'ignored', fits(store, reason) ? reason : '')
   const parent = store.job(child.parent)
   if (parent === undefined) return
-  if (onFailure === 'fails') doom(store, parent, `child ${keyOf(child)} failed`)
+  if (onFailure === 'fails') deferFailure(store, parent, `child ${keyOf(child)} failed`)
   else if (onFailure !== 'continues') wakeIfFree(store, parent)
   else if (parent.stage === 'waiting-children') wake(store, parent)
 }
@@ -92,7 +92,7 @@ export function detach(store: Store, child: BullJob): boolean {
   return true
 }
 
-function doom(store: Store, parent: BullJob, reason: string): void {
+function deferFailure(store: Store, parent: BullJob, reason: string): void {
   if (parent.stage === 'waiting-children') wake(store, { ...parent, doom: reason })
   else if (parent.stage === 'delayed') wake(store, { ...parent, doom: reason, delay: 0 })
   else if (parent.stage !== 'failed') store.put(parent, { doom: reason })

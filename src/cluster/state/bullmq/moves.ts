@@ -2,7 +2,7 @@
 import type { BullJob } from './job.js'
 import type { Store } from './store.js'
 
-interface Way {
+interface MoveOptions {
   /** Whether the job goes ahead of all others with the same priority. */
   readonly isFirst?: boolean
   /** The previous stage, as reported in the event. */
@@ -10,14 +10,14 @@ interface Way {
 }
 
 /** Puts a job in the `wait` or `prioritized` stage without emitting an event. */
-export function line(store: Store, job: BullJob, isFirst: boolean): void {
+export function pushWaiting(store: Store, job: BullJob, isFirst: boolean): void {
   const { priority } = job
   const place = isFirst ? -store.number() : store.number()
   store.put(job, { stage: priority === 0 ? 'wait' : 'prioritized', rank: priority, place, run: null })
 }
 
-export function toWaiting(store: Store, job: BullJob, { isFirst = false, from }: Way): void {
-  line(store, job, isFirst)
+export function toWaiting(store: Store, job: BullJob, { isFirst = false, from }: MoveOptions): void {
+  pushWaiting(store, job, isFirst)
   if (from === undefined) store.emitOf(job, 'waiting')
   else store.emitOf(job, 'waiting', 'prev', from)
 }

@@ -2,7 +2,7 @@
 // jobs.
 import { type ClientRecord, recordOf } from './clients.js'
 import type { Fields } from './commands.js'
-import { madeFamily } from './flows.js'
+import { ensureFamily } from './flows.js'
 import { type BullJob, keyOf, newJob } from './job.js'
 import type { Store } from './store.js'
 import { type BullTable, type Child, type Head, type Key, type Kind, KINDS, type Scheduler } from './table.js'
@@ -66,7 +66,7 @@ export function loadRecord(store: Store, table: BullTable, record: BullRecord): 
   else if ('client' in record) store.clients.add(table, record.client)
   else if ('scheduler' in record) store.setScheduler(table, record.scheduler.id, record.scheduler)
   else if ('key' in record) store.setKey(table, record.key.key, record.key)
-  else madeFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)
+  else ensureFamily(table, record.parent)[record.kind].set(keyOf(record.child), record.child)
   return table
 }
 

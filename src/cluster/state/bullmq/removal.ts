@@ -5,7 +5,7 @@ import { freeKey } from './deduplication.js'
 import { detach, familyOf, freeParent } from './flows.js'
 import type { BullJob } from './job.js'
 import { BULL_LIMITS } from './limits.js'
-import { line, toWaiting } from './moves.js'
+import { pushWaiting, toWaiting } from './moves.js'
 import type { Store } from './store.js'
 import { type BullTable, type Kind, KINDS, NEW_HEAD } from './table.js'
 
@@ -75,13 +75,13 @@ export function drop(store: Store, first: BullJob, { keepsKey = false }: { reado
     if (job !== first || !keepsKey) freeKey(store, job)
     store.remove(job)
     const parent: BullJob | undefined = wasOpen ? freeParent(store, job.parent) : undefined
-    if (parent !== undefined && parent.queue !== first.queue) return line(store, parent, true)
+    if (parent !== undefined && parent.queue !== first.queue) return pushWaiting(store, parent, true)
     job = parent
   }
 }
 
 /** Removes a finished job without emitting an event. Its parent stops waiting for it to be retried. */
-export function forget(store: Store, job: BullJob): void {
+export function removeFinished(store: Store, job: BullJob): void {
   leaveParent(store, job)
   store.remove(job)
 }
@@ -121,7 +121,7 @@ function removeTree(store: Store, tree: readonly BullJob[]): void {
     const job = store.job(name)
     if (job === undefined) continue
     freeKey(store, job)
-    forget(store, job)
+    removeFinished(store, job)
     store.emitOf(job, 'removed', 'prev', job.stage)
   }
 }

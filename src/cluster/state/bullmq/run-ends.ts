@@ -8,7 +8,7 @@ import { clientOf, promoteDue, take } from './dispatch.js'
 import { type BullJob, endFieldsOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE } from './limits.js'
 import { toDelayed, toWaiting, toWaitingChildren } from './moves.js'
-import { drop, forget } from './removal.js'
+import { drop, removeFinished } from './removal.js'
 import type { Store } from './store.js'
 import type { BullTable } from './table.js'
 
@@ -97,13 +97,13 @@ function finish(store: Store, before: BullJob, command: Finish): void {
   passKeyOn(store, job)
   if (stage === 'completed') childCompleted(store, job, value)
   else childFailed(store, job, value)
-  if (command.keepCount === 0) forget(store, job)
+  if (command.keepCount === 0) removeFinished(store, job)
   else trim(store, table, command)
   store.emitOf(job, stage, ...endFieldsOf(job))
   if (stage === 'failed' && job.attemptsMade >= attempts) {
     store.emitOf(job, 'retries-exhausted', 'attemptsMade', String(job.attemptsMade))
   }
-  if (command.points) measure(store, table, command)
+  if (command.points) recordMetrics(store, table, command)
 }
 
 function trim(store: Store, table: BullTable, command: Finish): void {
@@ -119,7 +119,7 @@ function trim(store: Store, table: BullTable, command: Finish): void {
 }
 
 /** Counts a finished job, and adds a metrics data point for each minute since the last one. */
-function measure(store: Store, table: BullTable, { stage, points: wanted = 0 }: Finish): void {
+function recordMetrics(store: Store, table: BullTable, { stage, points: wanted = 0 }: Finish): void {
   const before = table.head[stage] ?? { count: 0, lastAt: store.now, lastCount: 0, points: [] }
   const count = before.count + 1
   const most = Math.min(wanted, BULL_LIMITS.metricPoints)

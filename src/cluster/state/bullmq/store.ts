@@ -4,7 +4,7 @@ import { Fingerprint } from '../fingerprint.js'
 import { ENDED_JOB_BYTES, numberAfter } from '../queues/limits.js'
 import { SortedBlocks } from '../queues/sorted-blocks.js'
 import { Clients } from './clients.js'
-import type { FullBull, JobName } from './commands.js'
+import type { BullLimit, JobName } from './commands.js'
 import { EventLog } from './event-log.js'
 import { type BullJob, endFieldsOf, hasEnded, sizeOf } from './job.js'
 import { BULL_LIMITS, POINT_SIZE, RECORD_SIZE } from './limits.js'
@@ -15,7 +15,7 @@ import { BullTable, type Head, type Key, type Scheduler } from './table.js'
  * them.
  */
 const KEPT_EVENTS = 10_000
-const LEAST_EVENTS = 100
+const MIN_EVENTS = 100
 
 const byPlace = (one: BullJob, other: BullJob): number => one.place - other.place
 
@@ -49,7 +49,7 @@ export class Store {
    * The next finished job to evict while over the size limit. It comes from whichever of completed and failed jobs
    * takes more space, so that a flood of one kind doesn't push out the other.
    */
-  get firstToForget(): BullJob | undefined {
+  get firstToEvict(): BullJob | undefined {
     const [completed, failed] = [this.#completed, this.#failed]
     if (completed.size + failed.size <= BULL_LIMITS.endedSize) return undefined
     return (completed.size >= failed.size ? completed : failed).jobs.first
@@ -74,7 +74,7 @@ export class Store {
   }
 
   /** Returns the limit that adding this much would exceed, or null. */
-  limitOf({ jobs = 0, size }: { readonly jobs?: number; readonly size: number }): FullBull | null {
+  limitOf({ jobs = 0, size }: { readonly jobs?: number; readonly size: number }): BullLimit | null {
     if (jobs > 0 && this.open.jobs + jobs > BULL_LIMITS.openJobs) return 'openJobs'
     return size > 0 && this.open.size + size > BULL_LIMITS.openSize ? 'openSize' : null
   }
@@ -93,7 +93,7 @@ export class Store {
     if (before !== undefined) this.#count(table, before, -1)
     table.jobs.set(job.id, job)
     this.#count(table, job, 1)
-    if (before?.run) this.clients.forgetIfOver(before.run.process, before.run.client)
+    if (before?.run) this.clients.removeIfFinished(before.run.process, before.run.client)
   }
 
   /** Removes a job and the records about its children. */
@@ -103,7 +103,7 @@ export class Store {
     this.#count(table, job, -1)
     table.jobs.delete(job.id)
     table.families.delete(job.id)
-    if (job.run !== null) this.clients.forgetIfOver(job.run.process, job.run.client)
+    if (job.run !== null) this.clients.removeIfFinished(job.run.process, job.run.client)
   }
 
   setHead(table: BullTable, changes: Partial<Head>): void {
@@ -145,7 +145,7 @@ export class Store {
    * Recreates the events of the jobs that finished after event number `after`. Call it right after loading a snapshot.
    * It changes no replicated state.
    */
-  recallEnds(after: number): void {
+  rebuildFinishEvents(after: number): void {
     const ended = [this.#completed, this.#failed].flatMap(({ jobs }) => {
       const known = jobs.countOf(({ place }) => place <= after)
       return jobs.slice(known, jobs.size)
@@ -198,5 +198,5 @@ export class Store {
 }
 
 function keptEventsOf(table: BullTable | undefined): number {
-  return Math.max(Number(table?.head.meta.get('opts.maxLenEvents')) || KEPT_EVENTS, LEAST_EVENTS)
+  return Math.max(Number(table?.head.meta.get('opts.maxLenEvents')) || KEPT_EVENTS, MIN_EVENTS)
 }

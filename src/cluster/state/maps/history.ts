@@ -19,7 +19,7 @@ export const HISTORY_BYTES: number = 32 * 1024 * 1024
  */
 const CHANGE_BYTES = 300
 /** Number of empty slots allowed at the front of the array before it is compacted. */
-const EMPTY_PLACES = 1_024
+const MAX_EMPTY_SLOTS = 1_024
 
 export class MapHistory {
   #changes: (MapChange | undefined)[] = []
@@ -55,7 +55,7 @@ export class MapHistory {
       this.#base += 1
       this.#bytes -= bytesOf(oldest)
     }
-    if (this.#first < Math.max(EMPTY_PLACES, this.#changes.length / 2)) return
+    if (this.#first < Math.max(MAX_EMPTY_SLOTS, this.#changes.length / 2)) return
     this.#changes = this.#changes.slice(this.#first)
     this.#first = 0
   }

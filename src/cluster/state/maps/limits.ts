@@ -26,4 +26,4 @@ export const MAP_LIMITS: MapLimits = {
  * Maximum number of keys expired per log entry. The rest expire in later entries, so that a million simultaneous
  * expiries don't block the node.
  */
-export const MAX_ENDS_AT_ONCE: number = 1_000
+export const MAX_EXPIRIES_PER_ENTRY: number = 1_000

@@ -6,7 +6,7 @@ import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import { type EntryFields, MapEntry } from './entry.js'
 import { HISTORY_BYTES, type MapChange } from './history.js'
-import { MAP_LIMITS, MAX_ENDS_AT_ONCE } from './limits.js'
+import { MAP_LIMITS, MAX_EXPIRIES_PER_ENTRY } from './limits.js'
 import { MapTable } from './table.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
 
@@ -38,9 +38,9 @@ export type MapAnswer =
   | { readonly type: 'changed'; readonly version: number }
   /** The key doesn't exist, or its version doesn't match. */
   | { readonly type: 'other' }
-  | { readonly type: 'full'; readonly limit: FullLimit }
+  | { readonly type: 'full'; readonly limit: MapLimit }
 
-export type FullLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
+export type MapLimit = 'maps' | 'keys' | 'bytes' | 'keysOfProcess'
 
 /** How a key was removed. */
 type Ending = 'delete' | 'expire'
@@ -52,7 +52,7 @@ type Ending = 'delete' | 'expire'
 const COUNTS_PER_MS = 1_000
 
 export class Maps implements StatePart<MapCommand, MapAnswer> {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #tables = new Map<string, MapTable>()
   readonly #ends = new DueQueue<MapEntry>(({ endsAt }) => endsAt)
   readonly #owned = new Map<Incarnation, Set<MapEntry>>()
@@ -64,8 +64,8 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   /** The map that `load` fills. */
   #loading: MapTable | null = null
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
   }
 
   /** Returns the map's table, or undefined if the map has never been written to. */
@@ -78,7 +78,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   apply(command: MapCommand, process: Incarnation, { timestamp }: PartContext): MapAnswer {
-    const refusal = command.type === 'set' && !isWhole(command) ? 'other' : this.refusalOf([command], process)
+    const refusal = command.type === 'set' && !isValidSet(command) ? 'other' : this.refusalOf([command], process)
     if (refusal !== null) return refusal === 'other' ? { type: 'other' } : { type: 'full', limit: refusal }
     const table = this.#tables.get(command.map)
     const before = table?.entries.get(command.key)
@@ -92,7 +92,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
    * Returns why one of these commands would be rejected, or null if none would. Each must be for a different key. Space
    * that some of them free isn't credited.
    */
-  refusalOf(commands: readonly MapCommand[], process: Incarnation): FullLimit | 'other' | null {
+  refusalOf(commands: readonly MapCommand[], process: Incarnation): MapLimit | 'other' | null {
     const more = { keys: 0, bytes: 0, keysOfProcess: 0, maps: new Set<string>() }
     for (const command of commands) {
       const before = this.#tables.get(command.map)?.entries.get(command.key)
@@ -121,7 +121,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 
   takeDue({ timestamp }: PartContext): void {
-    for (const [, entry] of this.#ends.takeFirst(timestamp, MAX_ENDS_AT_ONCE)) this.#end(entry, 'expire')
+    for (const [, entry] of this.#ends.takeFirst(timestamp, MAX_EXPIRIES_PER_ENTRY)) this.#end(entry, 'expire')
   }
 
   /**
@@ -133,7 +133,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
       const version = Math.max(table.version + 1, Math.floor(timestamp) * COUNTS_PER_MS)
       this.#count(table, version)
       table.history.restart(version)
-      this.#tell('changed', table.name, null, version)
+      this.#queueEvent('changed', table.name, null, version)
     }
   }
 
@@ -154,12 +154,12 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     }
   }
 
-  #set(command: SetCommand, { process, timestamp, before }: SetPlace): MapAnswer {
+  #set(command: SetCommand, { process, timestamp, before }: SetContext): MapAnswer {
     const { key, value, ttlMs, whileAlive, keepsEnd } = command
     const owner = keepsEnd ? (before?.owner ?? 0) : whileAlive ? process : 0
     const endsAt = keepsEnd ? (before?.endsAt ?? 0) : ttlMs === undefined ? 0 : Math.floor(timestamp) + ttlMs
     const table = this.#tables.get(command.map) ?? this.#addTable(command.map)
-    if (before !== undefined) this.#forget(before)
+    if (before !== undefined) this.#unindex(before)
     const entry = this.#put(table, { key, version: table.version + 1, endsAt, owner }, value)
     this.#changed(table, { type: 'set', key, entry, previous: before ?? null })
     return { type: 'changed', version: entry.version }
@@ -169,7 +169,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     const { map, key } = entry
     const table = this.#tables.get(map.name)
     if (table === undefined) return
-    this.#forget(entry)
+    this.#unindex(entry)
     table.entries.delete(key)
     this.#changed(table, { type, key, entry: null, previous: entry })
   }
@@ -177,7 +177,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   #changed(table: MapTable, change: MapChange): void {
     this.#count(table, table.version + 1)
     table.history.add(change, this.#historyBytes)
-    this.#tell('changed', table.name, change.key, table.version)
+    this.#queueEvent('changed', table.name, change.key, table.version)
   }
 
   #count(table: MapTable, version: number): void {
@@ -204,7 +204,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
     table.entries.set(key, entry)
     this.#keys += 1
     this.#bytes += entry.size
-    this.#fingerprint.add(...marksOf(entry))
+    this.#fingerprint.add(...fingerprintFieldsOf(entry))
     if (endsAt !== 0) this.#ends.add(entry.name, entry)
     if (owner === 0) return entry
     const owned = this.#owned.get(owner) ?? new Set()
@@ -216,11 +216,11 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
    * Removes an entry from the totals and indexes. It stays in its table, so that a key keeps its position when it is
    * set again.
    */
-  #forget(entry: MapEntry): void {
+  #unindex(entry: MapEntry): void {
     const { endsAt, owner } = entry
     this.#keys -= 1
     this.#bytes -= entry.size
-    this.#fingerprint.remove(...marksOf(entry))
+    this.#fingerprint.remove(...fingerprintFieldsOf(entry))
     if (endsAt !== 0) this.#ends.remove(entry.name, entry)
     const owned = this.#owned.get(owner)
     owned?.delete(entry)
@@ -228,7 +228,7 @@ export class Maps implements StatePart<MapCommand, MapAnswer> {
   }
 }
 
-interface SetPlace {
+interface SetContext {
   readonly process: Incarnation
   readonly timestamp: number
   readonly before: MapEntry | undefined
@@ -259,10 +259,10 @@ function* recordsOf(captured: readonly CapturedMap[]): Generator<MapRecord | Ent
  * Validates a command's fields. Code that proposes directly through the node can send anything, and an exception here
  * would stop all nodes permanently.
  */
-function isWhole({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
+function isValidSet({ map, key, value, ttlMs = 0 }: SetCommand): boolean {
   return typeof map === 'string' && typeof key === 'string' && isBytes(value) && Number.isSafeInteger(ttlMs)
 }
 
-function marksOf({ map, key, version, endsAt, owner, checksum }: MapEntry): readonly (string | number)[] {
+function fingerprintFieldsOf({ map, key, version, endsAt, owner, checksum }: MapEntry): readonly (string | number)[] {
   return [map.name, key, version, endsAt, owner, checksum]
 }

@@ -22,7 +22,7 @@ export interface AddCommand extends JobTemplate {
  * Sets a worker's capacity (`room`): its concurrency, or 0 when it stops. `worker` is a number that is unique within
  * the process.
  */
-export interface RoomCommand {
+export interface CapacityCommand {
   readonly type: 'room'
   readonly queue: string
   readonly worker: number
@@ -64,7 +64,7 @@ export interface ScheduleCommand extends JobTemplate {
 
 export type QueueCommand =
   | AddCommand
-  | RoomCommand
+  | CapacityCommand
   | FinishCommand
   /** Reports progress. Also confirms that a pending run has started. */
   | ({ readonly type: 'progress'; readonly progress: Uint8Array } & OfRun)
@@ -85,7 +85,7 @@ export type QueueCommand =
       readonly dueAt?: number | undefined
     }
 
-export type FullQueues = 'queues' | 'schedules' | 'openJobs' | 'openBytes'
+export type QueueLimit = 'queues' | 'schedules' | 'openJobs' | 'openBytes'
 
 export interface Added {
   readonly type: 'added'
@@ -99,4 +99,4 @@ export type QueueAnswer =
   | { readonly type: 'room'; readonly room: number }
   /** Whether the command changed anything. */
   | { readonly type: 'yes' | 'no' }
-  | { readonly type: 'full'; readonly limit: FullQueues }
+  | { readonly type: 'full'; readonly limit: QueueLimit }

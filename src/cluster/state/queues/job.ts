@@ -122,14 +122,14 @@ export function afterRun(job: Job, end: RunEnd, { now, number }: Moment): Job | 
   const error = { message: end.error ?? '', stack: end.stack ?? '' }
   const failed = { ...job, run: null, place: number, failures: job.failures + 1, error }
   if (end.isFinal || failed.failures >= job.attempts) return { ...failed, state: 'failed', at: now }
-  return { ...failed, state: 'delayed', at: now + pauseOf(job) }
+  return { ...failed, state: 'delayed', at: now + backoffOf(job) }
 }
 
 /**
  * Returns the retry backoff. It multiplies repeatedly, because engines may round a power differently. An initial delay
  * above the maximum is left unchanged.
  */
-function pauseOf({ retryMs, failures }: Job): number {
+function backoffOf({ retryMs, failures }: Job): number {
   let pauseMs = retryMs
   for (let left = failures; left > 0 && pauseMs > 0 && pauseMs < LONGEST_RETRY_MS; left--) {
     pauseMs = Math.min(LONGEST_RETRY_MS, pauseMs * RETRY_GROWTH)

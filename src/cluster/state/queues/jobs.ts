@@ -3,7 +3,7 @@
 import type { StateEmitter } from '../events.js'
 import { Fingerprint } from '../fingerprint.js'
 import { type Job, sizeOf } from './job.js'
-import { ENDED_JOB_BYTES, QUEUE_LIMITS, REMEMBERED_MS } from './limits.js'
+import { ENDED_JOB_BYTES, QUEUE_LIMITS, RETENTION_MS } from './limits.js'
 import type { QueueTable } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
 import type { Workers } from './workers.js'
@@ -11,7 +11,7 @@ import type { Workers } from './workers.js'
 const byTime = (one: Job, other: Job): number => one.at - other.at || one.place - other.place
 
 export class Jobs {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #workers: Workers
   readonly #delayed = new SortedBlocks(byTime)
   readonly #done = { jobs: new SortedBlocks(byTime), bytes: 0 }
@@ -20,8 +20,8 @@ export class Jobs {
   /** Totals for the waiting, running and delayed jobs. */
   readonly open: { jobs: number; bytes: number } = { jobs: 0, bytes: 0 }
 
-  constructor(tell: StateEmitter['tell'], workers: Workers) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent'], workers: Workers) {
+    this.#queueEvent = queueEvent
     this.#workers = workers
   }
 
@@ -34,19 +34,19 @@ export class Jobs {
   }
 
   /** Returns the next finished job to evict, because of its age or the size limit. */
-  firstToForget(now: number): Job | undefined {
+  firstToEvict(now: number): Job | undefined {
     const [done, failed] = [this.#done, this.#failed]
     // Evict from whichever kind takes more space, so that a flood of one kind doesn't push out the other.
     if (done.bytes + failed.bytes > QUEUE_LIMITS.endedBytes)
       return (done.bytes >= failed.bytes ? done : failed).jobs.first
-    if ((done.jobs.first?.at ?? now) + REMEMBERED_MS.done <= now) return done.jobs.first
-    return (failed.jobs.first?.at ?? now) + REMEMBERED_MS.failed <= now ? failed.jobs.first : undefined
+    if ((done.jobs.first?.at ?? now) + RETENTION_MS.done <= now) return done.jobs.first
+    return (failed.jobs.first?.at ?? now) + RETENTION_MS.failed <= now ? failed.jobs.first : undefined
   }
 
   /** Stores the job, replacing any job with the same id, and emits a `job` event. */
   put(table: QueueTable, job: Job): void {
     this.load(table, job)
-    this.#tell('job', job)
+    this.#queueEvent('job', job)
   }
 
   /** Like `put`, but emits no event. */
@@ -76,7 +76,7 @@ export class Jobs {
     this.open.jobs += by
     this.open.bytes += by * sizeOf(job)
     if (state === 'delayed') this.#delayed[change](job)
-    else table.line.count(job, by)
+    else table.readyQueue.count(job, by)
     this.#workers.count(job, by)
   }
 }

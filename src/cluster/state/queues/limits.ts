@@ -33,7 +33,7 @@ export const RETRY_GROWTH = 4
 export const LONGEST_RETRY_MS = 3_600_000
 
 /** How long finished jobs are retained, in ms. */
-export const REMEMBERED_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
+export const RETENTION_MS = { done: 86_400_000, failed: 2_592_000_000 } as const
 /**
  * Size overhead of a finished job, excluding its strings and bytes, so that the number of empty jobs is bounded too.
  */

@@ -44,9 +44,9 @@ export type QueueRecord = { readonly lastNumber: number } | TableRecord | Worker
 
 /** Returns the records as of the call. Jobs are captured by reference, not copied. */
 export function recordsOf(lastNumber: number, tables: Iterable<QueueTable>): Iterable<QueueRecord> {
-  const captured = [...tables].map(({ name, isPaused, atOnceInAll, line, workers, schedules, jobs }) => {
+  const captured = [...tables].map(({ name, isPaused, atOnceInAll, readyQueue, workers, schedules, jobs }) => {
     const first: QueueRecord[] = [
-      { table: name, isPaused, atOnceInAll, atOncePerGroup: line.atOncePerGroup },
+      { table: name, isPaused, atOnceInAll, atOncePerGroup: readyQueue.atOncePerGroup },
       ...[...workers].map(({ process, worker, room, turn }) => ({ process, worker, room, turn })),
       ...schedules.values(),
     ]

@@ -43,7 +43,7 @@ export class QueueTable {
   readonly name: string
   readonly jobs: Map<string, Job> = new Map()
   readonly counts: Record<JobStage, number> = { waiting: 0, delayed: 0, running: 0, done: 0, failed: 0 }
-  readonly line: ReadyQueue = new ReadyQueue()
+  readonly readyQueue: ReadyQueue = new ReadyQueue()
   readonly workers: Set<Worker> = new Set()
   /** Workers with spare capacity, longest-waiting first. */
   readonly free: SortedBlocks<Worker> = new SortedBlocks((one, other) => one.turn - other.turn)

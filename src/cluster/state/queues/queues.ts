@@ -4,7 +4,7 @@
 import type { StateEmitter } from '../events.js'
 import { keptBytes } from '../stored-value.js'
 import type { PartContext, Incarnation, StatePart } from '../part.js'
-import type { AddCommand, Added, FullQueues, QueueAnswer, QueueCommand, RoomCommand, RunEnd } from './commands.js'
+import type { AddCommand, Added, QueueLimit, QueueAnswer, QueueCommand, CapacityCommand, RunEnd } from './commands.js'
 import { afterRun, idOf, type Job, type Moment, newJob, sizeOf } from './job.js'
 import { Jobs } from './jobs.js'
 import { numberAfter, QUEUE_LIMITS } from './limits.js'
@@ -21,7 +21,7 @@ const NO = { type: 'no' } as const
 const ID_LENGTH = 11
 
 export class Queues implements StatePart<QueueCommand, QueueAnswer> {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #tables = new Map<string, QueueTable>()
   readonly #workers = new Workers()
   readonly #jobs: Jobs
@@ -38,10 +38,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   /** The queue that `load` fills. */
   #loading = new QueueTable('')
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
-    this.#jobs = new Jobs(tell, this.#workers)
-    this.#schedules = new Schedules(tell)
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
+    this.#jobs = new Jobs(queueEvent, this.#workers)
+    this.#schedules = new Schedules(queueEvent)
   }
 
   /** Returns the queue's table, or undefined if the queue is empty. */
@@ -62,8 +62,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /** Returns whether a worker of this process could be granted more capacity in that queue. */
-  hasRoomFor(process: Incarnation, queue: string): boolean {
-    return (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.roomLeft(process) > 0
+  hasCapacityFor(process: Incarnation, queue: string): boolean {
+    return (
+      (this.#tables.has(queue) || this.#tables.size < QUEUE_LIMITS.queues) && this.#workers.capacityLeft(process) > 0
+    )
   }
 
   get digest(): string {
@@ -78,12 +80,12 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     const limit = this.#limitOfOne(command)
     if (limit !== null) return { type: 'full', limit }
     const answer = this.#answer(this.#touch(command.queue), command, process)
-    this.#settle()
+    this.#dispatch()
     return answer
   }
 
   /** Returns the limit that these jobs would exceed together, or null if they all fit. */
-  limitOf(commands: readonly AddCommand[]): FullQueues | null {
+  limitOf(commands: readonly AddCommand[]): QueueLimit | null {
     const names = new Set(commands.map(({ queue }) => queue).filter((name) => !this.#tables.has(name)))
     if (names.size > 0 && this.#tables.size + names.size > QUEUE_LIMITS.queues) return 'queues'
     const fresh = commands.filter(({ queue, id }) => id === undefined || !counts(this.#tables.get(queue)?.jobs.get(id)))
@@ -94,12 +96,12 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   processEnded(process: Incarnation, { timestamp }: PartContext, isClosed: boolean): void {
     this.#now = Math.floor(timestamp)
     const workers = this.#workers.of(process)
-    for (const worker of workers) this.#workers.setRoom(this.#touch(worker.table.name), { ...worker, room: 0 })
+    for (const worker of workers) this.#workers.setCapacity(this.#touch(worker.table.name), { ...worker, room: 0 })
     for (const job of this.jobsOf(process))
       this.#finish(job, { how: isClosed || job.run?.isPending ? 'returned' : 'stalled' })
-    for (const { worker } of workers) this.#workers.forgetIfOver(process, worker)
+    for (const { worker } of workers) this.#workers.removeIfFinished(process, worker)
     for (const table of this.#tables.values()) this.#schedules.processEnded(table, process)
-    this.#settle()
+    this.#dispatch()
   }
 
   /** Finished jobs need no tick: heartbeats are frequent enough to evict them. */
@@ -122,11 +124,11 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
       this.#addRunOf(schedule)
     }
     for (let left: number = QUEUE_LIMITS.dueAtOnce; left > 0; left--) {
-      const job = this.#jobs.firstToForget(this.#now)
+      const job = this.#jobs.firstToEvict(this.#now)
       if (job === undefined) break
       this.#jobs.remove(this.#touch(job.queue), job)
     }
-    this.#settle()
+    this.#dispatch()
   }
 
   save(): Iterable<object> {
@@ -138,19 +140,19 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     const table = this.#loading
     if ('length' in record) this.#jobs.load(table, jobOf(table.name, record))
     else if ('lastNumber' in record) this.#lastNumber = record.lastNumber
-    else if ('worker' in record) this.#workers.setRoom(table, record)
+    else if ('worker' in record) this.#workers.setCapacity(table, record)
     else if ('template' in record) this.#schedules.load(table, record)
     else {
       this.#loading = Object.assign(new QueueTable(record.table), {
         isPaused: record.isPaused,
         atOnceInAll: record.atOnceInAll,
       })
-      this.#loading.line.atOncePerGroup = record.atOncePerGroup
+      this.#loading.readyQueue.atOncePerGroup = record.atOncePerGroup
       this.#tables.set(record.table, this.#loading)
     }
   }
 
-  #limitOfOne(command: QueueCommand): FullQueues | null {
+  #limitOfOne(command: QueueCommand): QueueLimit | null {
     if (command.type === 'add') return this.limitOf([command])
     const table = this.#tables.get(command.queue)
     const makesOne =
@@ -168,7 +170,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return this.#limitOfMore({ jobs: 0, bytes: command.data.length - (before?.template.data.length ?? 0) })
   }
 
-  #limitOfMore({ jobs, bytes }: { readonly jobs: number; readonly bytes: number }): FullQueues | null {
+  #limitOfMore({ jobs, bytes }: { readonly jobs: number; readonly bytes: number }): QueueLimit | null {
     const { open } = this.#jobs
     if (jobs > 0 && open.jobs + jobs > QUEUE_LIMITS.openJobs) return 'openJobs'
     return bytes > 0 && open.bytes + this.#schedules.total.bytes + bytes > QUEUE_LIMITS.openBytes ? 'openBytes' : null
@@ -179,7 +181,7 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
       case 'add':
         return this.#add(table, command)
       case 'room':
-        return this.#setRoom(table, command, process)
+        return this.#setCapacity(table, command, process)
       case 'finish':
       case 'progress':
         return this.#ofRun(table.jobs.get(command.id), command)
@@ -215,14 +217,14 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
     return { type: 'added', id, number: job.number, isNew: true }
   }
 
-  #setRoom(table: QueueTable, command: RoomCommand, process: Incarnation): QueueAnswer {
+  #setCapacity(table: QueueTable, command: CapacityCommand, process: Incarnation): QueueAnswer {
     const { worker, atOnceInAll = 0, atOncePerGroup = 0 } = command
     if ((this.#workers.get(process, worker)?.table ?? table) !== table) return NO
-    const room = this.#workers.setRoom(table, { process, worker, room: command.room, turn: this.#moment().number })
-    this.#workers.forgetIfOver(process, worker)
+    const room = this.#workers.setCapacity(table, { process, worker, room: command.room, turn: this.#moment().number })
+    this.#workers.removeIfFinished(process, worker)
     if (command.room > 0) {
       table.atOnceInAll = atOnceInAll
-      table.line.atOncePerGroup = atOncePerGroup
+      table.readyQueue.atOncePerGroup = atOncePerGroup
     }
     return { type: 'room', room }
   }
@@ -247,14 +249,14 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
         next.state === 'delayed' && this.#limitOfMore({ jobs: 0, bytes: sizeOf(next) - sizeOf(job) }) !== null
       this.#put(isTooMuch ? { ...next, error: null } : next)
     }
-    if (job.run !== null) this.#workers.forgetIfOver(job.run.process, job.run.worker)
+    if (job.run !== null) this.#workers.removeIfFinished(job.run.process, job.run.worker)
   }
 
   #cancel(table: QueueTable, job: Job | undefined): QueueAnswer {
     if (!counts(job) || job.state === 'done') return NO
     if (job.run === null) this.#jobs.remove(table, job)
     else this.#jobs.load(table, { ...job, run: { ...job.run, recall: 'cancelled' } })
-    this.#tell('cancelled', job)
+    this.#queueEvent('cancelled', job)
     return YES
   }
 
@@ -291,10 +293,10 @@ export class Queues implements StatePart<QueueCommand, QueueAnswer> {
   }
 
   /** Assigns jobs until there are no more free workers or no more runnable jobs. */
-  #settle(): void {
+  #dispatch(): void {
     for (const table of this.#touched) {
       while (table.isOpen) {
-        const [free, job] = [table.free.first, table.line.next]
+        const [free, job] = [table.free.first, table.readyQueue.next]
         if (free === undefined || job === undefined) break
         const run = {
           process: free.process,

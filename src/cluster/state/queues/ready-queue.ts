@@ -22,7 +22,7 @@ export class ReadyQueue {
   readonly #groups = new Map<string, Group>()
   /** Groups with a running job. */
   readonly #busy = new Set<Group>()
-  #atOncePerGroup = 0
+  #groupConcurrency = 0
 
   /** The next job to start, or undefined if none can. */
   get next(): Job | undefined {
@@ -31,13 +31,13 @@ export class ReadyQueue {
 
   /** Concurrency limit per group; 0 for no limit. */
   get atOncePerGroup(): number {
-    return this.#atOncePerGroup
+    return this.#groupConcurrency
   }
 
   set atOncePerGroup(limit: number) {
-    for (const group of this.#busy) this.#leave(this.#headOf(group))
-    this.#atOncePerGroup = limit
-    for (const group of this.#busy) this.#stand(this.#headOf(group))
+    for (const group of this.#busy) this.#dequeue(this.#headOf(group))
+    this.#groupConcurrency = limit
+    for (const group of this.#busy) this.#enqueue(this.#headOf(group))
   }
 
   /** Adds a waiting or running job to the counts, or removes it. */
@@ -45,17 +45,17 @@ export class ReadyQueue {
     if (job.state === 'running' && isSuspect(job)) this.#runningSuspects += by
     if (job.group !== '') this.#countInGroup(job, by)
     else if (job.state === 'running') return
-    else if (by === 1) this.#stand(job)
-    else this.#leave(job)
+    else if (by === 1) this.#enqueue(job)
+    else this.#dequeue(job)
   }
 
   #countInGroup(job: Job, by: 1 | -1): void {
     const group = this.#groups.get(job.group) ?? { waiting: new SortedBlocks(inOrder), running: 0 }
-    this.#leave(this.#headOf(group))
+    this.#dequeue(this.#headOf(group))
     if (job.state === 'running') group.running += by
     else if (by === 1) group.waiting.add(job)
     else group.waiting.delete(job)
-    this.#stand(this.#headOf(group))
+    this.#enqueue(this.#headOf(group))
     if (group.running > 0) this.#busy.add(group)
     else this.#busy.delete(group)
     if (group.running > 0 || group.waiting.first !== undefined) this.#groups.set(job.group, group)
@@ -63,18 +63,18 @@ export class ReadyQueue {
   }
 
   #headOf({ waiting, running }: Group): Job | undefined {
-    return this.#atOncePerGroup === 0 || running < this.#atOncePerGroup ? waiting.first : undefined
+    return this.#groupConcurrency === 0 || running < this.#groupConcurrency ? waiting.first : undefined
   }
 
-  #stand(job: Job | undefined): void {
-    if (job !== undefined) this.#lineOf(job).add(job)
+  #enqueue(job: Job | undefined): void {
+    if (job !== undefined) this.#readySetOf(job).add(job)
   }
 
-  #leave(job: Job | undefined): void {
-    if (job !== undefined) this.#lineOf(job).delete(job)
+  #dequeue(job: Job | undefined): void {
+    if (job !== undefined) this.#readySetOf(job).delete(job)
   }
 
-  #lineOf(job: Job): SortedBlocks<Job> {
+  #readySetOf(job: Job): SortedBlocks<Job> {
     return isSuspect(job) ? this.#suspects : this.#usual
   }
 }

@@ -10,13 +10,13 @@ import type { QueueTable, Schedule } from './queue-table.js'
 import { SortedBlocks } from './sorted-blocks.js'
 
 export class Schedules {
-  readonly #tell: StateEmitter['tell']
+  readonly #queueEvent: StateEmitter['queueEvent']
   readonly #due = new SortedBlocks<Schedule>((one, other) => one.dueAt - other.dueAt || one.question - other.question)
   readonly #fingerprint = new Fingerprint()
   readonly total: { count: number; bytes: number } = { count: 0, bytes: 0 }
 
-  constructor(tell: StateEmitter['tell']) {
-    this.#tell = tell
+  constructor(queueEvent: StateEmitter['queueEvent']) {
+    this.#queueEvent = queueEvent
   }
 
   get digest(): string {
@@ -43,7 +43,7 @@ export class Schedules {
       dueAt: everyMs > 0 ? after + everyMs : 0,
       knownTo: everyMs > 0 ? [] : [process, ...others],
     })
-    if (before?.everyMs === 0 && everyMs > 0) this.#tell('unruled', before)
+    if (before?.everyMs === 0 && everyMs > 0) this.#queueEvent('unruled', before)
   }
 
   /** Advances a schedule after its job was added. The next run is in the future, however many were missed. */
@@ -62,7 +62,7 @@ export class Schedules {
 
   put(table: QueueTable, schedule: Schedule): void {
     this.load(table, schedule)
-    if (schedule.dueAt === 0) this.#tell('undated', schedule)
+    if (schedule.dueAt === 0) this.#queueEvent('undated', schedule)
   }
 
   load(table: QueueTable, schedule: Schedule): void {
@@ -75,7 +75,7 @@ export class Schedules {
   remove(table: QueueTable, schedule: Schedule): void {
     this.#count(schedule, -1)
     table.schedules.delete(schedule.name)
-    this.#tell('unruled', schedule)
+    this.#queueEvent('unruled', schedule)
   }
 
   #count(schedule: Schedule, by: 1 | -1): void {

@@ -54,7 +54,7 @@ export class SortedBlocks<Item> {
     const block = this.#blocks[at]
     if (block === undefined) this.#blocks.push([item])
     else {
-      block.splice(this.#placeIn(block, item), 0, item)
+      block.splice(this.#indexIn(block, item), 0, item)
       if (block.length > BLOCK_ITEMS) this.#blocks.splice(at + 1, 0, block.splice(BLOCK_ITEMS / 2))
     }
   }
@@ -63,9 +63,9 @@ export class SortedBlocks<Item> {
   delete(item: Item): void {
     const at = this.#blockOf(item)
     const block = this.#blocks[at] ?? []
-    const place = this.#placeIn(block, item)
-    if (block[place] !== item) return
-    block.splice(place, 1)
+    const index = this.#indexIn(block, item)
+    if (block[index] !== item) return
+    block.splice(index, 1)
     this.#size -= 1
     const before = this.#blocks[at - 1]
     const fitsBefore = before !== undefined && before.length + block.length <= BLOCK_ITEMS / 2
@@ -84,7 +84,7 @@ export class SortedBlocks<Item> {
     return low
   }
 
-  #placeIn(block: readonly Item[], item: Item): number {
+  #indexIn(block: readonly Item[], item: Item): number {
     let [low, high] = [0, block.length]
     while (low < high) {
       const middle = (low + high) >> 1

@@ -25,7 +25,7 @@ export class Workers {
   }
 
   /** Returns the part of the per-process job limit that the process's workers haven't reserved. */
-  roomLeft(process: Incarnation): number {
+  capacityLeft(process: Incarnation): number {
     let left: number = QUEUE_LIMITS.jobsOfProcess
     for (const { room, jobs } of this.#all.get(process)?.values() ?? []) left -= Math.max(room, jobs.size)
     return left
@@ -34,9 +34,9 @@ export class Workers {
   /**
    * Sets a worker's capacity to the requested value, capped at what its process has left. Returns the granted capacity.
    */
-  setRoom(table: QueueTable, { process, worker, room, turn }: Omit<Worker, 'table' | 'jobs'>): number {
+  setCapacity(table: QueueTable, { process, worker, room, turn }: Omit<Worker, 'table' | 'jobs'>): number {
     const own = this.get(process, worker) ?? { table, process, worker, room: 0, turn, jobs: new Set<string>() }
-    const left = this.roomLeft(process) + Math.max(own.room, own.jobs.size)
+    const left = this.capacityLeft(process) + Math.max(own.room, own.jobs.size)
     this.#leave(own)
     own.room = Math.max(0, Math.min(room, left))
     this.#enter(own)
@@ -55,7 +55,7 @@ export class Workers {
   }
 
   /** Removes a stopped worker once its last job has ended. */
-  forgetIfOver(process: Incarnation, worker: number): void {
+  removeIfFinished(process: Incarnation, worker: number): void {
     const own = this.get(process, worker)
     if (own === undefined || own.room > 0 || own.jobs.size > 0) return
     this.#leave(own)

@@ -22,7 +22,7 @@ export class Certificates {
   /** The cluster that this node's certificate names, or empty. A node without a cluster can join only that one. */
   readonly clusterId: string
   /** A warning if peers are likely to reject this node's certificate; otherwise null. */
-  readonly doubt: string | null
+  readonly warning: string | null
   readonly #authorities: readonly X509Certificate[]
   readonly #withdrawn: ReadonlySet<string>
   readonly #nodeIds: TcpTlsOptions['nodeIds']
@@ -38,7 +38,7 @@ export class Certificates {
     this.clusterId = clusterIdOf(own)
     this.#authorities = certificatesIn('tls.ca', ca)
     this.#withdrawn = fingerprintsOf(withdrawn)
-    this.doubt = this.#doubtOf(own, between)
+    this.warning = this.#warningAbout(own, between)
     this.#nodeIds = nodeIds
     // `ca` must never be empty, or Node would trust the system's authorities.
     this.pems = { key, cert, ca: this.#authorities.map((each) => each.toString()) }
@@ -58,10 +58,10 @@ export class Certificates {
   }
 
   #problemWith(certificate: X509Certificate, sent: readonly X509Certificate[]): string | null {
-    const isBelieved = ({ fingerprint256 }: X509Certificate): boolean => !this.#withdrawn.has(fingerprint256)
-    if (!isBelieved(certificate)) return 'its certificate was withdrawn'
-    const authorities = this.#authorities.filter(isBelieved)
-    const others = new Set(sent.filter(isBelieved))
+    const isTrusted = ({ fingerprint256 }: X509Certificate): boolean => !this.#withdrawn.has(fingerprint256)
+    if (!isTrusted(certificate)) return 'its certificate was withdrawn'
+    const authorities = this.#authorities.filter(isTrusted)
+    const others = new Set(sent.filter(isTrusted))
     const chain = [certificate]
     for (const issued of chain) {
       if (authorities.some((authority) => isIssuedBy(issued, authority))) return null
@@ -78,7 +78,7 @@ export class Certificates {
    * Returns a warning if this node's own certificate doesn't verify. Not an error, because peers may trust different
    * authorities.
    */
-  #doubtOf(own: X509Certificate, between: readonly X509Certificate[]): string | null {
+  #warningAbout(own: X509Certificate, between: readonly X509Certificate[]): string | null {
     const problem = this.#problemWith(own, between)
     if (problem === null) return null
     const advice = 'put the intermediate certificates after it in tls.cert'

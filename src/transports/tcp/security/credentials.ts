@@ -26,7 +26,7 @@ export type Proof =
 
 export class Credentials {
   /** The security modes used for accepting and dialling, strongest first. */
-  readonly ways: readonly SecurityMode[]
+  readonly modes: readonly SecurityMode[]
   readonly #certificates: Certificates | null
   readonly #keys: readonly SharedKey[]
   readonly #secretContext: SecureContext | null
@@ -35,11 +35,11 @@ export class Credentials {
     this.#certificates = certificates
     this.#keys = keys
     this.#secretContext = keys.length === 0 ? null : createSecureContext(SECRET_PROTOCOL)
-    const ways: SecurityMode[] = []
-    if (certificates !== null) ways.push('certificate')
-    if (keys.length > 0) ways.push('secret')
-    if (mayBePlain || ways.length === 0) ways.push('plain')
-    this.ways = ways
+    const modes: SecurityMode[] = []
+    if (certificates !== null) modes.push('certificate')
+    if (keys.length > 0) modes.push('secret')
+    if (mayBePlain || modes.length === 0) modes.push('plain')
+    this.modes = modes
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION when a PEM or secret is invalid, or the key doesn't match the certificate */
@@ -51,7 +51,7 @@ export class Credentials {
 
   /** Whether only plain connections are used. */
   get isPlainOnly(): boolean {
-    return this.ways[0] === 'plain'
+    return this.modes[0] === 'plain'
   }
 
   /**
@@ -71,7 +71,7 @@ export class Credentials {
   }
 
   /** Id of the shared key that this node presents; null without a secret. */
-  get shownKeyId(): string | null {
+  get presentedKeyId(): string | null {
     return this.#keys[0]?.id ?? null
   }
 
@@ -98,8 +98,8 @@ export class Credentials {
   }
 
   /** A warning if peers are likely to reject this node's certificate; otherwise null. */
-  get doubt(): string | null {
-    return this.#certificates?.doubt ?? null
+  get warning(): string | null {
+    return this.#certificates?.warning ?? null
   }
 
   /**
@@ -114,7 +114,7 @@ export class Credentials {
    * Returns why a peer's credential is not accepted, or null. Also checks it against `claim` if the hello has arrived.
    */
   problemOf(proof: Proof, claim: Claim | null): string | null {
-    if (!this.ways.includes(proof.way)) return `a connection by ${proof.way} is not accepted here`
+    if (!this.modes.includes(proof.way)) return `a connection by ${proof.way} is not accepted here`
     if (proof.way === 'plain') return null
     if (proof.way === 'secret') {
       return this.#keys.some(({ id }) => id === proof.keyId) ? null : 'its secret is not accepted here'

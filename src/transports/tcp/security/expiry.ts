@@ -16,20 +16,20 @@ export function problemOfTime(certificate: X509Certificate, nowMs: number): stri
   return `${when}, so other nodes would refuse it now: give it another one, or set the clock of this machine`
 }
 
-export class Expiry {
-  #toldAtMs = Number.NEGATIVE_INFINITY
+export class ExpiryWarner {
+  #warnedAtMs = Number.NEGATIVE_INFINITY
 
   /** Returns an expiry warning if one is due, at most once a day, or null. `nowMs` is wall-clock time. */
   warning(certificate: X509Certificate, nowMs: number): string | null {
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
-    if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#toldAtMs < DAY_MS) return null
-    this.#toldAtMs = nowMs
+    if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#warnedAtMs < DAY_MS) return null
+    this.#warnedAtMs = nowMs
     const when = `${nowMs < to ? 'ends' : 'ended'} on ${new Date(to).toISOString()}`
     return `the certificate of this node ${when}: other nodes refuse it from then on; give it a new one`
   }
 
   /** Resets the rate limit after the certificate was replaced. */
   reset(): void {
-    this.#toldAtMs = Number.NEGATIVE_INFINITY
+    this.#warnedAtMs = Number.NEGATIVE_INFINITY
   }
 }

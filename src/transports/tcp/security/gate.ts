@@ -17,12 +17,12 @@ const TLS_HANDSHAKE = 0x16
 const COUNTERS = { certificate: 'rejectedCertificates', secret: 'rejectedSecrets', plain: 'rejectedPlain' } as const
 
 export class Gate {
-  readonly #ledger: CounterSet
+  readonly #counters: CounterSet
   #credentials: Credentials
   #acceptor: TlsAcceptor | null
 
-  constructor(credentials: Credentials, ledger: CounterSet) {
-    this.#ledger = ledger
+  constructor(credentials: Credentials, counters: CounterSet) {
+    this.#counters = counters
     this.#credentials = credentials
     this.#acceptor = this.#acceptorOf(credentials)
   }
@@ -33,8 +33,8 @@ export class Gate {
   }
 
   /** The security modes used for accepting and dialling, strongest first. */
-  get ways(): readonly SecurityMode[] {
-    return this.#credentials.ways
+  get modes(): readonly SecurityMode[] {
+    return this.#credentials.modes
   }
 
   /**
@@ -53,12 +53,12 @@ export class Gate {
     const guarded = new GuardedSocket(raw)
     stream.once('data', (chunk: Uint8Array) => {
       if (chunk[0] === TLS_HANDSHAKE && this.#acceptor !== null) {
-        guarded.try('certificate')
+        guarded.beginHandshake('certificate')
         stream.pause()
         stream.unshift(chunk)
         return this.#acceptor.accept(guarded, stream)
       }
-      if (!this.ways.includes('plain')) {
+      if (!this.modes.includes('plain')) {
         return guarded.refuse(
           new Refusal('rejectedPlain', 'it speaks without TLS, which only insecure: true would allow'),
         )
@@ -76,7 +76,7 @@ export class Gate {
     // If the credentials are replaced during the handshake, `check` uses the new ones.
     const credentials = this.#credentials
     raw.once('connect', () => {
-      guarded.try(way)
+      guarded.beginHandshake(way)
       if (way === 'plain') guarded.open({ way })
       else encrypt(guarded, streamOf(raw), credentials, way)
     })
@@ -95,17 +95,17 @@ export class Gate {
     )
     if (problem === null) return
     const refusal = new Refusal(COUNTERS[proof.way], problem, `${proof.way} of another`)
-    if (!this.ways.includes('plain')) throw refusal
+    if (!this.modes.includes('plain')) throw refusal
     this.#tolerate(refusal)
   }
 
   /** Returns why a new connection with this credential would now be refused, or null. */
   problemOf(proof: Proof, claim: Claim): string | null {
-    return this.ways.includes('plain') ? null : this.#credentials.problemOf(proof, claim)
+    return this.modes.includes('plain') ? null : this.#credentials.problemOf(proof, claim)
   }
 
   #tolerate({ counter, message, kind }: Refusal): void {
-    this.#ledger.note(counter, `a connection is taken only because insecure is true: ${message}`, kind)
+    this.#counters.record(counter, `a connection is taken only because insecure is true: ${message}`, kind)
   }
 
   #acceptorOf(credentials: Credentials): TlsAcceptor | null {
@@ -119,7 +119,7 @@ function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, 
   guarded.encrypt(socket, (error) => refusalOfServer(error.code ?? '', way) ?? error)
   socket.once('secureConnect', () => {
     const certificate = socket.getPeerX509Certificate()
-    const keyId = credentials.shownKeyId
+    const keyId = credentials.presentedKeyId
     let proof: Proof | null = null
     if (way === 'secret' && keyId !== null) proof = { way, keyId }
     if (way === 'certificate' && certificate !== undefined && socket.authorized) proof = { way, certificate }

@@ -19,7 +19,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
     this.remoteAddress = raw.remoteAddress
     this.remotePort = raw.remotePort
     this.#socket = raw
-    this.#follow(raw)
+    this.#forwardEvents(raw)
   }
 
   /** The peer's credential; null until it has authenticated. */
@@ -61,14 +61,14 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /** Records that the peer was reached and is about to authenticate in the mode `way`. */
-  try(way: SecurityMode): void {
+  beginHandshake(way: SecurityMode): void {
     this.#way = way
   }
 
   /** Switches to the TLS socket that wraps the raw one. */
   encrypt(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
     this.#socket = socket
-    this.#follow(socket, explain)
+    this.#forwardEvents(socket, explain)
   }
 
   /** Marks the peer as authenticated and starts passing on its data. */
@@ -81,15 +81,15 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /**
-   * Reports a refusal to the owner, which closes the socket. The `farewell` frame, if any, is still flushed to the
+   * Reports a refusal to the owner, which closes the socket. The `finalFrame` frame, if any, is still flushed to the
    * peer.
    */
-  refuse(refusal: Refusal, farewell?: Uint8Array): void {
-    if (farewell !== undefined) {
-      this.write(farewell)
+  refuse(refusal: Refusal, finalFrame?: Uint8Array): void {
+    if (finalFrame !== undefined) {
+      this.write(finalFrame)
       this.destroySoon()
     }
-    this.#isLeaving = farewell !== undefined
+    this.#isLeaving = finalFrame !== undefined
     this.emit('error', refusal)
     this.#isLeaving = false
   }
@@ -98,7 +98,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
    * Forwards a socket's events for as long as it is the current one. After an upgrade, TLS reports the raw socket's
    * events.
    */
-  #follow(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
+  #forwardEvents(socket: TcpSocket, explain: (error: NodeJS.ErrnoException) => Error = (error) => error): void {
     const pass = (event: string, ...values: readonly unknown[]): void => {
       if (this.#socket === socket) this.emit(event, ...values)
     }

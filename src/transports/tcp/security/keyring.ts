@@ -3,16 +3,16 @@
 import type { Timer } from '../../../interfaces/clock.js'
 import { RaftError, textOf } from '../../../errors.js'
 import type { CounterSet } from '../counters.js'
-import { LOOK_AT_FILES_MS } from '../limits.js'
+import { CREDENTIAL_POLL_MS } from '../limits.js'
 import type { TcpPlatform } from '../platform.js'
 import type { TcpCredentials } from './credential-options.js'
 import { Credentials } from './credentials.js'
-import { Expiry, problemOfTime } from './expiry.js'
+import { ExpiryWarner, problemOfTime } from './expiry.js'
 import { type CredentialTexts, hasFiles, readCredentials } from './text-sources.js'
 
 interface KeyringContext {
   readonly platform: Pick<TcpPlatform, 'every'>
-  readonly ledger: CounterSet
+  readonly counters: CounterSet
   readonly onWarning: (warning: string) => void
   /** Called for each change after `open`. Throws if this node can't use the new credentials. */
   readonly onChange: (credentials: Credentials) => void
@@ -23,15 +23,15 @@ export class Keyring {
   #options: TcpCredentials
   #credentials: Credentials | null = null
   /** The source texts of the current credentials, as JSON, to detect changes. */
-  #inForce = ''
+  #currentTexts = ''
   /** The current problem with the files, and the number of consecutive checks that found it. */
   #problem = { text: '', looks: 0 }
-  readonly #expiry = new Expiry()
+  readonly #expiry = new ExpiryWarner()
   #timer: Timer | null = null
   /** The options whose files are currently being read. */
-  #lookedAt: TcpCredentials | null = null
+  #polling: TcpCredentials | null = null
   /** Promise chain that serializes changes. */
-  #turn: Promise<unknown> = Promise.resolve()
+  #queue: Promise<unknown> = Promise.resolve()
 
   constructor(options: TcpCredentials, context: KeyringContext) {
     this.#options = options
@@ -40,7 +40,7 @@ export class Keyring {
 
   /** Loads the credentials and starts watching their files. @throws RaftError RAFT_INVALID_OPTION */
   open(): Promise<Credentials> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const texts = await readCredentials(this.#options)
       const credentials = await Credentials.of(this.#options, texts)
       this.#use(credentials, JSON.stringify(texts))
@@ -50,7 +50,7 @@ export class Keyring {
 
   /** Replaces the credentials. The current ones stay if these are invalid. @throws RaftError RAFT_INVALID_OPTION */
   replace(options: TcpCredentials): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const texts = await readCredentials(options)
       const credentials = await Credentials.of(options, texts)
       const isOpen = this.#credentials !== null
@@ -79,13 +79,13 @@ export class Keyring {
 
   #use(credentials: Credentials, texts: string): void {
     this.#credentials = credentials
-    this.#inForce = texts
+    this.#currentTexts = texts
     this.#expiry.reset()
     this.#warnOfExpiry()
-    if (credentials.doubt !== null) this.#context.onWarning(credentials.doubt)
+    if (credentials.warning !== null) this.#context.onWarning(credentials.warning)
     // Plain connections have no credentials that could change or expire.
     if (credentials.isPlainOnly) return
-    this.#timer ??= this.#context.platform.every(LOOK_AT_FILES_MS, () => void this.#look())
+    this.#timer ??= this.#context.platform.every(CREDENTIAL_POLL_MS, () => void this.#poll())
   }
 
   #warnOfExpiry(): void {
@@ -94,19 +94,19 @@ export class Keyring {
     if (warning !== null) this.#context.onWarning(warning)
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     this.#warnOfExpiry()
     const options = this.#options
     // Read outside the queue and one check at a time, so that a stalled disk neither piles up checks nor blocks
     // explicit updates.
-    if (this.#lookedAt === options || !hasFiles(options)) return
-    this.#lookedAt = options
+    if (this.#polling === options || !hasFiles(options)) return
+    this.#polling = options
     const reading = readCredentials(options)
     await reading.catch(() => undefined)
-    await this.#inTurn(async () => {
+    await this.#enqueue(async () => {
       if (this.#options === options) await this.#takeChanges(reading)
     })
-    if (this.#lookedAt === options) this.#lookedAt = null
+    if (this.#polling === options) this.#polling = null
   }
 
   /**
@@ -117,7 +117,7 @@ export class Keyring {
     try {
       const texts = await reading
       const found = JSON.stringify(texts)
-      if (found !== this.#inForce) {
+      if (found !== this.#currentTexts) {
         const credentials = await Credentials.of(this.#options, texts)
         // The keyring was closed in the meantime.
         if (this.#credentials === null) return
@@ -129,13 +129,13 @@ export class Keyring {
       const text = textOf(error)
       this.#problem = { text, looks: text === this.#problem.text ? this.#problem.looks + 1 : 1 }
       if (this.#problem.looks !== 2) return
-      this.#context.ledger.note('failedReloads', `new credentials are not taken, the old ones stay in use: ${text}`)
+      this.#context.counters.record('failedReloads', `new credentials are not taken, the old ones stay in use: ${text}`)
     }
   }
 
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
-    const result = this.#turn.then(act)
-    this.#turn = result.catch(() => undefined)
+  #enqueue<T>(act: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(act)
+    this.#queue = result.catch(() => undefined)
     return result
   }
 }

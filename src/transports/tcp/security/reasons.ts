@@ -23,18 +23,18 @@ export function refusalOfCertificate(code: string): Refusal {
   return new Refusal('rejectedCertificates', problem, problem)
 }
 
-/** Builds the refusal for a client whose handshake failed. `ways` lists the security modes that this node accepts. */
-export function refusalOfClient(code: string, ways: readonly SecurityMode[]): Refusal {
+/** Builds the refusal for a client whose handshake failed. `modes` lists the security modes that this node accepts. */
+export function refusalOfClient(code: string, modes: readonly SecurityMode[]): Refusal {
   // A TLS alert means that the peer aborted the handshake.
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it ended the TLS handshake with ${code}`)
-  const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !ways.includes('certificate')
+  const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !modes.includes('certificate')
   if (isSecret) return new Refusal('rejectedSecrets', `it does not know a secret that is accepted here (${code})`)
   return new Refusal('rejectedCertificates', `it began no TLS 1.3 with a certificate (${code})`)
 }
 
 /** Builds the refusal for a failed outgoing handshake. Returns null if the error is not a TLS error. */
-export function refusalOfServer(code: string, way: SecurityMode): Refusal | null {
-  if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${way} (${code})`)
+export function refusalOfServer(code: string, mode: SecurityMode): Refusal | null {
+  if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${mode} (${code})`)
   if (CERTIFICATE_PROBLEMS.has(code)) return refusalOfCertificate(code)
   return code.startsWith('ERR_SSL_')
     ? new Refusal('failedDials', `it does not speak TLS as this node does (${code})`)

@@ -12,7 +12,7 @@ import { Refusal } from './refusal.js'
 /**
  * The refusal frame. It contains only RAFT_IDENTITY, so that an unauthenticated client learns nothing about this node.
  */
-const FAREWELL = makeFrame('refused', new TextEncoder().encode('RAFT_IDENTITY'))
+const REFUSAL_FRAME = makeFrame('refused', new TextEncoder().encode('RAFT_IDENTITY'))
 
 type End = Pick<GuardedSocket, 'remoteAddress' | 'remotePort'>
 
@@ -31,7 +31,7 @@ export class TlsAcceptor {
     this.#server = createServer(options, (socket) => this.#onSecure(socket))
     this.#server.on('tlsClientError', ({ code }: NodeJS.ErrnoException, socket) => {
       if (code !== undefined && code !== 'ECONNRESET')
-        this.#take(socket)?.refuse(refusalOfClient(code, credentials.ways))
+        this.#take(socket)?.refuse(refusalOfClient(code, credentials.modes))
     })
   }
 
@@ -52,7 +52,7 @@ export class TlsAcceptor {
     guarded.encrypt(socket)
     const proof = this.#proofOf(socket)
     if (!(proof instanceof Refusal)) return guarded.open(proof)
-    if (!this.#credentials.ways.includes('plain')) return guarded.refuse(proof, FAREWELL)
+    if (!this.#credentials.modes.includes('plain')) return guarded.refuse(proof, REFUSAL_FRAME)
     this.#onTolerated(proof)
     guarded.open({ way: 'plain' })
   }

@@ -1,12 +1,12 @@
 // Runs one fuzz target against many inputs. Each input has its own seed, so it can be reproduced in isolation.
 import { MAX_SEED, SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { mutated, type Prepared, prepare } from './mutate.js'
-import { shrunk } from './shrink.js'
+import { mutate, type Prepared, prepare } from './mutate.js'
+import { shrinkInput } from './shrink.js'
 import type { FuzzTarget } from './target.js'
-import { tried, usedBytes, watchRejections } from './trial.js'
+import { runTrial, usedBytes, watchRejections } from './trial.js'
 
 /** Fuzzing of a target stops after this many distinct failures. */
-const MOST_FAULTS = 5
+const MAX_FAULTS = 5
 /** Number of inputs between checks of the clock and memory usage. */
 const STRIDE = 64
 
@@ -43,15 +43,15 @@ export async function fuzzTarget(target: FuzzTarget, run: FuzzRun): Promise<Fuzz
   const unwatch = watchRejections()
   let [inputs, taken, peakBytes] = [0, 0, usedBytes()]
   try {
-    while (inputs < run.inputs && faults.size < MOST_FAULTS) {
+    while (inputs < run.inputs && faults.size < MAX_FAULTS) {
       const seed = (run.firstSeed + BigInt(inputs)) & MAX_SEED
       run.onSeed?.(seed)
       const input = inputOf(prepared, target.name, seed)
-      const { isTaken, fault } = await tried(target, input)
+      const { isTaken, fault } = await runTrial(target, input)
       if (fault !== null && !faults.has(kindOf(fault))) {
-        const smallest = await shrunk(
+        const smallest = await shrinkInput(
           input,
-          async (smaller) => kindOf((await tried(target, smaller)).fault) === kindOf(fault),
+          async (smaller) => kindOf((await runTrial(target, smaller)).fault) === kindOf(fault),
         )
         faults.set(kindOf(fault), { target: target.name, seed, what: fault, input: smallest })
       }
@@ -68,7 +68,7 @@ export async function fuzzTarget(target: FuzzTarget, run: FuzzRun): Promise<Fuzz
 }
 
 function inputOf(prepared: Prepared, name: string, seed: bigint): Uint8Array {
-  return mutated(prepared, new SimulationRandom(seed).fork(name))
+  return mutate(prepared, new SimulationRandom(seed).fork(name))
 }
 
 /**

@@ -8,7 +8,7 @@ import type { FuzzTarget } from './target.js'
  * large inputs too.
  */
 const MAX_INPUT_BYTES = 64 * 1024
-const MOST_CHANGES = 6
+const MAX_MUTATIONS = 6
 
 const NUMBERS = [0, 1, 2, 127, 128, 255, 256, 0x7fff, 0x8000, 0xffff, 0x1_0000, 0x7fff_ffff, 0x8000_0000, 0xffff_ffff]
 const LARGE_NUMBERS = [2n ** 53n - 1n, 2n ** 53n, 2n ** 63n - 1n, 2n ** 63n, 2n ** 64n - 1n]
@@ -42,17 +42,29 @@ export async function prepare(
 }
 
 /** Returns one mutated input, or occasionally an unmodified sample. */
-export function mutated(target: Prepared, random: SimulationRandom): Uint8Array {
+export function mutate(target: Prepared, random: SimulationRandom): Uint8Array {
   let input = new Uint8Array(random.pick(target.samples))
-  const count = random.integer(0, MOST_CHANGES)
+  const count = random.integer(0, MAX_MUTATIONS)
   for (let done = 0; done < count; done++) {
-    input = new Uint8Array(random.pick(CHANGES)(input, random, target)).subarray(0, MAX_INPUT_BYTES)
+    input = new Uint8Array(random.pick(MUTATIONS)(input, random, target)).subarray(0, MAX_INPUT_BYTES)
   }
   if (target.seal !== undefined && random.chance(0.9)) target.seal(input)
   return input
 }
 
-const CHANGES: readonly Change[] = [flip, flip, setByte, setNumber, setNumber, cut, drop, insert, repeat, splice, word]
+const MUTATIONS: readonly Change[] = [
+  flip,
+  flip,
+  setByte,
+  setNumber,
+  setNumber,
+  cut,
+  drop,
+  insert,
+  repeat,
+  splice,
+  word,
+]
 
 function flip(input: Uint8Array, random: SimulationRandom): Uint8Array {
   const at = place(input, random)

@@ -2,6 +2,6 @@
 import { isRaftError, type RaftErrorCode } from '../../../../dist/errors.js'
 
 /** Returns a predicate that matches a RaftError with one of the given codes. */
-export function refusesBy(...codes: readonly RaftErrorCode[]): (error: unknown) => boolean {
+export function isErrorWithCode(...codes: readonly RaftErrorCode[]): (error: unknown) => boolean {
   return (error) => isRaftError(error, ...codes)
 }

@@ -36,7 +36,7 @@ export function expect(holds: boolean, complaint: string): asserts holds {
 }
 
 /** Asserts that a decoded value survives an encode/decode round trip. @throws Fault */
-export function comesBack<T>(value: T, encode: (value: T) => Uint8Array, decode: (bytes: Uint8Array) => T): void {
+export function expectRoundTrip<T>(value: T, encode: (value: T) => Uint8Array, decode: (bytes: Uint8Array) => T): void {
   let again: T
   try {
     again = decode(encode(value))

@@ -4,12 +4,12 @@ import { getHeapStatistics } from 'node:v8'
 import type { FuzzTarget } from './target.js'
 
 /** CPU time limit per input. Ample for any 64 KiB input, but too short for a quadratic loop. */
-const MOST_MS = 1_000
+const MAX_CPU_MS = 1_000
 /** Number of retries for a slow input, since JIT compilation or garbage collection may have caused the delay. */
-const CHANCES = 3
+const SLOW_INPUT_RETRIES = 3
 /** Allocation limit per input: this fixed allowance, plus an allowance per input byte. */
-const FREE_BYTES = 8 * 1024 * 1024
-const MOST_BYTES_A_BYTE = 512
+const BASE_ALLOCATION_BYTES = 8 * 1024 * 1024
+const MAX_ALLOCATION_PER_BYTE = 512
 
 export interface Outcome {
   /** Whether the parser accepted the input. */
@@ -32,21 +32,21 @@ export function watchRejections(): () => void {
 }
 
 /** Runs one input and returns the outcome. Never rejects. */
-export async function tried(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
+export async function runTrial(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
   const usedBefore = usedBytes()
   const startedAt = performance.now()
-  const outcome = await fed(target, input)
+  const outcome = await feedOnce(target, input)
   if (outcome.fault !== null) return outcome
   const grown = usedBytes() - usedBefore
-  if (grown > (target.freeBytes ?? FREE_BYTES) + MOST_BYTES_A_BYTE * input.length) {
+  if (grown > (target.freeBytes ?? BASE_ALLOCATION_BYTES) + MAX_ALLOCATION_PER_BYTE * input.length) {
     return { ...outcome, fault: `it allocated ${Math.round(grown / 1024)} KiB` }
   }
-  if (performance.now() - startedAt <= MOST_MS) return outcome
+  if (performance.now() - startedAt <= MAX_CPU_MS) return outcome
   const fastestMs = await fastest(target, input)
-  return fastestMs <= MOST_MS ? outcome : { ...outcome, fault: `it took ${Math.round(fastestMs)} ms` }
+  return fastestMs <= MAX_CPU_MS ? outcome : { ...outcome, fault: `it took ${Math.round(fastestMs)} ms` }
 }
 
-async function fed(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
+async function feedOnce(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
   // Pass a copy: the checks may read the input again, and a parser must not modify its input.
   const given = new Uint8Array(input)
   let outcome = TAKEN
@@ -57,12 +57,12 @@ async function fed(target: FuzzTarget, input: Uint8Array): Promise<Outcome> {
     }
     if (answer === 'refused') outcome = REFUSED
   } catch (error) {
-    outcome = target.isRefusal(error) ? REFUSED : { isTaken: false, fault: described(error) }
+    outcome = target.isRefusal(error) ? REFUSED : { isTaken: false, fault: describeError(error) }
   }
   const [rejection] = rejections
   if (rejection !== undefined) {
     rejections = []
-    return { ...outcome, fault: `unhandled rejection: ${described(rejection)}` }
+    return { ...outcome, fault: `unhandled rejection: ${describeError(rejection)}` }
   }
   return Buffer.compare(given, input) === 0 ? outcome : { ...outcome, fault: 'the parser changed its input' }
 }
@@ -74,9 +74,9 @@ function nextTurn(): Promise<void> {
 
 async function fastest(target: FuzzTarget, input: Uint8Array): Promise<number> {
   let fastestMs = Number.POSITIVE_INFINITY
-  for (let chance = 0; chance < CHANCES && fastestMs > MOST_MS; chance++) {
+  for (let chance = 0; chance < SLOW_INPUT_RETRIES && fastestMs > MAX_CPU_MS; chance++) {
     const before = process.cpuUsage()
-    await fed(target, input)
+    await feedOnce(target, input)
     const { user, system } = process.cpuUsage(before)
     fastestMs = Math.min(fastestMs, (user + system) / 1_000)
   }
@@ -92,7 +92,7 @@ export function usedBytes(): number {
   return heap + external
 }
 
-function described(error: unknown): string {
+function describeError(error: unknown): string {
   if (!(error instanceof Error)) return `${String(error)} was thrown`
   const place =
     error.stack

@@ -21,7 +21,7 @@ const EDITS = [
   Uint8Array.of(7, 0, 5, 0x90, 0x03, 1, 0x04, 2, 0x04, 0x09, 6, 0, 5, 5, 1, 1, 0x04),
 ]
 
-/** Matches the errors that `understood` in directory-guard.ts treats as a malformed file. */
+/** Matches the errors that `parseOrThrow` in directory-guard.ts treats as a malformed file. */
 function isRangeError(error: unknown): boolean {
   return error instanceof RangeError && !error.message.includes('call stack') && !error.message.includes('Invalid')
 }

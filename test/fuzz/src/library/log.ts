@@ -13,8 +13,8 @@ import {
 } from '../../../../dist/core/index.js'
 import { RaftError } from '../../../../dist/errors.js'
 import { decodeSessionEntry, encodeSessionEntry } from '../../../../dist/node/replicated/session-entry.js'
-import { refusesBy } from '../harness/refusals.js'
-import { comesBack, type FuzzTarget } from '../harness/target.js'
+import { isErrorWithCode } from '../harness/refusals.js'
+import { expectRoundTrip, type FuzzTarget } from '../harness/target.js'
 import { samples } from './message-samples.js'
 
 const CONFIGURATION = samples.installSnapshot.meta.configuration
@@ -26,7 +26,11 @@ const configurations: FuzzTarget = {
     const configuration = decodeConfiguration(input)
     if (configuration === null) return 'refused'
     configurationProblem(configuration)
-    return comesBack<Configuration | null>(configuration, () => encodeConfiguration(configuration), decodeConfiguration)
+    return expectRoundTrip<Configuration | null>(
+      configuration,
+      () => encodeConfiguration(configuration),
+      decodeConfiguration,
+    )
   },
   isRefusal: () => false,
 }
@@ -42,8 +46,8 @@ const logEntries: FuzzTarget = {
     const crc = crc32(input.subarray(ENTRY_HEADER_BYTES), crc32(input.subarray(0, ENTRY_CRC_OFFSET)))
     new DataView(input.buffer, input.byteOffset).setUint32(ENTRY_CRC_OFFSET, crc)
   },
-  feed: (input) => comesBack(storedEntry(input), encodeEntry, storedEntry),
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  feed: (input) => expectRoundTrip(storedEntry(input), encodeEntry, storedEntry),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 function storedEntry(record: Uint8Array): LogEntry {
@@ -65,9 +69,9 @@ const sessionEntries: FuzzTarget = {
     // Every release must accept the same log entries, including those no encoder produces, so these skip the round
     // trip.
     if (Buffer.byteLength(entry.id) === 0 || Buffer.byteLength(entry.id) > 128 || entry.id.startsWith('\ufeff')) return
-    comesBack(entry, encodeSessionEntry, decodeSessionEntry)
+    expectRoundTrip(entry, encodeSessionEntry, decodeSessionEntry)
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 const VALUES = [{ id: 7, name: 'sofa', tags: ['red', null, true], at: 1.5 }, [[[1]], 'ß', -1, 2 ** 40], 'text']
@@ -77,7 +81,7 @@ function results(name: string, codec: Codec<unknown>, values: readonly unknown[]
     name,
     samples: () => values.map((value) => codec.encode(value)),
     feed: (input) => void codec.decode(input),
-    isRefusal: refusesBy('RAFT_CORRUPTION'),
+    isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
   }
 }
 

@@ -8,9 +8,9 @@ import { replay } from '../../../../dist/testing/flight/replay.js'
 import { parseScript, printScript, ScriptError } from '../../../tools/dist/plan/script.js'
 import { formatCorpus, parseCorpus } from '../../../tools/dist/sim/corpus.js'
 import { runSeed } from '../../../tools/dist/sim/run-seed.js'
-import { refusesBy } from '../harness/refusals.js'
-import { inPieces } from '../harness/streams.js'
-import { comesBack, expect, type FuzzTarget } from '../harness/target.js'
+import { isErrorWithCode } from '../harness/refusals.js'
+import { inChunks } from '../harness/streams.js'
+import { expectRoundTrip, expect, type FuzzTarget } from '../harness/target.js'
 
 const MEMBERS = [{ id: 'a', address: 'a:1', suffrage: 'voter' as const }]
 const START: CoreStart = {
@@ -68,12 +68,12 @@ const flights: FuzzTarget = {
   },
   async feed(input) {
     const whole = await replay(input, { onStep: () => {} })
-    const cut = await replay(inPieces(input, 100))
+    const cut = await replay(inChunks(input, 100))
     expect(JSON.stringify(whole) === JSON.stringify(cut), 'smaller chunks are replayed in another way')
   },
   // A redacted payload is stored only as a length, so a small input can allocate a lot.
   freeBytes: 300 * 1024 * 1024,
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 /** Number of trace lines in the sample: the header and the first steps of all nodes. */
@@ -93,7 +93,7 @@ const traces: FuzzTarget = {
   samples: traced,
   words: ['null', '[]', '{}', '{"step":"end"}', '\n', '"event":', '"node":"n1"'],
   feed: async (input) => void (await replay(Buffer.from(input).toString(), { onStep: () => {} })),
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 const SCRIPT = `# A story
@@ -120,7 +120,7 @@ const scripts: FuzzTarget = {
   words: ['at ', 'set ', '=', ',', '|', '..', 'n1', 'leader', 'call ', 'heal', 'shape.options', '\n'],
   feed(input) {
     const plan = parseScript(Buffer.from(input).toString())
-    comesBack(
+    expectRoundTrip(
       plan,
       (value) => Buffer.from(printScript(value)),
       (bytes) => parseScript(Buffer.from(bytes).toString()),
@@ -133,7 +133,7 @@ const seedLists: FuzzTarget = {
   name: 'seed-lists',
   samples: () => [Buffer.from('# Seeds\n12 leader-change crash\n18446744073709551615 heal\n')],
   feed: (input) =>
-    comesBack(
+    expectRoundTrip(
       parseCorpus(Buffer.from(input).toString()),
       (seeds) => Buffer.from(formatCorpus(seeds)),
       (bytes) => parseCorpus(Buffer.from(bytes).toString()),

@@ -8,16 +8,16 @@ import { RaftError } from '../../../../dist/errors.js'
 import { ChunkBuffer } from '../../../../dist/node/platform/peekable-stream.js'
 import { BackupReader } from '../../../../dist/node/recovery/backup-reader.js'
 import type { SessionRecord } from '../../../../dist/node/replicated/session-record.js'
-import { behindSessions, takeSessions } from '../../../../dist/node/replicated/session-snapshot.js'
+import { prependSessions, takeSessions } from '../../../../dist/node/replicated/session-snapshot.js'
 import {
   decodeHeader,
   encodeHeader,
   FIXED_HEADER_BYTES,
   type SnapshotHeader,
 } from '../../../../dist/stores/files/snapshot-header.js'
-import { refusesBy } from '../harness/refusals.js'
-import { bytesIn, inPieces } from '../harness/streams.js'
-import { comesBack, expect, type FuzzTarget } from '../harness/target.js'
+import { isErrorWithCode } from '../harness/refusals.js'
+import { bytesIn, inChunks } from '../harness/streams.js'
+import { expectRoundTrip, expect, type FuzzTarget } from '../harness/target.js'
 import { samples } from './message-samples.js'
 
 const { meta } = samples.installSnapshot
@@ -33,19 +33,19 @@ const sessionSnapshots: FuzzTarget = {
   name: 'session-snapshots',
   samples: async () => [
     await bytesIn(
-      behindSessions([SESSION, { ...SESSION, id: 'two', answers: [], answersBytes: 0 }], inPieces(STATE, 9)),
+      prependSessions([SESSION, { ...SESSION, id: 'two', answers: [], answersBytes: 0 }], inChunks(STATE, 9)),
     ),
-    await bytesIn(behindSessions([], inPieces(STATE, 9))),
+    await bytesIn(prependSessions([], inChunks(STATE, 9))),
   ],
   async feed(input) {
     const [whole, cut] = [await sessionsIn(input, input.length), await sessionsIn(input, 7)]
     expect(JSON.stringify(whole) === JSON.stringify(cut), 'smaller chunks make other sessions')
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 async function sessionsIn(input: Uint8Array, chunkBytes: number): Promise<unknown> {
-  const pieces = new ChunkBuffer(inPieces(input, chunkBytes), 'the snapshot')
+  const pieces = new ChunkBuffer(inChunks(input, chunkBytes), 'the snapshot')
   const sessions = await takeSessions(pieces)
   return [sessions, Buffer.from(await bytesIn(pieces.rest())).toString('hex')]
 }
@@ -67,9 +67,9 @@ const snapshotFiles: FuzzTarget = {
     const header = storedHeader(input)
     // Validate the configuration, as node startup does.
     if (configurationProblem(header.meta.configuration) !== null) return
-    comesBack(header, encodeHeader, storedHeader)
+    expectRoundTrip(header, encodeHeader, storedHeader)
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 function storedHeader(bytes: Uint8Array): SnapshotHeader {
@@ -91,13 +91,13 @@ const backups: FuzzTarget = {
   seal: sealBackup,
   async feed(input) {
     for (const chunkBytes of [input.length, 5]) {
-      const reader = new BackupReader(inPieces(input, chunkBytes))
+      const reader = new BackupReader(inChunks(input, chunkBytes))
       await reader.header()
       await bytesIn(reader.chunks())
       await reader.close()
     }
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 /** Recomputes each record's CRC, and the last record's digest of everything before it. */

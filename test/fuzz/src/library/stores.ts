@@ -16,8 +16,8 @@ import {
 import { BATCH_HEADER_BYTES } from '../../../../dist/stores/wal/batch.js'
 import { WalLogStore } from '../../../../dist/stores/wal/index.js'
 import { SEGMENT_HEADER_BYTES } from '../../../../dist/stores/wal/segment-header.js'
-import { refusesBy } from '../harness/refusals.js'
-import { comesBack, expect, type FuzzTarget } from '../harness/target.js'
+import { isErrorWithCode } from '../harness/refusals.js'
+import { expectRoundTrip, expect, type FuzzTarget } from '../harness/target.js'
 import { MemoryFiles } from './memory-files.js'
 import { samples } from './message-samples.js'
 
@@ -44,8 +44,8 @@ function record<T>(
     name,
     samples: () => values.map(encode),
     seal: (input) => sealRecord(input, key),
-    feed: (input) => comesBack(decode(input), encode, decode),
-    isRefusal: refusesBy('RAFT_CORRUPTION'),
+    feed: (input) => expectRoundTrip(decode(input), encode, decode),
+    isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
   }
 }
 
@@ -107,7 +107,7 @@ const walFiles: FuzzTarget = {
     const entries = await store.read(firstIndex, lastIndex, Number.MAX_SAFE_INTEGER).finally(() => store.close())
     expect(entries.length === lastIndex - firstIndex + 1, 'a log that opened lacks entries')
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 /**

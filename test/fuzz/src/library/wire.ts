@@ -3,9 +3,9 @@ import { crc32 } from '../../../../dist/codec/crc32.js'
 import { decodeHello, encodeHello } from '../../../../dist/codec/hello.js'
 import { decodeMessage, encodeMessage } from '../../../../dist/codec/message-codec.js'
 import { FRAME_HEADER_BYTES, type FrameKind, FrameParser, makeFrame } from '../../../../dist/transports/tcp/frame.js'
-import { refusesBy } from '../harness/refusals.js'
+import { isErrorWithCode } from '../harness/refusals.js'
 import { bytewise } from '../harness/streams.js'
-import { comesBack, expect, type FuzzTarget } from '../harness/target.js'
+import { expectRoundTrip, expect, type FuzzTarget } from '../harness/target.js'
 import { commandsOnly, samples } from './message-samples.js'
 
 const HELLO = {
@@ -23,19 +23,19 @@ const HELLO = {
 const hello: FuzzTarget = {
   name: 'hello',
   samples: () => [encodeHello(HELLO), encodeHello({ ...HELLO, nonce: '', auth: new Uint8Array(96).fill(7) })],
-  feed: (input) => comesBack(decodeHello(input), encodeHello, decodeHello),
-  isRefusal: refusesBy('RAFT_CORRUPTION', 'RAFT_VERSION'),
+  feed: (input) => expectRoundTrip(decodeHello(input), encodeHello, decodeHello),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION', 'RAFT_VERSION'),
 }
 
 const messages: FuzzTarget = {
   name: 'messages',
   samples: () => [...Object.values(samples), commandsOnly].map((message) => encodeMessage(message)),
-  feed: (input) => comesBack(decodeMessage(input), encodeMessage, decodeMessage),
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  feed: (input) => expectRoundTrip(decodeMessage(input), encodeMessage, decodeMessage),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 /** Maximum payload size that the test connection accepts. */
-const MOST_PAYLOAD_BYTES = 4096
+const MAX_PAYLOAD_BYTES = 4096
 
 const frames: FuzzTarget = {
   name: 'tcp-frames',
@@ -49,7 +49,7 @@ const frames: FuzzTarget = {
     expect(framesIn(bytewise(input)).join() === whole.join(), 'bytes that come one by one make other frames')
     if (whole.at(-1) instanceof Error) throw whole.at(-1)
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 /**
@@ -63,7 +63,7 @@ function framesIn(chunks: readonly Uint8Array[]): readonly (string | Error)[] {
     found.push(`${kind} ${Buffer.from(payload).toString('hex')}`)
     return true
   }
-  const parser = new FrameParser({ maxPayloadBytes: () => MOST_PAYLOAD_BYTES, onFrame })
+  const parser = new FrameParser({ maxPayloadBytes: () => MAX_PAYLOAD_BYTES, onFrame })
   for (const chunk of chunks) {
     try {
       parser.push(chunk)

@@ -8,7 +8,7 @@ export interface View {
   readonly bears: number
 }
 
-export class Fleet {
+export class AppProcesses {
   constructor(directory: string, options?: { readonly aliveMs?: number })
   readonly running: readonly string[]
   readonly writes: number
@@ -17,7 +17,7 @@ export class Fleet {
   readonly configurations: number
   readonly longestPauseMs: number
   readonly longestCloseMs: number
-  found(ids: readonly string[], options?: { readonly release?: string }): Promise<void>
+  bootstrap(ids: readonly string[], options?: { readonly release?: string }): Promise<void>
   add(id: string, options?: { readonly address?: string }): Promise<void>
   start(id: string, options?: { readonly until?: 'isServed'; readonly release?: string }): Promise<void>
   close(id: string): Promise<void>

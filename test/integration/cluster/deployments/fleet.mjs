@@ -17,7 +17,7 @@ const PACE_MS = 50
  */
 const PATIENCE_MS = 60_000
 
-export class Fleet {
+export class AppProcesses {
   /** Errors of writes that failed in processes that were not being stopped. */
   refusals = []
   /** Longest gap between two acknowledged writes, across all clients. */
@@ -61,7 +61,7 @@ export class Fleet {
   }
 
   /** Bootstraps the cluster. Like `add` and `start`, it resolves when the processes are ready. */
-  async found(ids, { release = ROOT } = {}) {
+  async bootstrap(ids, { release = ROOT } = {}) {
     const founders = ids.map((id) => this.#make(id))
     await Promise.all(founders.map((each) => this.#listen(each, release)))
     const members = Object.fromEntries(founders.map(({ id, address }) => [id, address]))

@@ -117,7 +117,7 @@ async function versionsIn(name: string): Promise<unknown[]> {
 }
 
 /** Syncs all members, because a write from a lagging process would simply fail its version check. */
-const allHaveHeard = (): Promise<unknown> => Promise.all(members.map((cluster) => cluster.sync()))
+const syncAll = (): Promise<unknown> => Promise.all(members.map((cluster) => cluster.sync()))
 
 /** Advances the wall clock that cookies use. Log time ignores such jumps. */
 function later(ms: number): void {
@@ -229,7 +229,7 @@ describe('a slow express-session request that does not modify the session', () =
     const page = visitor.open('/slow')
     await slow.reached
     await visitor.read('/remember')
-    await allHaveHeard()
+    await syncAll()
     slow.open()
     await page
     later(2 * HOUR)
@@ -248,7 +248,7 @@ describe('a slow express-session request that does not modify the session', () =
       later((hours / 2) * HOUR)
       await visitor.read('/basket')
     }
-    await allHaveHeard()
+    await syncAll()
     slow.open()
     await stream
     later(HOUR / 2)

@@ -64,7 +64,7 @@ export class History {
   }
 
   /** Checks the history, first without the local reads, which would only make a counterexample longer. */
-  judge() {
+  check() {
     const strict = checkLinearizability(models.kv(), this.#strict)
     if (strict.verdict !== 'ok') return strict
     return checkLinearizability(models.kv(), [...this.#strict, ...this.#bounded])

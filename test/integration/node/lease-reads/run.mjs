@@ -50,7 +50,7 @@ export async function run({ directory, seconds, onFault = () => {} }) {
     for (const each of cluster.processes) await settled(async () => (await history.readAll(each)).every(Boolean))
     const unsettled = cluster.processes.reduce((sum, { pendingCalls }) => sum + pendingCalls, 0)
     await Promise.all(cluster.processes.map((each) => each.ask('stop')))
-    const { verdict, failure } = history.judge()
+    const { verdict, failure } = history.check()
     const codes = Object.fromEntries(history.codes)
     const counts = { ...history.counts, ...faults.counts }
     return { ...counts, seconds: secondsSince(beganAt), unsettled, codes, verdict, text: failure?.text ?? null }

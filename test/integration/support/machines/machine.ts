@@ -122,7 +122,7 @@ export class Machine {
     await this.#until(async () => (await fetch(`http://${this.address}:${port}${path}`)).ok)
   }
 
-  async says(text: RegExp): Promise<void> {
+  async waitForOutput(text: RegExp): Promise<void> {
     await this.#until(async () => text.test(this.output))
   }
 
@@ -134,8 +134,11 @@ export class Machine {
   }
 
   #spawn(command: readonly string[], onText: (text: string) => void): ChildProcess {
-    const [program = '', ...args] = command.map((word) => this.textThere(word))
-    const given = Object.entries(this.#options.environment ?? {}).map(([name, text]) => [name, this.textThere(text)])
+    const [program = '', ...args] = command.map((word) => this.withLocalPaths(word))
+    const given = Object.entries(this.#options.environment ?? {}).map(([name, text]) => [
+      name,
+      this.withLocalPaths(text),
+    ])
     const child = spawn(program, args, {
       cwd: this.#root,
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -154,7 +157,7 @@ export class Machine {
   }
 
   /** Replaces the simulated machine's directories in a text with their local paths. */
-  textThere(text: string): string {
+  withLocalPaths(text: string): string {
     return Object.keys(this.#options.folders).reduce(
       (line, folder) => line.replaceAll(new RegExp(`(?<![\\w./])${folder}(?![\\w-])`, 'g'), join(this.#root, folder)),
       text,

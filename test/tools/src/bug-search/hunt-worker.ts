@@ -4,21 +4,21 @@ import { runSeedGuarded } from '../sim/guarded-run.js'
 import type { Finding } from './hunt-plan.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 
-export interface HuntOrder {
+export interface HuntRequest {
   readonly bug: string
   readonly seed: bigint
 }
 
-export type HuntAnswer = Finding
+export type HuntResponse = Finding
 
-parentPort?.on('message', (order: HuntOrder | null) => {
+parentPort?.on('message', (order: HuntRequest | null) => {
   if (order === null) {
     parentPort?.close()
     return
   }
   const { bug, seed } = order
   void runSeedGuarded(seed, { bug, profile: BUGS[bug]?.profile }).then(({ violation, check }) => {
-    const answer: HuntAnswer = { violation, check }
+    const answer: HuntResponse = { violation, check }
     parentPort?.postMessage(answer)
   })
 })

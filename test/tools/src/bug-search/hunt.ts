@@ -2,7 +2,7 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { type Hunt, HuntPlan, type HuntResult, type HuntTask } from './hunt-plan.js'
-import type { HuntAnswer, HuntOrder } from './hunt-worker.js'
+import type { HuntResponse, HuntRequest } from './hunt-worker.js'
 
 /** Maximum number of threads, regardless of the core count. */
 const MAX_THREADS = 8
@@ -23,11 +23,11 @@ function runThread(plan: HuntPlan, thread: number): Promise<void> {
   let task: HuntTask | null = null
   const give = (): void => {
     task = plan.take(thread)
-    const order: HuntOrder | null = task === null ? null : { bug: plan.bugOf(task), seed: plan.seedOf(task) }
+    const order: HuntRequest | null = task === null ? null : { bug: plan.bugOf(task), seed: plan.seedOf(task) }
     worker.postMessage(order)
   }
   return new Promise((resolve, reject) => {
-    worker.on('message', (answer: HuntAnswer) => {
+    worker.on('message', (answer: HuntResponse) => {
       if (task !== null) plan.done(task, answer)
       give()
     })

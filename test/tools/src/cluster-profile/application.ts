@@ -6,7 +6,7 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { ExclusionChecker } from './exclusion-checker.js'
 import type { AppliedEntry } from './layer-machine.js'
 import { Follower, MapChecker } from './map-checker.js'
-import { type Life, Member, type MemberWorld } from './member.js'
+import { type LayerIncarnation, Member, type MemberWorld } from './member.js'
 import { FairnessChecker } from './fairness-checker.js'
 import { QueueChecker } from './queue-checker.js'
 import { expectService, type LayerCluster } from './recovery.js'
@@ -21,7 +21,7 @@ export class Application {
   readonly world: MemberWorld
   readonly #cluster: LayerCluster
   readonly #options: ApplicationOptions
-  readonly #order: FairnessChecker
+  readonly #fairness: FairnessChecker
   readonly #members = new Map<NodeId, Member>()
   readonly #followers = new Map<NodeId, Follower>()
   #lastIndex = 0
@@ -32,7 +32,7 @@ export class Application {
     const { aliveMs, replace, hasQueue } = options
     this.#cluster = cluster
     this.#options = options
-    this.#order = new FairnessChecker(invariants)
+    this.#fairness = new FairnessChecker(invariants)
     this.world = {
       ...{ timeline, trace, coverage, invariants, aliveMs, replace },
       held: new ExclusionChecker(timeline, invariants, coverage),
@@ -43,10 +43,10 @@ export class Application {
   }
 
   /** Creates the application for one incarnation of a process. It is idle until `begin` is called. */
-  add(life: Life, cluster: LocalCluster): Member {
-    const { id } = life.node
-    const random = this.#options.random.fork(`member ${id} ${life.number}`)
-    const member = new Member(this.world, life, { cluster, random, follower: this.#followerOf(id) })
+  add(incarnation: LayerIncarnation, cluster: LocalCluster): Member {
+    const { id } = incarnation.node
+    const random = this.#options.random.fork(`member ${id} ${incarnation.number}`)
+    const member = new Member(this.world, incarnation, { cluster, random, follower: this.#followerOf(id) })
     this.#members.set(id, member)
     return member
   }
@@ -70,7 +70,7 @@ export class Application {
   applied(entry: AppliedEntry): void {
     if (entry.index <= this.#lastIndex) return
     this.#lastIndex = entry.index
-    this.#order.applied(entry)
+    this.#fairness.applied(entry)
     this.world.held.applied(entry)
     this.world.map.applied(entry)
     this.world.queue?.applied(entry)

@@ -45,7 +45,7 @@ const WALL_SKEW_MS = 1_000
 /** A delay just long enough for everything due at the current instant to run first, in ms. */
 const MOMENT_MS = 0.001
 /** Poll interval for a paused process, in ms. */
-const PAUSED_LOOK_MS = 20
+const PAUSED_POLL_MS = 20
 
 export class ExclusionChecker {
   readonly #timeline: Timeline
@@ -55,7 +55,7 @@ export class ExclusionChecker {
   readonly #lastToken = new Map<string, number>()
   readonly #jobs = new Map<string, { readonly askedAt: number; readonly by: NodeId }>()
   /** The log indexes of each incarnation's first and last heartbeat. */
-  readonly #lives = new Map<Incarnation, { readonly first: number; readonly last: number }>()
+  readonly #incarnations = new Map<Incarnation, { readonly first: number; readonly last: number }>()
 
   constructor(timeline: Timeline, invariants: Invariants, coverage: Coverage) {
     this.#timeline = timeline
@@ -71,7 +71,10 @@ export class ExclusionChecker {
   /** Called once for each entry, in log order. */
   applied({ index, command, answer }: AppliedEntry): void {
     if (command[0] !== 'processes' || command[1].type === 'silent' || answer.type !== 'alive') return
-    this.#lives.set(answer.process, { first: this.#lives.get(answer.process)?.first ?? index, last: index })
+    this.#incarnations.set(answer.process, {
+      first: this.#incarnations.get(answer.process)?.first ?? index,
+      last: index,
+    })
   }
 
   /** Records the start of a task. It holds its grant until its signal aborts, even after the task has returned. */
@@ -81,7 +84,7 @@ export class ExclusionChecker {
     this.#held.set(given.what, [...others, given])
     for (const other of others) {
       this.#expectAborted(other, given)
-      if (other.gate.isPaused) this.#expectAnswer(other, given)
+      if (other.gate.isPaused) this.#expectAbortedOnResume(other, given)
     }
   }
 
@@ -122,7 +125,7 @@ export class ExclusionChecker {
       if (last === undefined || next === undefined) continue
       const leapMs = next.entry.timestamp - last.entry.timestamp - (next.committedAtMs - last.committedAtMs)
       if (leapMs <= WALL_SKEW_MS) continue
-      const isLivedThrough = [...this.#lives.values()].some((life) => life.first <= index && index < life.last)
+      const isLivedThrough = [...this.#incarnations.values()].some((life) => life.first <= index && index < life.last)
       leapsMs += isLivedThrough && restoredAt < next.committedAtMs ? Math.min(leapMs, aliveMs) : leapMs
     }
     return leapsMs
@@ -137,7 +140,7 @@ export class ExclusionChecker {
   }
 
   /** Expects a task that resumes after a process pause to find its signal aborted, before any timer has fired. */
-  #expectAnswer(other: Given, given: Given): void {
+  #expectAbortedOnResume(other: Given, given: Given): void {
     other.gate.enterFirst(() => {
       this.#coverage.count('layer.pausedPastLease')
       if (other.signal.aborted) return
@@ -154,7 +157,7 @@ export class ExclusionChecker {
    */
   #expectAborted(other: Given, given: Given, since: number = this.#timeline.nowMs): void {
     const { isPaused } = other.gate
-    this.#timeline.after(isPaused ? PAUSED_LOOK_MS : MOMENT_MS, () => {
+    this.#timeline.after(isPaused ? PAUSED_POLL_MS : MOMENT_MS, () => {
       const hasEnded = this.#held.get(other.what)?.includes(other) !== true
       if (hasEnded || !isHeld(other)) return
       if (isPaused || other.gate.isPaused) return this.#expectAborted(other, given, since)

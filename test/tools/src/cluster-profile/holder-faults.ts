@@ -7,7 +7,7 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ExclusionChecker } from './exclusion-checker.js'
 import type { LayerCluster } from './recovery.js'
 
-interface HolderHarmOptions {
+interface HolderFaultsOptions {
   readonly cluster: LayerCluster
   readonly held: ExclusionChecker
   readonly random: SimulationRandom
@@ -15,13 +15,13 @@ interface HolderHarmOptions {
 }
 
 export class HolderFaults {
-  readonly #options: HolderHarmOptions
+  readonly #options: HolderFaultsOptions
   readonly #pauses: boolean
   readonly #startsAhead: boolean
   #aheadMs = 0
   #isEnded = false
 
-  constructor(options: HolderHarmOptions) {
+  constructor(options: HolderFaultsOptions) {
     this.#options = options
     this.#pauses = options.random.fork('pauses').chance(0.2)
     this.#startsAhead = options.random.fork('starts ahead').chance(0.1)

@@ -4,7 +4,7 @@ import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { NemesisKind, NemesisSettings } from '../swarm/nemesis-kinds.js'
-import { CALM_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
+import { HEALTHY_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
 
 export interface LayerSettings {
   readonly shape: ClusterShape & { readonly options: { readonly electionTimeoutMs: number } }
@@ -23,7 +23,7 @@ export interface LayerSettings {
 const MAX_EVENTS = 3_000
 
 /** The fault mixes. None changes the membership, because locks, roles and jobs don't depend on it. */
-const HARM: readonly (readonly NemesisKind[])[] = [
+const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
   ['isolateLeader', 'partition', 'cut'],
   ['isolateLeader', 'slewApart', 'slewApart', 'clockRate'],
   ['crash', 'crashLeader', 'snapshot'],
@@ -54,7 +54,7 @@ export function drawLayer(random: SimulationRandom): LayerSettings {
       options: { ...timings, ...(random.chance(0.6) ? { snapshot } : {}) },
     },
     links: {
-      ...CALM_LINKS,
+      ...HEALTHY_LINKS,
       latencyMs: [fastest / 10, fastest],
       lossRatio: random.pick([0, 0, 0.05]),
       duplicateRatio: random.pick([0, 0.2]),
@@ -64,7 +64,7 @@ export function drawLayer(random: SimulationRandom): LayerSettings {
     },
     disk: { readMs: [0.01, 0.1], writeMs: [slowest / 10, slowest] },
     nemesis: {
-      kinds: hitsHolders ? random.pick([[], random.pick(HARM)]) : random.pick(HARM),
+      kinds: hitsHolders ? random.pick([[], random.pick(FAULT_MIXES)]) : random.pick(FAULT_MIXES),
       intervalMs: [aliveMs / 2, 3 * aliveMs],
       durationMs: [aliveMs / 4, aliveMs * random.pick([1, 2.5])],
     },

@@ -46,13 +46,13 @@ export class MapChecker {
 
 export class Follower {
   readonly id: NodeId
-  readonly #judge: MapChecker
+  readonly #checker: MapChecker
   readonly #copy = new Map<string, unknown>()
   #version = 0
 
-  constructor(id: NodeId, judge: MapChecker) {
+  constructor(id: NodeId, checker: MapChecker) {
     this.id = id
-    this.#judge = judge
+    this.#checker = checker
   }
 
   /** The last version delivered to this follower. */
@@ -64,19 +64,19 @@ export class Follower {
     const { version } = change
     const isNext = change.type === 'reset' ? version > this.#version : version === this.#version + 1
     if (!isNext)
-      this.#judge.fail(this.id, `was told of version ${version} behind ${this.#version}, by a ${change.type}`)
+      this.#checker.fail(this.id, `was told of version ${version} behind ${this.#version}, by a ${change.type}`)
     this.#version = version
     if (change.type === 'reset') {
       this.#copy.clear()
       for (const [key, value] of change.entries) this.#copy.set(key, value)
     } else {
       if (!isDeepStrictEqual(this.#copy.get(change.key), change.previous)) {
-        this.#judge.fail(this.id, `was told another value before version ${version} than it had`)
+        this.#checker.fail(this.id, `was told another value before version ${version} than it had`)
       }
       if (change.type === 'set') this.#copy.set(change.key, change.value)
       else this.#copy.delete(change.key)
     }
-    this.#judge.check(this.id, version, this.#copy)
+    this.#checker.check(this.id, version, this.#copy)
   }
 }
 

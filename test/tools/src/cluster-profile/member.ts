@@ -19,7 +19,7 @@ import type { Follower, MapChecker } from './map-checker.js'
 import type { QueueChecker } from './queue-checker.js'
 import { QueueUser } from './queue-user.js'
 
-export type Life = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
+export type LayerIncarnation = Incarnation<ClusterCommand, ClusterAnswer, LayerMachine>
 
 /** State shared by all members of a run. */
 export interface MemberWorld {
@@ -54,18 +54,18 @@ const KEYS = ['k1', 'k2', 'k3', 'k4']
 export class Member {
   readonly cluster: LocalCluster
   readonly #world: MemberWorld
-  readonly #life: Life
+  readonly #incarnation: LayerIncarnation
   readonly #random: SimulationRandom
   readonly #engine: Engine
   readonly #follower: Follower
   readonly #queueUser: QueueUser | null
   #restoredAt: number
 
-  constructor(world: MemberWorld, life: Life, { cluster, random, follower }: MemberParts) {
-    const { state, version } = life.stateMachine
+  constructor(world: MemberWorld, ownIncarnation: LayerIncarnation, { cluster, random, follower }: MemberParts) {
+    const { state, version } = ownIncarnation.stateMachine
     this.cluster = cluster
     this.#world = world
-    this.#life = life
+    this.#incarnation = ownIncarnation
     this.#random = random
     this.#follower = follower
     this.#engine = LocalCluster.engineOf(cluster, 'the simulator')
@@ -79,7 +79,7 @@ export class Member {
   begin(): void {
     this.#engine.begin()
     void this.#follow()
-    for (const role of ROLES) this.#stand(role)
+    for (const role of ROLES) this.#campaign(role)
     void this.#repeat('lock', () => this.#lock())
     void this.#repeat('try', () => this.#tryLock())
     void this.#repeat('once', () => this.#once())
@@ -120,7 +120,7 @@ export class Member {
   }
 
   get id(): string {
-    return this.#life.node.id
+    return this.#incarnation.node.id
   }
 
   async #lock(): Promise<void> {
@@ -141,7 +141,7 @@ export class Member {
     await held.release()
   }
 
-  #stand(role: string): void {
+  #campaign(role: string): void {
     this.cluster.lead(role, async (held) => {
       this.#begins(`role ${role}`, held)
       // Most tasks return, and so keep the role until they lose it.
@@ -157,7 +157,7 @@ export class Member {
     const forMs = Math.max(3_000, 4 * aliveMs) * (job + 1)
     const askedAt = timeline.nowMs
     const hasRun = await this.cluster.once(JOBS[job] as string, { forMs }, async (held) => {
-      const given = this.#given(`job ${JOBS[job]}`, held)
+      const given = this.#recordGrant(`job ${JOBS[job]}`, held)
       judge.beginsJob(given, { askedAt, forMs, aliveMs, restoredAt: this.#restoredAt })
       await this.#work()
       judge.ends(given)
@@ -185,7 +185,7 @@ export class Member {
       ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },
       random: this.#random.fork('queue'),
       holds: (job) => {
-        const given = this.#given(`queued ${job.id}`, job)
+        const given = this.#recordGrant(`queued ${job.id}`, job)
         held.begins(given)
         return () => held.ends(given)
       },
@@ -204,14 +204,14 @@ export class Member {
 
   #replace(): void {
     const { timeline, replace } = this.#world
-    timeline.after(0, () => this.#life.gate.isDead || replace?.(this.id))
+    timeline.after(0, () => this.#incarnation.gate.isDead || replace?.(this.id))
   }
 
   async #follow(): Promise<void> {
     const { map, invariants, coverage } = this.#world
     try {
       for await (const change of this.cluster.map(map.name).watch({ from: this.#follower.version })) {
-        if (this.#life.gate.isDead) return
+        if (this.#incarnation.gate.isDead) return
         coverage.count(`layer.watch.${change.type}`)
         this.#follower.take(change)
       }
@@ -221,12 +221,12 @@ export class Member {
   }
 
   #begins(what: string, held: Held): void {
-    this.#world.held.begins(this.#given(what, held))
+    this.#world.held.begins(this.#recordGrant(what, held))
   }
 
-  #given(what: string, { token, signal }: Held) {
+  #recordGrant(what: string, { token, signal }: Held) {
     const { timeline, trace, coverage } = this.#world
-    const { gate } = this.#life
+    const { gate } = this.#incarnation
     let isTold = signal.aborted
     if (!gate.isDead) {
       trace.record(timeline.nowMs, this.id, 'begins', { what, token })
@@ -250,7 +250,7 @@ export class Member {
   }
 
   #pause(ms: number): Promise<void> {
-    const { clock } = this.#life
+    const { clock } = this.#incarnation
     return new Promise((resolve) => void clock.schedule(clock.now() + ms, resolve))
   }
 }

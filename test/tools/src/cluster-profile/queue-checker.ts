@@ -6,7 +6,7 @@ import type {
   AddCommand,
   QueueAnswer,
   QueueCommand,
-  RoomCommand,
+  CapacityCommand,
 } from '../../../../dist/cluster/state/queues/commands.js'
 import type { Job } from '../../../../dist/cluster/state/queues/job.js'
 import type { Coverage } from '../../../../dist/testing/checkers/coverage.js'
@@ -14,7 +14,7 @@ import type { Invariants } from '../../../../dist/testing/checkers/invariants.js
 import type { AppliedEntry } from './layer-machine.js'
 
 /** The documented stall limit. */
-const MOST_STALLS = 3
+const MAX_STALLS = 3
 
 export class QueueChecker {
   readonly name: string = 'mails'
@@ -28,7 +28,7 @@ export class QueueChecker {
   readonly #returned = new Set<number>()
   /** Tokens of the runs whose start was confirmed by their process. */
   readonly #begun = new Set<number>()
-  #limits: Pick<RoomCommand, 'atOnceInAll' | 'atOncePerGroup'> = {}
+  #limits: Pick<CapacityCommand, 'atOnceInAll' | 'atOncePerGroup'> = {}
   #isPaused = false
   #index = 0
 
@@ -48,7 +48,7 @@ export class QueueChecker {
     this.#index = entry.index
     this.#jobs = new Map(state.parts.queues.table(this.name)?.jobs)
     const asked = command[0] === 'queues' && answer.type !== 'ended' ? command[2] : null
-    if (asked !== null && command[0] === 'queues') this.#note(asked, { ...entry, process: command[1], before })
+    if (asked !== null && command[0] === 'queues') this.#record(asked, { ...entry, process: command[1], before })
     for (const [key, { process }] of this.#workers)
       if (state.processes.get(process) === undefined) this.#workers.delete(key)
     for (const job of before.values()) {
@@ -58,7 +58,7 @@ export class QueueChecker {
     }
     for (const job of this.#jobs.values()) {
       if (job.run !== null && job.run.token !== before.get(job.id)?.run?.token)
-        this.#expectTurn(job, state.logTime, asked)
+        this.#expectValidDispatch(job, state.logTime, asked)
     }
     const ready = this.#ready()[0]
     const free = [...this.#workers].find(([key, { room }]) => this.#count(({ run }) => keyOf(run) === key) < room)
@@ -66,7 +66,7 @@ export class QueueChecker {
       this.#fail('job-handed-out', ready, `waits beside the free worker ${free[0]}`)
   }
 
-  #note(asked: QueueCommand, entry: AppliedEntry & { process: Incarnation; before: ReadonlyMap<string, Job> }): void {
+  #record(asked: QueueCommand, entry: AppliedEntry & { process: Incarnation; before: ReadonlyMap<string, Job> }): void {
     const { process, before } = entry
     const answer = entry.answer as QueueAnswer
     if (asked.type === 'pause') this.#isPaused = asked.isPaused
@@ -113,8 +113,8 @@ export class QueueChecker {
     const stalls = job.stalls + (how === 'stalled' ? 1 : 0)
     const failures = job.failures + (how === 'failed' ? 1 : 0)
     const isUsedUp = failures >= (this.#asked.get(job.number)?.attempts ?? job.attempts)
-    const isAside = stalls >= MOST_STALLS || (finish?.how === 'failed' && (isUsedUp || finish.isFinal === true))
-    if (stalls >= MOST_STALLS) this.#coverage.count('layer.queue.putAside')
+    const isAside = stalls >= MAX_STALLS || (finish?.how === 'failed' && (isUsedUp || finish.isFinal === true))
+    if (stalls >= MAX_STALLS) this.#coverage.count('layer.queue.putAside')
     const isRight = now.stalls === stalls && now.failures === failures && (now.state === 'failed') === isAside
     if (!isRight || (now.state === 'done') !== (how === 'done')) {
       const counted = `${now.state} with ${now.failures} failures and ${now.stalls} stalls`
@@ -129,7 +129,7 @@ export class QueueChecker {
   }
 
   /** Checks a job that was just assigned to a worker. */
-  #expectTurn(job: Job, logTime: number, asked: QueueCommand | null): void {
+  #expectValidDispatch(job: Job, logTime: number, asked: QueueCommand | null): void {
     const fail = (problem: string): void => this.#fail('job-handed-out', job, problem)
     if (logTime < (this.#asked.get(job.number)?.dueAt ?? 0)) fail('begins before it is due')
     // Due jobs are dispatched before the command is applied, and the command may have changed a limit or added a
@@ -149,7 +149,7 @@ export class QueueChecker {
   #ready(): readonly Job[] {
     const { atOnceInAll = Number.POSITIVE_INFINITY, atOncePerGroup = Number.POSITIVE_INFINITY } = this.#limits
     if (this.#isPaused || this.#count(() => true) >= atOnceInAll) return []
-    const isSuspect = ({ stalls }: Job): boolean => stalls === MOST_STALLS - 1
+    const isSuspect = ({ stalls }: Job): boolean => stalls === MAX_STALLS - 1
     const waiting = [...this.#jobs.values()].filter(({ state }) => state === 'waiting')
     waiting.sort((one, other) => one.priority - other.priority || one.place - other.place)
     return waiting.filter((job) => {

@@ -23,7 +23,7 @@ interface RecoveryOptions {
  * Allowance in the liveness bound for the layer's fixed delays, in ms: call timeouts, and the backoff after a failed
  * task.
  */
-const OWN_TIMES_MS = 20_000
+const FIXED_DELAYS_MS = 20_000
 
 /**
  * Runs until each of these processes has acquired each lock, knows every role's holder, has seen every job finish, and
@@ -31,7 +31,7 @@ const OWN_TIMES_MS = 20_000
  */
 export async function expectService(options: RecoveryOptions, ids: readonly NodeId[], when: string): Promise<void> {
   const { cluster, memberOf, followerOf, map, aliveMs, electionTimeoutMs } = options
-  const withinMs = OWN_TIMES_MS + 10 * aliveMs + 20 * electionTimeoutMs
+  const withinMs = FIXED_DELAYS_MS + 10 * aliveMs + 20 * electionTimeoutMs
   const waiting = new Set(ids)
   const asked = new Map<NodeId, Member>()
   let isOver = false

@@ -17,10 +17,10 @@ import { RollbackFaults } from '../swarm/rollback-faults.js'
 import type { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
 import { Application } from './application.js'
 import { HolderFaults } from './holder-faults.js'
-import type { LayerBug } from '../../../../dist/testing/bugs/layer-bug.js'
+import type { ClusterLayerBug } from '../../../../dist/testing/bugs/layer-bug.js'
 import { LayerMachine } from './layer-machine.js'
 import { drawLayer, type LayerSettings } from './layer-settings.js'
-import type { Life } from './member.js'
+import type { LayerIncarnation } from './member.js'
 import type { LayerCluster } from './recovery.js'
 
 /** Fraction of runs in which a process is killed permanently at the end. */
@@ -29,7 +29,7 @@ const GONE_RATIO = 0.3
 const QUEUE_RATIO = 0.5
 
 export interface LayerRunOptions {
-  readonly bug?: LayerBug | undefined
+  readonly bug?: ClusterLayerBug | undefined
   readonly internals?: Internals | undefined
   readonly wrappers?: ProcessWrappers | undefined
   readonly writerOf: (shape: ClusterShape) => TraceWriter | null
@@ -40,7 +40,7 @@ export async function runLayer(seed: bigint, options: LayerRunOptions): Promise<
   const random = new SimulationRandom(seed)
   const settings = drawLayer(random.fork('layer'))
   const run = new LayerRun(settings, random, options)
-  await run.harm()
+  await run.injectFaults()
   await run.recover()
   return run.cluster
 }
@@ -49,7 +49,7 @@ class LayerRun {
   readonly cluster: LayerCluster
   readonly #settings: LayerSettings
   readonly #random: SimulationRandom
-  readonly #bug: LayerBug | undefined
+  readonly #bug: ClusterLayerBug | undefined
   readonly #application: Application
 
   constructor(settings: LayerSettings, random: SimulationRandom, options: LayerRunOptions) {
@@ -62,7 +62,7 @@ class LayerRun {
       stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry)),
       internals: options.internals,
       wrappers: options.wrappers,
-      onLife: (life) => this.#onLife(life),
+      onLife: (incarnation) => this.#onIncarnation(incarnation),
       random,
       traceWriter: options.writerOf(shape),
     })
@@ -78,22 +78,22 @@ class LayerRun {
     })
   }
 
-  async harm(): Promise<void> {
+  async injectFaults(): Promise<void> {
     const { cluster } = this
     const { shape, nemesis, durationMs, maxEvents } = this.#settings
     cluster.startAll()
-    await cluster.untilFounded()
-    const harm = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
+    await cluster.untilBootstrapped()
+    const faultInjector = new Nemesis(cluster, nemesis, this.#random.fork('nemesis'))
     const { held } = this.#application.world
     const { aliveMs } = this.#settings
     const toHolders = new HolderFaults({ cluster, held, aliveMs, random: this.#random.fork('holders') })
-    const oldDisks = new RollbackFaults(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
-    harm.begin()
-    oldDisks.begin()
+    const rollbacks = new RollbackFaults(cluster, shape.options.electionTimeoutMs, this.#random.fork('old disks'))
+    faultInjector.begin()
+    rollbacks.begin()
     if (this.#settings.hitsHolders) toHolders.begin()
     await cluster.run(cluster.nowMs + durationMs, () => cluster.eventCount >= maxEvents)
-    harm.end()
-    oldDisks.end()
+    faultInjector.end()
+    rollbacks.end()
     toHolders.end()
     this.#application.end()
   }
@@ -117,8 +117,8 @@ class LayerRun {
     await stopAll(cluster)
   }
 
-  #onLife(life: Life): () => void {
-    const { node, clock, stateMachine } = life
+  #onIncarnation(incarnation: LayerIncarnation): () => void {
+    const { node, clock, stateMachine } = incarnation
     const { fastest, slowest } = this.cluster.clockRates
     const bug = this.#bug
     bug?.breakState?.(stateMachine.state)
@@ -130,7 +130,7 @@ class LayerRun {
       wrap: (command) => command,
     })
     bug?.breakEngine?.(engine)
-    const member = this.#application.add(life, new LocalCluster(engine))
+    const member = this.#application.add(incarnation, new LocalCluster(engine))
     return () => member.begin()
   }
 }

@@ -2,7 +2,7 @@
 // a corrupt file may crash the process. Prints one line of JSON.
 import { isRaftError } from '../../../../dist/errors.js'
 import { CRASH_STORES } from './crash-stores.js'
-import { judgeLog } from './log-judge.js'
+import { checkRestoredLog } from './log-judge.js'
 
 /** The result of opening a log. */
 export interface Verdict {
@@ -20,12 +20,12 @@ const [name = '', directory = '', writes = ''] = process.argv.slice(2)
 const make = CRASH_STORES[name]
 if (make === undefined) throw new Error(`there is no store '${name}'`)
 
-async function judge(store: ReturnType<NonNullable<typeof make>>['logStore'], number: number): Promise<Verdict> {
+async function checkStore(store: ReturnType<NonNullable<typeof make>>['logStore'], number: number): Promise<Verdict> {
   let isOpen = false
   try {
     const restored = await store.open()
     isOpen = true
-    const found = await judgeLog(store, restored, { least: number, most: number })
+    const found = await checkRestoredLog(store, restored, { least: number, most: number })
     const missing = Math.max(0, number - found.number)
     // If writes are missing, the first problem only repeats that count, so skip it.
     const wrong = [...found.lost.slice(missing > 0 ? 1 : 0), ...found.invented]
@@ -38,4 +38,4 @@ async function judge(store: ReturnType<NonNullable<typeof make>>['logStore'], nu
   }
 }
 
-console.log(JSON.stringify(await judge(make(directory).logStore, Number(writes))))
+console.log(JSON.stringify(await checkStore(make(directory).logStore, Number(writes))))

@@ -9,7 +9,7 @@ import { runDamage } from './damage-run.js'
 import { damageTable } from './damage-table.js'
 import { runFlips } from './flip-run.js'
 import { runKills } from './kill-run.js'
-import { runPutBacks } from './put-back-run.js'
+import { runRollbacks } from './put-back-run.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const { stores, task, count, seed, directory = tmpdir(), wantsHelp } = parseCrashArguments(argv)
@@ -49,7 +49,7 @@ async function flip(options: Options, flips: number): Promise<Outcome> {
 }
 
 async function putBack(options: Options, rounds: number): Promise<Outcome> {
-  const { putBacks, repaired, acknowledged, lost, invented, hasFailed } = await runPutBacks({ ...options, rounds })
+  const { putBacks, repaired, acknowledged, lost, invented, hasFailed } = await runRollbacks({ ...options, rounds })
   const found = `repaired=${repaired} acknowledged=${acknowledged} lost=${lost} invented=${invented}`
   return { text: `store=${options.store} putBacks=${putBacks} ${found}`, wrongs: lost + invented + Number(hasFailed) }
 }

@@ -37,7 +37,7 @@ export interface DamageRow {
 const OLDER_WRITES = 38
 const WRITES = 45
 const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
-const JUDGE = fileURLToPath(new URL('../../dist/crash/crash-judge-main.js', import.meta.url))
+const CHECKER = fileURLToPath(new URL('../../dist/crash/crash-judge-main.js', import.meta.url))
 
 export async function runDamage(options: DamageRunOptions): Promise<readonly DamageRow[]> {
   const { store, onProgress } = options
@@ -105,8 +105,8 @@ async function tryDamage(
     const file = await findFile(copy, log.older, target)
     if (file === null || !fits(file)) return null
     await hit(file)
-    const verdict = await judge(store, copy)
-    return { ending, file: target.name, done, says: whatItSays(verdict, copy), lost: whatIsLost(verdict) }
+    const verdict = await runChecker(store, copy)
+    return { ending, file: target.name, done, says: describeReport(verdict, copy), lost: describeLoss(verdict) }
   } finally {
     await rm(copy, { recursive: true, force: true })
   }
@@ -128,8 +128,8 @@ async function findFile(directory: string, older: string, target: DamageTarget):
   return found.filter(({ usedBytes }) => usedBytes > headerBytes).at(which === 'newest' ? -1 : 0) ?? null
 }
 
-async function judge(store: string, directory: string): Promise<Verdict | string> {
-  const opener = spawn(process.execPath, [JUDGE, store, directory, String(WRITES)], {
+async function runChecker(store: string, directory: string): Promise<Verdict | string> {
+  const opener = spawn(process.execPath, [CHECKER, store, directory, String(WRITES)], {
     stdio: ['ignore', 'pipe', 'pipe'],
   })
   const exit = new Promise<string>((resolve) => opener.on('exit', (code, signal) => resolve(signal ?? `code ${code}`)))
@@ -138,7 +138,7 @@ async function judge(store: string, directory: string): Promise<Verdict | string
   return stdout === '' ? `the process ends by ${end}: ${stderr.trim().split('\n')[0]}` : (JSON.parse(stdout) as Verdict)
 }
 
-function whatItSays(verdict: Verdict | string, directory: string): string {
+function describeReport(verdict: Verdict | string, directory: string): string {
   if (typeof verdict === 'string') return verdict
   const { said, isRefused } = verdict
   if (said === null) return 'it starts'
@@ -150,7 +150,7 @@ function whatItSays(verdict: Verdict | string, directory: string): string {
   return isRefused ? `\`${short}` : `it starts, and a read says \`${short}`
 }
 
-function whatIsLost(verdict: Verdict | string): string | null {
+function describeLoss(verdict: Verdict | string): string | null {
   if (typeof verdict === 'string') return null
   const { missing, wrong } = verdict
   const parts = [...(missing > 0 ? [`the last ${missing} of ${WRITES} writes`] : []), ...wrong]

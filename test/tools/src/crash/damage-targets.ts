@@ -14,7 +14,7 @@ export interface DamageTarget {
 }
 
 /** The reduced set of damages for files that don't contain the end of the log. */
-const SOME = [
+const BASIC_DAMAGES = [
   'deleted',
   'emptied',
   'replaced by an older copy',
@@ -27,14 +27,14 @@ const SEGMENT = /^wal\/\d+\.wal$/
 export const DAMAGE_TARGETS: { readonly [store: string]: readonly DamageTarget[] } = Object.freeze({
   level: [
     { name: 'the journal', path: /^log\/\d+\.log$/, which: 'newest' },
-    { name: 'a table', path: /^log\/\d+\.ldb$/, which: 'newest', damages: SOME },
-    { name: 'the manifest', path: /^log\/MANIFEST-\d+$/, which: 'newest', damages: SOME },
-    { name: '`CURRENT`', path: /^log\/CURRENT$/, which: 'newest', damages: SOME },
-    { name: '`reached`', path: /^log\/reached$/, which: 'newest', damages: SOME },
+    { name: 'a table', path: /^log\/\d+\.ldb$/, which: 'newest', damages: BASIC_DAMAGES },
+    { name: 'the manifest', path: /^log\/MANIFEST-\d+$/, which: 'newest', damages: BASIC_DAMAGES },
+    { name: '`CURRENT`', path: /^log\/CURRENT$/, which: 'newest', damages: BASIC_DAMAGES },
+    { name: '`reached`', path: /^log\/reached$/, which: 'newest', damages: BASIC_DAMAGES },
   ],
   wal: [
     { name: 'the newest segment', path: SEGMENT, which: 'newest', headerBytes: 32 },
-    { name: 'an older segment', path: SEGMENT, which: 'oldest', headerBytes: 32, damages: SOME },
-    { name: '`reached`', path: /^wal\/reached$/, which: 'newest', damages: SOME },
+    { name: 'an older segment', path: SEGMENT, which: 'oldest', headerBytes: 32, damages: BASIC_DAMAGES },
+    { name: '`reached`', path: /^wal\/reached$/, which: 'newest', damages: BASIC_DAMAGES },
   ],
 })

@@ -58,12 +58,12 @@ export const DAMAGES: readonly Damage[] = [
   {
     done: 'a bit turned in the middle',
     fits: always,
-    hit: ({ path, usedBytes }) => turnBit(path, { offset: usedBytes >> 1, bit: 3 }),
+    hit: ({ path, usedBytes }) => flipBit(path, { offset: usedBytes >> 1, bit: 3 }),
   },
   {
     done: 'a bit turned near the end',
     fits: ({ usedBytes }) => usedBytes > 100,
-    hit: ({ path, usedBytes }) => turnBit(path, { offset: usedBytes - 60, bit: 3 }),
+    hit: ({ path, usedBytes }) => flipBit(path, { offset: usedBytes - 60, bit: 3 }),
   },
   {
     done: '100 bytes appended',
@@ -73,7 +73,7 @@ export const DAMAGES: readonly Damage[] = [
 ]
 
 /** Flips one bit of a file. */
-export async function turnBit(
+export async function flipBit(
   path: string,
   { offset, bit }: { readonly offset: number; readonly bit: number },
 ): Promise<void> {

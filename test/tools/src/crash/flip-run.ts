@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
-import { turnBit } from './damages.js'
-import { judgeLog } from './log-judge.js'
+import { flipBit } from './damages.js'
+import { checkRestoredLog } from './log-judge.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
 
 interface FlipRunOptions {
@@ -33,7 +33,7 @@ interface FlipTotals {
  * The number of writes in each session of each log. The log is closed and reopened between sessions, which makes
  * LevelDB convert its journal into tables. Sessions are short, so that most bits belong to the files' structure.
  */
-const LIVES: readonly (readonly number[])[] = [[3], [30], [12, 1], [9, 9, 9, 9, 5], [45, 25]]
+const SESSIONS: readonly (readonly number[])[] = [[3], [30], [12, 1], [9, 9, 9, 9, 5], [45, 25]]
 const PROGRESS_FLIPS = 100
 
 interface ClosedLog {
@@ -50,14 +50,14 @@ export async function runFlips(options: FlipRunOptions): Promise<FlipTotals> {
   const random = new SimulationRandom(seed)
   try {
     const logs: ClosedLog[] = []
-    for (const [at, lives] of LIVES.entries()) logs.push(await closedLog(make, join(root, `log-${at}`), lives))
+    for (const [at, sessions] of SESSIONS.entries()) logs.push(await closedLog(make, join(root, `log-${at}`), sessions))
     while (totals.flips < flips) {
       const log = random.pick(logs)
       const copy = join(root, 'copy')
       await cp(log.directory, copy, { recursive: true })
       const bit = pickBit(log, random)
-      await turnBit(join(copy, bit.path), bit)
-      const problem = await judgeFlip(make, { copy, number: log.number, totals })
+      await flipBit(join(copy, bit.path), bit)
+      const problem = await checkFlip(make, { copy, number: log.number, totals })
       totals.flips++
       if (problem !== null) onProgress(`bit ${bit.bit} of byte ${bit.offset} in ${bit.path}, seed ${seed}: ${problem}`)
       await rm(copy, { recursive: true })
@@ -70,9 +70,9 @@ export async function runFlips(options: FlipRunOptions): Promise<FlipTotals> {
   }
 }
 
-async function closedLog(make: StorageMaker, directory: string, lives: readonly number[]): Promise<ClosedLog> {
+async function closedLog(make: StorageMaker, directory: string, sessions: readonly number[]): Promise<ClosedLog> {
   let number = 0
-  for (const writes of lives) {
+  for (const writes of sessions) {
     const { logStore } = make(directory)
     const log = NumberedLog.after(await lastNumber(logStore, await logStore.open()))
     for (let left = writes; left > 0; left--) {
@@ -111,13 +111,13 @@ function pickBit({ files }: ClosedLog, random: SimulationRandom): Bit {
 }
 
 /** Opens the damaged copy and counts the outcome. Returns a description of the violation, or null. */
-async function judgeFlip(
+async function checkFlip(
   make: StorageMaker,
   { copy, number, totals }: { copy: string; number: number; totals: FlipTotals },
 ): Promise<string | null> {
   const { logStore } = make(copy)
   try {
-    const { lost, invented } = await judgeLog(logStore, await logStore.open(), { least: number, most: number })
+    const { lost, invented } = await checkRestoredLog(logStore, await logStore.open(), { least: number, most: number })
     totals.lost += lost.length
     totals.invented += invented.length
     if (lost.length + invented.length > 0) return [...lost, ...invented].slice(0, 3).join('; ')

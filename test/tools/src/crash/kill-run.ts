@@ -11,7 +11,7 @@ import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { copyDirectory } from './copied-directory.js'
 import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
-import { type Judgement, judgeLog, type Range } from './log-judge.js'
+import { type LogCheckResult, checkRestoredLog, type Range } from './log-judge.js'
 
 interface KillRunOptions {
   readonly store: string
@@ -38,7 +38,7 @@ const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', im
  * Maximum lifetime of a writer, in ms: after its first acknowledgement, or after its start if it is to be killed while
  * opening.
  */
-const LIFE_MS = 300
+const WRITER_LIFETIME_MS = 300
 const OPENING_MS = 250
 /**
  * Probabilities that a writer is killed while the store opens, that its directory is copied, and that the next writer
@@ -88,8 +88,8 @@ class KillRun {
   async run(): Promise<KillTotals> {
     const { kills, onProgress } = this.#options
     while (this.#totals.kills < kills) {
-      if (this.#directory === '' || this.#random.chance(FRESH_CHANCE)) await this.#beginAnew()
-      await this.#oneLife()
+      if (this.#directory === '' || this.#random.chance(FRESH_CHANCE)) await this.#useFreshDirectory()
+      await this.#runOneWriter()
       const { kills: done, acknowledged, copiesOpened, copiesRefused } = this.#totals
       if (done % PROGRESS_KILLS !== 0 && done !== kills) continue
       const copies = `copies: ${copiesOpened} opened, ${copiesRefused} refused`
@@ -103,29 +103,29 @@ class KillRun {
     await rm(this.#root, { recursive: true, force: true })
   }
 
-  async #beginAnew(): Promise<void> {
+  async #useFreshDirectory(): Promise<void> {
     if (this.#directory !== '') await rm(this.#directory, { recursive: true, force: true })
     this.#directory = join(this.#root, String(++this.#directories))
     this.#acknowledged = 0
   }
 
-  async #oneLife(): Promise<void> {
+  async #runOneWriter(): Promise<void> {
     const before = this.#acknowledged
     const copy = this.#random.chance(COPY_CHANCE) ? join(this.#root, 'copy') : null
     const complaint = await this.#writeAndKill(copy)
     this.#totals.kills++
     this.#totals.acknowledged += this.#acknowledged - before
     if (complaint !== null) return this.#report({ number: 0, lost: [complaint], invented: [] }, 'the writer')
-    if (copy !== null) await this.#judgeCopy(copy)
+    if (copy !== null) await this.#checkCopy(copy)
     // The in-flight write may be present, but only in full.
-    await this.#judge({ least: this.#acknowledged, most: this.#acknowledged + 1 })
+    await this.#checkLog({ least: this.#acknowledged, most: this.#acknowledged + 1 })
   }
 
   /** Runs a writer and kills it. Returns its error output if it exited on its own. */
   async #writeAndKill(copy: string | null): Promise<string | null> {
     const random = this.#random
     const diesOpening = random.chance(OPENING_CHANCE)
-    const lifeMs = random.between(0, diesOpening ? OPENING_MS : LIFE_MS)
+    const lifeMs = random.between(0, diesOpening ? OPENING_MS : WRITER_LIFETIME_MS)
     const copyMs = random.between(0, lifeMs)
     const writer = spawn(process.execPath, [WRITER, this.#options.store, this.#directory], {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -151,10 +151,13 @@ class KillRun {
     return signal === 'SIGKILL' ? null : `it ended by itself: ${complaints.join('')}`
   }
 
-  async #judgeCopy(copy: string): Promise<void> {
+  async #checkCopy(copy: string): Promise<void> {
     const { logStore } = this.#make(copy)
     try {
-      const judgement = await judgeLog(logStore, await logStore.open(), { least: 0, most: this.#acknowledged + 1 })
+      const judgement = await checkRestoredLog(logStore, await logStore.open(), {
+        least: 0,
+        most: this.#acknowledged + 1,
+      })
       if (judgement.lost.length + judgement.invented.length > 0) this.#report(judgement, 'a copy of the directory')
       else this.#totals.copiesOpened++
     } catch (error) {
@@ -166,10 +169,10 @@ class KillRun {
     }
   }
 
-  async #judge(range: Range): Promise<void> {
+  async #checkLog(range: Range): Promise<void> {
     const { logStore } = this.#make(this.#directory)
     try {
-      const judgement = await judgeLog(logStore, await logStore.open(), range)
+      const judgement = await checkRestoredLog(logStore, await logStore.open(), range)
       this.#acknowledged = judgement.number
       if (judgement.lost.length + judgement.invented.length > 0) this.#report(judgement, 'the log')
     } catch (error) {
@@ -180,7 +183,7 @@ class KillRun {
     }
   }
 
-  #report({ lost, invented }: Judgement, what: string): void {
+  #report({ lost, invented }: LogCheckResult, what: string): void {
     this.#totals.lost += lost.length
     this.#totals.invented += invented.length
     const { store, seed, onProgress } = this.#options

@@ -6,7 +6,7 @@ import type { LogStore, RestoredLog } from '../../../../dist/interfaces/log-stor
 import { lastNumber, NumberedLog } from './numbered-log.js'
 
 /** A description of what is wrong with a log. */
-export interface Judgement {
+export interface LogCheckResult {
   /** Number of the last write that is at least partly in the log. */
   readonly number: number
   readonly lost: readonly string[]
@@ -20,7 +20,11 @@ export interface Range {
 }
 
 /** Reads and checks the whole log of an open store. Rejects with the store's error if it reports corruption. */
-export async function judgeLog(store: LogStore, restored: RestoredLog, { least, most }: Range): Promise<Judgement> {
+export async function checkRestoredLog(
+  store: LogStore,
+  restored: RestoredLog,
+  { least, most }: Range,
+): Promise<LogCheckResult> {
   const number = await lastNumber(store, restored)
   const lost: string[] = []
   const invented: string[] = []
@@ -30,7 +34,7 @@ export async function judgeLog(store: LogStore, restored: RestoredLog, { least, 
     return { number, lost, invented: [`the log has a write ${number}, but only ${most} were begun`] }
   }
   const expected = NumberedLog.after(number)
-  judgeSmallRecords(restored, expected, { lost, invented })
+  checkMetadata(restored, expected, { lost, invented })
   const stored = await readAll(store, expected.baseIndex + 1, restored.lastIndex)
   for (let index = expected.baseIndex + 1; index <= Math.max(expected.lastIndex, restored.lastIndex); index++) {
     const entry = stored.get(index)
@@ -41,12 +45,12 @@ export async function judgeLog(store: LogStore, restored: RestoredLog, { least, 
   return { number, lost, invented }
 }
 
-interface Complaints {
+interface Problems {
   readonly lost: string[]
   readonly invented: string[]
 }
 
-function judgeSmallRecords(restored: RestoredLog, expected: NumberedLog, { lost, invented }: Complaints): void {
+function checkMetadata(restored: RestoredLog, expected: NumberedLog, { lost, invented }: Problems): void {
   const { hardState, identity, firstIndex, termRuns, configurations } = restored
   if (!isDeepStrictEqual(hardState, expected.hardState)) {
     const isOlder = hardState.currentTerm < expected.hardState.currentTerm

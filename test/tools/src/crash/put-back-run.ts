@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline'
 import { json } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 
-interface PutBackOptions {
+interface RollbackOptions {
   readonly store: string
   readonly rounds: number
   readonly seed: bigint
@@ -14,7 +14,7 @@ interface PutBackOptions {
   readonly onProgress: (line: string) => void
 }
 
-interface PutBackTotals {
+interface RollbackTotals {
   readonly putBacks: number
   /** Rollbacks after which all three nodes caught up. */
   readonly repaired: number
@@ -31,11 +31,11 @@ interface PutBackTotals {
 const PROGRAM = fileURLToPath(new URL('../../../integration/upgrade/put-backs-main.mjs', import.meta.url))
 
 /** Runs the rounds, and stops at the first after which the cluster doesn't fully recover. */
-export async function runPutBacks(options: PutBackOptions): Promise<PutBackTotals> {
+export async function runRollbacks(options: RollbackOptions): Promise<RollbackTotals> {
   const { store, rounds, seed, directory, onProgress } = options
   const args = [PROGRAM, store, String(rounds), String(seed), directory]
   // The program exits when its standard input closes, so it never outlives this process.
   const program = spawn(process.execPath, args, { stdio: 'pipe' })
   createInterface({ input: program.stderr }).on('line', onProgress)
-  return (await json(program.stdout)) as PutBackTotals
+  return (await json(program.stdout)) as RollbackTotals
 }

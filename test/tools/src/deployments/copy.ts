@@ -19,7 +19,7 @@ import { ProcessGate } from '../../../../dist/testing/world/process-gate.js'
 import { VirtualNetwork, type VirtualTransport } from '../../../../dist/testing/world/virtual-network.js'
 import type { Fleet } from './fleet.js'
 
-interface CopyOptions {
+interface CloneOptions {
   readonly id: NodeId
   readonly content: DiskCopy
   readonly seesOriginal: boolean
@@ -27,17 +27,17 @@ interface CopyOptions {
 }
 
 /** The clone also acts as its own node's transport. */
-export class Copy implements Transport {
+export class Clone implements Transport {
   readonly maxMessageBytes: number = 16 * 1024 * 1024
   readonly address: string = 'copy.simulated:7000'
   readonly #fleet: Fleet
-  readonly #options: CopyOptions
+  readonly #options: CloneOptions
   readonly #gate: ProcessGate
   #local: TransportLocal | null = null
   /** Whether the clone can detect its original: its disk has the original's address, and that address is reachable. */
-  #canKnow = false
+  #canDetectOriginal = false
 
-  constructor(fleet: Fleet, options: CopyOptions) {
+  constructor(fleet: Fleet, options: CloneOptions) {
     this.#fleet = fleet
     this.#options = options
     this.#gate = new ProcessGate(fleet.cluster.timeline)
@@ -61,7 +61,7 @@ export class Copy implements Transport {
     }
     const node = new RaftNode(options)
     const onStarted = (): void => {
-      this.#canKnow = seesOriginal && findMember(node.status().configuration, id) !== null
+      this.#canDetectOriginal = seesOriginal && findMember(node.status().configuration, id) !== null
       node.rejoin()
     }
     node.start().then(onStarted, (error: unknown) => {
@@ -84,8 +84,8 @@ export class Copy implements Transport {
 
   send(to: Destination, { type }: Message): void {
     this.#later(() => {
-      if (this.#canKnow) this.#fail(`sent ${withArticle(type)}, although it could have found its original`)
-      else this.#knock(to.id)
+      if (this.#canDetectOriginal) this.#fail(`sent ${withArticle(type)}, although it could have found its original`)
+      else this.#tryHandshake(to.id)
     })
   }
 
@@ -102,11 +102,11 @@ export class Copy implements Transport {
       original.accept(this.#local.hello)
       return this.#local.accept(original.hello)
     }
-    if (there !== undefined) this.#knock(there)
+    if (there !== undefined) this.#tryHandshake(there)
     throw new Error('nobody lets it in there')
   }
 
-  #knock(id: NodeId): void {
+  #tryHandshake(id: NodeId): void {
     const { network, coverage } = this.#fleet.cluster
     const member = network.listenerAt(id)
     if (this.#local === null || member === null || !this.#knowsOriginal(member)) return

@@ -18,7 +18,7 @@ export class FaultBudget {
   get isCalm(): boolean {
     const fleet = this.#fleet
     const isWell = (pod: Pod): boolean =>
-      pod.state === 'down' ? !fleet.votes(pod) && !this.#isFresh(pod) : this.#serves(pod)
+      pod.state === 'down' ? !fleet.votes(pod) && !this.#failedRecently(pod) : this.#serves(pod)
     return !this.#isChanging && [...fleet.pods.values()].every(isWell)
   }
 
@@ -33,7 +33,7 @@ export class FaultBudget {
     if (health === undefined) return -1
     const unnoticed = [...fleet.pods.values()].filter((pod) => {
       const isLost = !fleet.isSound(pod) || pod.state === 'closing'
-      return isLost && (fleet.votes(pod) ? !health.missing.includes(pod.id) : this.#isFresh(pod))
+      return isLost && (fleet.votes(pod) ? !health.missing.includes(pod.id) : this.#failedRecently(pod))
     })
     return health.bears - unnoticed.length
   }
@@ -41,7 +41,7 @@ export class FaultBudget {
   /**
    * Returns whether a fault may hit this process. A spare counts as a voter, because it may be promoted at any moment.
    */
-  mayHarm(pod: Pod): boolean {
+  mayFail(pod: Pod): boolean {
     if (!mayVote(pod)) return true
     const fleet = this.#fleet
     const isLeft = (id: string): boolean => {
@@ -70,7 +70,7 @@ export class FaultBudget {
    */
   sparesBeside(pods: readonly Pod[]): number {
     const fleet = this.#fleet
-    const isKnown = (pod: Pod): boolean => this.#serves(pod) || (!fleet.votes(pod) && !this.#isFresh(pod))
+    const isKnown = (pod: Pod): boolean => this.#serves(pod) || (!fleet.votes(pod) && !this.#failedRecently(pod))
     if (this.#isChanging || ![...fleet.pods.values()].every(isKnown)) return 0
     const others = fleet.running.filter((pod) => mayVote(pod) && !fleet.votes(pod) && !pods.includes(pod))
     return others.filter((pod) => this.#serves(pod) && isReady(pod)).length
@@ -85,7 +85,7 @@ export class FaultBudget {
   }
 
   /** Returns whether the process failed silently, so recently that the leader may still promote it. */
-  #isFresh(pod: Pod): boolean {
+  #failedRecently(pod: Pod): boolean {
     const { cluster, settings } = this.#fleet
     return mayVote(pod) && pod.byeIndex === null && cluster.nowMs - pod.changedAtMs < settings.aliveMs
   }

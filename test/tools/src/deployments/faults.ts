@@ -2,7 +2,7 @@
 // operations.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
-import { Copy } from './copy.js'
+import { Clone } from './copy.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
 
@@ -15,17 +15,17 @@ const REPAIRED = 30
  * How long a clone runs, as a multiple of `aliveMs`: long enough to campaign, and to reconnect after a member has given
  * up waiting for the original.
  */
-const COPY_RUNS = 2.5
+const CLONE_LIFETIME = 2.5
 
 export class DeploymentFaults {
   readonly #fleet: Fleet
-  readonly #allowance: FaultBudget
+  readonly #budget: FaultBudget
   readonly #random: SimulationRandom
   #open = 0
 
-  constructor(fleet: Fleet, allowance: FaultBudget, random: SimulationRandom) {
+  constructor(fleet: Fleet, faultBudget: FaultBudget, random: SimulationRandom) {
     this.#fleet = fleet
-    this.#allowance = allowance
+    this.#budget = faultBudget
     this.#random = random
   }
 
@@ -41,11 +41,11 @@ export class DeploymentFaults {
     if (this.#random.chance(0.6)) this.#later(() => this.#fleet.start(pod))
   }
 
-  async hinder(hindrance: 'cut' | 'pause', chosen?: Pod): Promise<void> {
+  async isolate(hindrance: 'cut' | 'pause', chosen?: Pod): Promise<void> {
     const pod = chosen ?? (await this.#victim())
-    if (pod === null || (pod === chosen && !this.#allowance.mayHarm(pod))) return
-    this.#fleet.hinder(pod, hindrance)
-    this.#later(async () => this.#fleet.hinder(pod, null), pod === chosen ? 2 : 0.5)
+    if (pod === null || (pod === chosen && !this.#budget.mayFail(pod))) return
+    this.#fleet.isolate(pod, hindrance)
+    this.#later(async () => this.#fleet.isolate(pod, null), pod === chosen ? 2 : 0.5)
   }
 
   async loseDisk(): Promise<void> {
@@ -68,25 +68,25 @@ export class DeploymentFaults {
    * Starts a clone, and sometimes forces an election. The original is spared meanwhile, because a clone that starts
    * while the original is down is just the member on a new machine.
    */
-  async startCopy(): Promise<void> {
+  async startClone(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
-    if (!(await fleet.poll(TURN, () => this.areOver && this.#allowance.isCalm))) return
+    if (!(await fleet.poll(TURN, () => this.areOver && this.#budget.isCalm))) return
     const { id, tags } = random.pick(fleet.running)
     const disk = tags.votes === 'diskless' ? undefined : fleet.cluster.process(id)?.disk
     if (disk?.past.copy === null || random.chance(0.7)) disk?.takeCopy()
     const content = disk?.past.copy ?? null
     if (content === null) return
     const seesOriginal = random.chance(0.5)
-    fleet.note(id, seesOriginal ? 'copied' : 'copied, out of sight')
-    const copy = new Copy(fleet, { id, content, seesOriginal, random: random.fork(`copy ${fleet.cluster.nowMs}`) })
+    fleet.recordEvent(id, seesOriginal ? 'copied' : 'copied, out of sight')
+    const copy = new Clone(fleet, { id, content, seesOriginal, random: random.fork(`copy ${fleet.cluster.nowMs}`) })
     copy.boot()
     await fleet.run(random.between(0, 0.5))
     const leader = fleet.running.find((pod) => pod.id === fleet.cluster.leader?.id && pod.id !== id)
-    if (leader !== undefined && random.chance(0.5) && this.#allowance.mayHarm(leader)) {
+    if (leader !== undefined && random.chance(0.5) && this.#budget.mayFail(leader)) {
       fleet.kill(leader)
       this.#later(() => fleet.start(leader))
     }
-    await fleet.run(COPY_RUNS)
+    await fleet.run(CLONE_LIFETIME)
     copy.kill()
   }
 
@@ -98,15 +98,15 @@ export class DeploymentFaults {
   /**
    * Rolls a disk back and waits for the repair. Nothing else happens until then, since that would be a second failure.
    */
-  async putDiskBack(): Promise<void> {
+  async rollBackDisk(): Promise<void> {
     const fleet = this.#fleet
     const { cluster } = fleet
-    const pod = await this.#victim(() => this.areOver && this.#allowance.isCalm)
+    const pod = await this.#victim(() => this.areOver && this.#budget.isCalm)
     const disk = pod === null || pod.tags.votes === 'diskless' ? undefined : cluster.process(pod.id)?.disk
     if (pod === null || disk === undefined) return
     if (disk.past.copy === null) disk.takeCopy()
     await fleet.run(0.5)
-    if (!this.#allowance.mayHarm(pod)) return
+    if (!this.#budget.mayFail(pod)) return
     fleet.kill(pod)
     await fleet.run(0.5)
     cluster.inject({ type: 'putBack', node: pod.id })
@@ -123,7 +123,7 @@ export class DeploymentFaults {
     const free = fleet.running.filter(({ hindrance }) => hindrance === null)
     const leader = free.find(({ id }) => id === fleet.cluster.leader?.id)
     const pod = leader !== undefined && this.#random.chance(0.25) ? leader : this.#random.pick(free)
-    return (await fleet.poll(TURN, () => isTime() && this.#allowance.mayHarm(pod))) ? pod : null
+    return (await fleet.poll(TURN, () => isTime() && this.#budget.mayFail(pod))) ? pod : null
   }
 
   /**

@@ -16,14 +16,14 @@ const CLOSED = 20
 
 export class Operator {
   readonly #fleet: Fleet
-  readonly #allowance: FaultBudget
-  readonly #judge: VotesChecker
+  readonly #budget: FaultBudget
+  readonly #checker: VotesChecker
   readonly #random: SimulationRandom
 
   constructor(fleet: Fleet, parts: { allowance: FaultBudget; judge: VotesChecker; random: SimulationRandom }) {
     this.#fleet = fleet
-    this.#allowance = parts.allowance
-    this.#judge = parts.judge
+    this.#budget = parts.allowance
+    this.#checker = parts.judge
     this.#random = parts.random
   }
 
@@ -33,7 +33,7 @@ export class Operator {
    */
   async roll(order: 'oneMore' | 'oneLess' | 'restartEach'): Promise<void> {
     const fleet = this.#fleet
-    const isBlind = this.#allowance.isCalm && this.#allowance.bears() >= 1
+    const isBlind = this.#budget.isCalm && this.#budget.bears() >= 1
     for (const old of this.#random.shuffle(fleet.running)) {
       if (order === 'oneMore' && !(await this.#addLike([old]))) return
       if (!(await this.#close([old], isBlind))) return
@@ -56,7 +56,7 @@ export class Operator {
   }
 
   /** Simulates an aborted rollout: closes the new processes just as they join. */
-  async callOff(): Promise<void> {
+  async abortRollout(): Promise<void> {
     const [fleet, random] = [this.#fleet, this.#random]
     if (!(await this.#isSound())) return
     const added = await this.#add(random.integer(1, 3))
@@ -89,7 +89,7 @@ export class Operator {
   async scaleDown(): Promise<void> {
     const { running } = this.#fleet
     const some = this.#random.shuffle(running).slice(0, this.#random.integer(1, running.length))
-    while (some.length > 1 && !this.#allowance.mayClose(some)) some.pop()
+    while (some.length > 1 && !this.#budget.mayClose(some)) some.pop()
     await this.#close(some)
   }
 
@@ -97,7 +97,7 @@ export class Operator {
   async leave(): Promise<void> {
     const fleet = this.#fleet
     const pod = this.#random.pick(fleet.running)
-    if (!(await fleet.poll(TURN, () => this.#allowance.isCalm || this.#allowance.mayClose([pod])))) return
+    if (!(await fleet.poll(TURN, () => this.#budget.isCalm || this.#budget.mayClose([pod])))) return
     fleet.close(pod, true)
     await this.#closed([pod])
   }
@@ -108,7 +108,7 @@ export class Operator {
     if (!(await this.#isSound())) return
     const all = random.shuffle(fleet.running)
     const isOrderly = random.chance(0.6)
-    this.#judge.isExcused = true
+    this.#checker.isExcused = true
     for (const pod of all) {
       if (isOrderly) fleet.close(pod)
       else fleet.kill(pod)
@@ -116,13 +116,13 @@ export class Operator {
       await fleet.run(pod === all[0] && random.chance(0.5) ? GONE + 0.5 : random.between(0, 0.2))
     }
     for (const pod of random.shuffle(all).slice(1)) await fleet.start(pod)
-    this.#judge.isExcused = false
+    this.#checker.isExcused = false
     fleet.changes += 1
     fleet.cluster.coverage.count('deployments.outage')
   }
 
   #isSound(): Promise<boolean> {
-    return this.#fleet.poll(TURN, () => this.#allowance.isCalm && this.#allowance.bears() >= 1)
+    return this.#fleet.poll(TURN, () => this.#budget.isCalm && this.#budget.bears() >= 1)
   }
 
   async #add(count: number): Promise<readonly Pod[]> {
@@ -146,10 +146,10 @@ export class Operator {
 
   async #close(pods: readonly Pod[], isBlind = false): Promise<boolean> {
     const fleet = this.#fleet
-    if (!isBlind && !(await fleet.poll(TURN, () => this.#allowance.mayClose(pods)))) return false
+    if (!isBlind && !(await fleet.poll(TURN, () => this.#budget.mayClose(pods)))) return false
     if (pods.length > 1 && pods.some(mayVote)) fleet.cluster.coverage.count('deployments.closedAtOnce')
     const voting = (): readonly Pod[] => pods.filter((pod) => fleet.votes(pod))
-    const spares = this.#allowance.sparesBeside(pods)
+    const spares = this.#budget.sparesBeside(pods)
     const mayKeep = spares === 0 ? pods.length : Math.max(0, voting().length - spares)
     for (const pod of pods) fleet.close(pod)
     if (!(await this.#closed(pods))) return false

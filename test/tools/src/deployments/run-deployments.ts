@@ -13,7 +13,7 @@ import { Operator } from './operator.js'
 import { isReady } from './pod.js'
 import { drawChurn, drawDeployments, GONE, LONG_GONE, type Operation } from './settings.js'
 import { unsettled } from './settled.js'
-import { loseAllFounders } from './total-loss.js'
+import { loseAllInitialMembers } from './total-loss.js'
 import { VotesChecker } from './votes-checker.js'
 import { Writer } from './writer.js'
 
@@ -49,25 +49,25 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 }
 
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
-  await found(fleet)
+  await bootstrapFleet(fleet)
   const judge = new VotesChecker(fleet)
   fleet.onEvent = () => judge.look()
   const writer = new Writer(fleet, random.fork('writer'))
   writer.begin()
   await operate(fleet, judge, random.fork('operations'))
-  fleet.note('world', 'settle')
+  fleet.recordEvent('world', 'settle')
   await settle(fleet)
   await expectRest(fleet, judge, random.fork('rest'))
   writer.end()
   await expectApplication(fleet, judge)
   await expectService(fleet, writer)
   const loss = random.fork('loss')
-  if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllFounders(fleet, loss)
+  if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, loss)
   await stopAll(fleet.cluster)
   return fleet.cluster
 }
 
-async function found(fleet: Fleet): Promise<void> {
+async function bootstrapFleet(fleet: Fleet): Promise<void> {
   while (fleet.pods.size < fleet.settings.shape.voters) await fleet.add('may')
   if (await fleet.poll(SETTLING, () => unsettled(fleet) === null && fleet.running.every(isReady))) return
   fleet.cluster.invariants.fail('liveness', `no liveness: the founders are not ready: ${unsettled(fleet)}`)
@@ -76,37 +76,37 @@ async function found(fleet: Fleet): Promise<void> {
 async function operate(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
   const allowance = new FaultBudget(fleet, random.fork('allowance'))
   const operator = new Operator(fleet, { allowance, judge, random })
-  const mishaps = new DeploymentFaults(fleet, allowance, random)
+  const deploymentFaults = new DeploymentFaults(fleet, allowance, random)
   const acts: Readonly<Record<Operation, () => Promise<void>>> = {
     oneMore: () => operator.roll('oneMore'),
     oneLess: () => operator.roll('oneLess'),
     restartEach: () => operator.roll('restartEach'),
     newFirst: () => operator.replace('newFirst'),
     allAtOnce: () => operator.replace('allAtOnce'),
-    calledOff: () => operator.callOff(),
-    hungPod: () => operator.rollPast((pod) => mishaps.hinder('pause', pod)),
+    calledOff: () => operator.abortRollout(),
+    hungPod: () => operator.rollPast((pod) => deploymentFaults.isolate('pause', pod)),
     scaleUp: () => operator.scaleUp(),
     scaleDown: () => operator.scaleDown(),
     leave: () => operator.leave(),
     outage: () => operator.outage(),
-    kill: () => mishaps.kill(),
-    cut: () => mishaps.hinder('cut'),
-    pause: () => mishaps.hinder('pause'),
-    lostDisk: () => mishaps.loseDisk(),
-    oldDisk: () => mishaps.putDiskBack(),
-    damagedDisk: () => mishaps.damageDisk(),
-    copiedDisk: () => mishaps.startCopy(),
+    kill: () => deploymentFaults.kill(),
+    cut: () => deploymentFaults.isolate('cut'),
+    pause: () => deploymentFaults.isolate('pause'),
+    lostDisk: () => deploymentFaults.loseDisk(),
+    oldDisk: () => deploymentFaults.rollBackDisk(),
+    damagedDisk: () => deploymentFaults.damageDisk(),
+    copiedDisk: () => deploymentFaults.startClone(),
   }
   await operator.scaleUp(fleet.settings.joiners)
-  mishaps.copyDisks()
+  deploymentFaults.copyDisks()
   fleet.programVersion = undefined
   for (const operation of fleet.settings.operations) {
     await fleet.run(random.between(0, random.pick([0.05, 0.5])))
     if (fleet.hasFailed) return
-    fleet.note('world', operation)
+    fleet.recordEvent('world', operation)
     await acts[operation]()
   }
-  await fleet.run(LONG_GONE + SETTLING, () => mishaps.areOver)
+  await fleet.run(LONG_GONE + SETTLING, () => deploymentFaults.areOver)
 }
 
 async function settle(fleet: Fleet): Promise<void> {
@@ -130,7 +130,7 @@ async function settle(fleet: Fleet): Promise<void> {
  */
 async function expectRest(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
   judge.isQuiet = true
-  fleet.note('world', 'rest')
+  fleet.recordEvent('world', 'rest')
   const others = fleet.running.filter((pod) => fleet.votes(pod) && pod.id !== fleet.cluster.leader?.id)
   if (others.length > 0) fleet.cluster.inject({ type: 'transfer', node: 'leader', to: random.pick(others).id })
   await fleet.run(random.chance(LONG_REST_RATIO) ? random.pick([1.2, 1.2, GONE + 0.2]) : 0.2)

@@ -5,7 +5,7 @@ import type { MemberTags } from '../../../../dist/node/rules/member-tags.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { ClusterShape } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
-import { CALM_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
+import { HEALTHY_LINKS, type LinkFaults } from '../../../../dist/testing/world/link-faults.js'
 
 /** Maximum number of concurrently running processes. */
 export const MAX_PROCESSES = 9
@@ -74,8 +74,8 @@ const ROLLOUTS: readonly Operation[] = ['oneMore', 'oneLess', 'newFirst', 'allAt
 const FAILED_ROLLOUTS: readonly Operation[] = ['calledOff', 'hungPod']
 const SCALING: readonly Operation[] = ['scaleUp', 'scaleDown', 'scaleDown', 'leave', 'outage']
 const DISKS: readonly Operation[] = ['lostDisk', 'oldDisk', 'damagedDisk', 'copiedDisk']
-const HARM: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
-const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...HARM]
+const FAULTS: readonly Operation[] = ['kill', 'kill', 'cut', 'cut', 'pause', ...DISKS]
+const ALL = [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING, ...FAULTS]
 
 /** Fractions of runs that wait for the `GONE` and `LONG_GONE` thresholds. */
 const PATIENT_RATIO = 0.25
@@ -88,10 +88,10 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
   const timings = { electionTimeoutMs, heartbeatIntervalMs: Math.floor(electionTimeoutMs / 3) }
   const founders = random.pick([1, 1, 1, 2, 3, 3, 3, 3, 3, 3, 3, 3, 3, 3, 5, random.pick([4, 5, 5, 7])])
   const patience = random.chance(VERY_PATIENT_RATIO) ? LONG_GONE : random.chance(PATIENT_RATIO) ? GONE : 0
-  const mix = random.pick([ALL, ALL, [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING], [...HARM, ...SCALING]])
+  const mix = random.pick([ALL, ALL, [...ROLLOUTS, ...FAILED_ROLLOUTS, ...SCALING], [...FAULTS, ...SCALING]])
   return {
     shape: { voters: founders, options: { ...timings, ...(random.chance(0.3) ? { snapshot } : {}) } },
-    links: { ...CALM_LINKS, latencyMs: [latencyMs / 10, latencyMs], duplicateRatio: random.pick([0, 0, 0.05]) },
+    links: { ...HEALTHY_LINKS, latencyMs: [latencyMs / 10, latencyMs], duplicateRatio: random.pick([0, 0, 0.05]) },
     disk: { readMs: [0.01, 0.1], writeMs: [writeMs / 10, writeMs] },
     aliveMs: electionTimeoutMs * random.pick([2, 2, 3]),
     voters: random.pick([undefined, undefined, undefined, 3, 3, random.pick([1, 5, 7])]),
@@ -117,7 +117,7 @@ export function drawChurn(random: SimulationRandom): DeploymentSettings & { hasQ
   const upgrades = hasQueue && random.chance(UPGRADE_RATIO)
   // An upgrade is a single rollout, because an old release that was removed while offline correctly stops when it
   // returns.
-  const operations = upgrades ? [random.pick(ROLLOUTS)] : [...drawn.operations, random.pick(HARM)]
+  const operations = upgrades ? [random.pick(ROLLOUTS)] : [...drawn.operations, random.pick(FAULTS)]
   // Cap the patience: a minute of silence under this load would dominate the search time.
   return { ...drawn, operations, hasQueue, upgrades, patience: drawn.patience === 0 ? 0 : GONE }
 }

@@ -7,10 +7,10 @@ import type { Fleet } from './fleet.js'
 /** How long to watch for a second bootstrap, as a multiple of `aliveMs`. Bootstrapping takes a few round trips. */
 const WATCHED = 1.5
 
-export async function loseAllFounders(fleet: Fleet, random: SimulationRandom): Promise<void> {
+export async function loseAllInitialMembers(fleet: Fleet, random: SimulationRandom): Promise<void> {
   const { cluster } = fleet
   fleet.onEvent = () => {}
-  fleet.note('world', 'totalLoss')
+  fleet.recordEvent('world', 'totalLoss')
   for (const pod of fleet.running) fleet.kill(pod)
   const founders = random.shuffle([...fleet.pods.values()].filter(({ id }) => cluster.isListed(id)))
   for (const [at, pod] of founders.entries()) {

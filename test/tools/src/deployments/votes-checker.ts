@@ -1,7 +1,7 @@
 // Checks the invariants on the set of voters at all times, against the processes' true state. It computes quorums
 // independently.
 import type { Configuration, NodeId } from '../../../../dist/core/types.js'
-import type { HeldConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
+import type { IndexedConfiguration } from '../../../../dist/testing/checkers/committed-log.js'
 import { describe, isQuorumOf } from '../../../../dist/testing/checkers/configuration-checker.js'
 import type { Fleet } from './fleet.js'
 import { mayVote, type Pod } from './pod.js'
@@ -15,24 +15,24 @@ export class VotesChecker {
   /** Set while no faults occur, so no running process may gain or lose its vote or its membership. */
   isQuiet = false
   readonly #fleet: Fleet
-  #judged: number
+  #checkedCount: number
   #changes = 0
 
   /** Create the checker once the cluster is bootstrapped. */
   constructor(fleet: Fleet) {
     this.#fleet = fleet
-    this.#judged = fleet.cluster.invariants.committed.configurations.length
+    this.#checkedCount = fleet.cluster.invariants.committed.configurations.length
   }
 
   /** Runs the checks. Call it after each event. */
   look(): void {
     const { cluster, changes } = this.#fleet
     const { configurations } = cluster.invariants.committed
-    if (this.#judged === configurations.length && this.#changes === changes) return
+    if (this.#checkedCount === configurations.length && this.#changes === changes) return
     this.#changes = changes
-    for (; this.#judged < configurations.length; this.#judged++) {
-      const [before, after] = configurations.slice(this.#judged - 1)
-      if (before !== undefined && after !== undefined) this.#judge(before.configuration, after)
+    for (; this.#checkedCount < configurations.length; this.#checkedCount++) {
+      const [before, after] = configurations.slice(this.#checkedCount - 1)
+      if (before !== undefined && after !== undefined) this.#checkConfiguration(before.configuration, after)
     }
     this.#checkMajority()
   }
@@ -45,13 +45,13 @@ export class VotesChecker {
     fleet.cluster.invariants.fail('majority-alive', problem)
   }
 
-  #judge(before: Configuration, held: HeldConfiguration): void {
+  #checkConfiguration(before: Configuration, held: IndexedConfiguration): void {
     const { coverage, invariants } = this.#fleet.cluster
     const { index, configuration: after } = held
     const [old, next] = [this.#votersOf(before), this.#votersOf(after)]
     const moved = [...old, ...next].filter((pod) => old.includes(pod) !== next.includes(pod))
     const removed = this.#podsOf(before.members.filter(({ id }) => !after.members.some((member) => member.id === id)))
-    this.#fleet.note(
+    this.#fleet.recordEvent(
       'world',
       `members at ${index}: ${after.members.map(({ id }) => id).join()}; voters: ${describe(after)}`,
     )
@@ -87,11 +87,16 @@ export class VotesChecker {
     const { cluster, settings } = this.#fleet
     const counts = (pod: Pod): boolean =>
       next.includes(pod) ? this.#maySeemAlive(pod, index) : this.#isSurelyAlive(pod, before)
-    const bears = (voters: readonly Pod[]): number => voters.filter(counts).length - Math.floor(voters.length / 2) - 1
+    const toleranceOf = (voters: readonly Pod[]): number =>
+      voters.filter(counts).length - Math.floor(voters.length / 2) - 1
     const asked = ((settings.voters ?? Number.POSITIVE_INFINITY) - 1) / 2
-    if (bears(next) >= Math.min(bears(old), asked)) return
-    const say = (voters: readonly Pod[]): string => `${voters.map(({ id }) => id).join()} bear ${bears(voters)}`
-    cluster.invariants.fail('change-bears-more', `the voters ${say(old)}, and those at ${index}, ${say(next)}`)
+    if (toleranceOf(next) >= Math.min(toleranceOf(old), asked)) return
+    const describeVoters = (voters: readonly Pod[]): string =>
+      `${voters.map(({ id }) => id).join()} bear ${toleranceOf(voters)}`
+    cluster.invariants.fail(
+      'change-bears-more',
+      `the voters ${describeVoters(old)}, and those at ${index}, ${describeVoters(next)}`,
+    )
   }
 
   #maySeemAlive(pod: Pod, index: number): boolean {

@@ -15,13 +15,13 @@ class Summary {
   states = 0
   violations = 0
   incomplete = 0
-  readonly #told = new Map<string, number>()
+  readonly #reported = new Map<string, number>()
 
   onMessage(message: ModelWorkerMessage): void {
     if (message.type === 'progress') {
       const { model, depth, states } = message
-      if (states - (this.#told.get(model) ?? 0) < PROGRESS_STATES) return
-      this.#told.set(model, states)
+      if (states - (this.#reported.get(model) ?? 0) < PROGRESS_STATES) return
+      this.#reported.set(model, states)
       console.error(`${model}: ${states} states at depth ${depth}`)
       return
     }

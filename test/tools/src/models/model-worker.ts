@@ -22,10 +22,10 @@ parentPort?.on('message', (name: string | null) => {
     parentPort?.close()
     return
   }
-  const say = (message: ModelWorkerMessage): void => parentPort?.postMessage(message)
+  const post = (message: ModelWorkerMessage): void => parentPort?.postMessage(message)
   const beganAt = performance.now()
   const guard = bug === undefined ? null : guardNamed(bug)
-  const onDepth = (depth: number, states: number): void => say({ type: 'progress', model: model.name, depth, states })
+  const onDepth = (depth: number, states: number): void => post({ type: 'progress', model: model.name, depth, states })
   const result = new Search(model, { guard, onDepth }).run()
-  say({ type: 'result', model: model.name, result, seconds: (performance.now() - beganAt) / 1_000 })
+  post({ type: 'result', model: model.name, result, seconds: (performance.now() - beganAt) / 1_000 })
 })

@@ -94,7 +94,7 @@ const DEPOSED: readonly StartDisk[] = [
 ]
 
 /** Base for the disk rollback models. The last term's leader is never replaced, so only its election is explored. */
-const PUT_BACK = {
+const ROLLED_BACK = {
   ...COMMON,
   heartbeats: 'beforeLastTerm',
   lastTermReplicates: false,
@@ -129,7 +129,7 @@ export const MODELS: readonly Model[] = [
     heartbeats: 'any',
   },
   {
-    ...PUT_BACK,
+    ...ROLLED_BACK,
     name: 'old-disk',
     description: "a follower's disk forgets its vote or its acknowledgement, and a deposed leader campaigns",
     start: { type: 'elected', disks: DEPOSED, leader: 0, voters: [0, 1] },
@@ -138,7 +138,7 @@ export const MODELS: readonly Model[] = [
     oldDisks: [1],
   },
   {
-    ...PUT_BACK,
+    ...ROLLED_BACK,
     name: 'old-disk-leader',
     description: "the leader's own disk forgets its entry or its whole term, and it or a follower campaigns",
     start: { type: 'elected', disks: [], leader: 0, voters: [0, 1] },

@@ -1,6 +1,6 @@
 // Records a random run as a plan: every fault and every client call, with its time.
 import type { NodeId } from '../../../../dist/core/types.js'
-import type { MadeCall } from '../../../../dist/testing/cluster/caller.js'
+import type { RecordedCall } from '../../../../dist/testing/cluster/caller.js'
 import type { ChainMachine, ChainState } from '../swarm/chain-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
@@ -27,7 +27,7 @@ export class PlanRecorder {
   }
 
   /** Records a call made by the workload. */
-  call(on: NodeId, { client, action, timeoutMs }: MadeCall<Uint8Array>): void {
+  call(on: NodeId, { client, action, timeoutMs }: RecordedCall<Uint8Array>): void {
     if (this.#begun === null || this.#endMs !== null) return
     this.#calls.push({ atMs: this.#begun.cluster.nowMs, client, on, timeoutMs, action: planned(action) })
   }
@@ -47,7 +47,7 @@ export class PlanRecorder {
   }
 }
 
-function planned(action: MadeCall<Uint8Array>['action']): PlannedCall['action'] {
+function planned(action: RecordedCall<Uint8Array>['action']): PlannedCall['action'] {
   if (action.type === 'propose') {
     const commands = action.commands.map((command) => {
       const number = new DataView(command.buffer, command.byteOffset).getUint32(0)

@@ -6,8 +6,8 @@ import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
 import { LEVEL_RATIO } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'
-import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
-import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { HEALTHY_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
+import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 
 /** A command of the built-in workload, described by its four-byte number and its size. */
 export interface PlannedCommand {
@@ -70,8 +70,8 @@ export const PLAN_DEFAULTS: PlanSettings = Object.freeze({
       snapshot: { everyEntries: MAX_ENTRIES, trailingEntries: MAX_ENTRIES },
     },
   },
-  links: { ...CALM_LINKS, damageRatio: 0, answerStraggleRatio: 0 },
-  disk: { ...CALM_DISK, failedOpenRatio: 0 },
+  links: { ...HEALTHY_LINKS, damageRatio: 0, answerStraggleRatio: 0 },
+  disk: { ...HEALTHY_DISK, failedOpenRatio: 0 },
   levelRatio: LEVEL_RATIO,
   walRatio: 0,
   mixesTimings: false,

@@ -80,7 +80,7 @@ function callerAction(action: PlannedCall['action']): CallerAction<Uint8Array, C
   }
   const { isSlow, consistency, minIndex, maxStalenessMs } = action
   const query = (machine: ChainMachine): ChainState | Promise<ChainState> => {
-    return isSlow ? machine.stateForAWhile() : machine.state
+    return isSlow ? machine.slowRead() : machine.state
   }
   return { type: 'read', query, consistency, minIndex, maxStalenessMs, input: isSlow ? SLOW_READ : 'state' }
 }

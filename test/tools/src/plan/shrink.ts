@@ -2,9 +2,9 @@
 // limited number of runs. A removal also changes the network's random draws, so a step that no longer fails is retried
 // with a few other seeds.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
-import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
+import { HEALTHY_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
-import { leaveOut } from '../../../../dist/testing/base/leave-out.js'
+import { shrinkPass } from '../../../../dist/testing/base/leave-out.js'
 import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from './plan.js'
 
 /** Outcome of one run of a plan. */
@@ -57,8 +57,8 @@ class Shrinker {
       if (isFinest) before = sizeOf(this.plan)
       // If the failure now occurs earlier, the tail of the plan can be dropped too.
       const { faults, calls } = this.plan
-      await leaveOut({ items: faults, divisor, failsWith: (kept) => this.#try({ ...this.plan, faults: kept }) })
-      await leaveOut({ items: calls, divisor, failsWith: (kept) => this.#try({ ...this.plan, calls: kept }) })
+      await shrinkPass({ items: faults, divisor, failsWith: (kept) => this.#try({ ...this.plan, faults: kept }) })
+      await shrinkPass({ items: calls, divisor, failsWith: (kept) => this.#try({ ...this.plan, calls: kept }) })
       if (divisor <= 4 || isFinest) await this.#simplify()
     }
     await this.#try(rounded(this.plan))
@@ -90,7 +90,7 @@ class Shrinker {
     while (nodeCount(this.plan) > 1 && (await this.#try(withoutLastNode(this.plan)))) continue
     const { links: calm } = PLAN_DEFAULTS
     const { settings } = this.plan
-    if (settings.disk !== CALM_DISK) await this.#try({ ...this.plan, settings: { ...settings, disk: CALM_DISK } })
+    if (settings.disk !== HEALTHY_DISK) await this.#try({ ...this.plan, settings: { ...settings, disk: HEALTHY_DISK } })
     for (const name of Object.keys(calm) as (keyof typeof calm)[]) {
       const { links } = this.plan.settings
       if (links[name] === calm[name]) continue

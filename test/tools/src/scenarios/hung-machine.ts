@@ -5,7 +5,7 @@ import type { RaftError } from '../../../../dist/errors.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
-import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
+import { canMakeProgress } from '../../../../dist/testing/cluster/quorum-view.js'
 
 /**
  * Deadline for a new leader, in election timeouts: ten to detect the stall, one more, and slack for failed leadership
@@ -36,7 +36,7 @@ export async function expectLeaderThatApplies<Command, Result, SM extends StateM
   const { invariants, leader, soundIds, ids } = cluster
   if (invariants.violation !== null || leader === null || leader.current === null) return
   const others = soundIds.filter((id) => id !== leader.id)
-  if (soundIds.length < ids.length || !canGoOn(cluster, others)) return
+  if (soundIds.length < ids.length || !canMakeProgress(cluster, others)) return
   cluster.coverage.count('point.hungMachine')
   const release = hang(leader.current.stateMachine)
   const action = { type: 'propose', commands: [nextCommand()], asMany: false, input: 'hungMachine' } as const
@@ -50,7 +50,7 @@ export async function expectLeaderThatApplies<Command, Result, SM extends StateM
 }
 
 /** Fails the run if a node waits forever for a hung state machine's snapshot. All faults must be healed first. */
-export async function expectSnapshotGivenUp<Command, Result, SM extends StateMachine<Command, Result>>({
+export async function expectSnapshotAbandoned<Command, Result, SM extends StateMachine<Command, Result>>({
   cluster,
   electionTimeoutMs,
   hang,

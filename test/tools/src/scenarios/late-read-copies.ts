@@ -6,7 +6,7 @@ import type { Message } from '../../../../dist/core/messages.js'
 import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
-import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
+import { canMakeProgress, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import type { SimulatedProcess } from '../../../../dist/testing/cluster/simulated-process.js'
 import { VirtualNetwork } from '../../../../dist/testing/world/virtual-network.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
@@ -28,7 +28,7 @@ type Copy = readonly [from: NodeId, message: Message]
  * Runs the scenario; the call checker detects any stale read. All faults must be healed first. Does nothing if there is
  * no quorum without the leader.
  */
-export async function expectNoReadByLateCopies<Command, Result, SM extends StateMachine<Command, Result>>(
+export async function expectNoStaleReadFromDuplicates<Command, Result, SM extends StateMachine<Command, Result>>(
   options: LivenessOptions<Command, Result, SM>,
 ): Promise<void> {
   const { cluster, electionTimeoutMs } = options
@@ -36,7 +36,8 @@ export async function expectNoReadByLateCopies<Command, Result, SM extends State
   const { invariants, leader, network } = cluster
   const others = cluster.soundIds.filter((id) => id !== leader?.id)
   const asker = cluster.processes.find(({ id, isUp }) => others.includes(id) && isUp && isMember(cluster, id))
-  if (invariants.violation !== null || leader === null || asker === undefined || !canGoOn(cluster, others)) return
+  if (invariants.violation !== null || leader === null || asker === undefined || !canMakeProgress(cluster, others))
+    return
   const copies: Copy[] = []
   cluster.onArrival = (from, to, message) => {
     const isOfRead = message.type === 'readIndexRequest' || (copies.length > 0 && message.type === 'heartbeatResponse')

@@ -4,8 +4,8 @@ import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Caller, CallerAction } from '../../../../dist/testing/cluster/caller.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { CallRecord } from '../../../../dist/testing/checkers/history.js'
-import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
-import { CALM_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
+import { canMakeProgress, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
+import { HEALTHY_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 
 /** Number of sequential writes per node. */
 const WRITES_PER_NODE = 3
@@ -33,9 +33,9 @@ export async function expectResultsOfSlowLeader<Command, Result, SM extends Stat
   // If a disk was permanently lost, every quorum may depend on the leader's disk.
   const { soundIds, ids } = cluster
   const others = soundIds.filter((id) => id !== leader.id)
-  if (soundIds.length < ids.length && !canGoOn(cluster, others)) return
+  if (soundIds.length < ids.length && !canMakeProgress(cluster, others)) return
   const changes = invariants.leaderChanges
-  leader.disk.speed = { ...CALM_DISK, writeMs: [electionTimeoutMs / 50, electionTimeoutMs / 10] }
+  leader.disk.speed = { ...HEALTHY_DISK, writeMs: [electionTimeoutMs / 50, electionTimeoutMs / 10] }
   const records: CallRecord[] = []
   let open = 0
   for (const process of cluster.processes) {
@@ -54,7 +54,7 @@ export async function expectResultsOfSlowLeader<Command, Result, SM extends Stat
     if (isMember(cluster, process.id)) write(WRITES_PER_NODE)
   }
   await cluster.run(cluster.nowMs + 4 * WRITES_PER_NODE * electionTimeoutMs, () => open === 0)
-  leader.disk.speed = CALM_DISK
+  leader.disk.speed = HEALTHY_DISK
   // Delayed messages may have caused a leader change, in which case unknown outcomes are legitimate.
   if (invariants.leaderChanges !== changes || cluster.leader !== leader) return
   // A node stops when it detects disk corruption. A separate check verifies that the stop was justified.

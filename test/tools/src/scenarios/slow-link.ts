@@ -3,7 +3,7 @@
 // them once (H93, H95).
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
-import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
+import { canMakeProgress, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
 /** Takes eight seconds to send over the slow link. */
@@ -14,10 +14,10 @@ const KBIT_PER_SECOND = 1_000
 const SPARE_TIMEOUTS = 2
 
 /** Client id for this scenario's calls. */
-const SLOW_LINE_CLIENT = -5
+const SLOW_LINK_CLIENT = -5
 
 /** Runs the scenario. All faults must be healed first. Does nothing if there is no quorum without the follower. */
-export async function expectCatchUpOverSlowLine<Result, SM extends StateMachine<Uint8Array, Result>>(
+export async function expectCatchUpOverSlowLink<Result, SM extends StateMachine<Uint8Array, Result>>(
   options: LivenessOptions<Uint8Array, Result, SM>,
   nextCommand: () => Uint8Array,
 ): Promise<void> {
@@ -25,7 +25,7 @@ export async function expectCatchUpOverSlowLine<Result, SM extends StateMachine<
   const { invariants, leader, soundIds } = cluster
   const far = cluster.processes.find(({ id, isUp }) => id !== leader?.id && isUp && isMember(cluster, id))
   const others = soundIds.filter((id) => id !== far?.id)
-  if (invariants.violation !== null || far === undefined || !canGoOn(cluster, others)) return
+  if (invariants.violation !== null || far === undefined || !canMakeProgress(cluster, others)) return
   const changes = invariants.leaderChanges
   const long = new Uint8Array(LONG_COMMAND_BYTES)
   long.set(nextCommand())
@@ -64,7 +64,7 @@ async function write<Result, SM extends StateMachine<Uint8Array, Result>>(
   }
   let isOver = false
   caller.call(
-    { process: leader, client: SLOW_LINE_CLIENT, action, timeoutMs: electionTimeoutMs },
+    { process: leader, client: SLOW_LINK_CLIENT, action, timeoutMs: electionTimeoutMs },
     () => (isOver = true),
   )
   await cluster.run(cluster.nowMs + 2 * electionTimeoutMs, () => isOver)

@@ -4,33 +4,33 @@
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { CallerAction } from '../../../../dist/testing/cluster/caller.js'
-import { canGoOn, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
+import { canMakeProgress, isMember } from '../../../../dist/testing/cluster/quorum-view.js'
 import type { SimulatedProcess } from '../../../../dist/testing/cluster/simulated-process.js'
 import { expectLiveness, healAll, type LivenessOptions } from '../../../../dist/testing/liveness/liveness.js'
 
 /** Sizes chosen so that the run's largest command is dropped, while heartbeats, votes and a short entry get through. */
 const COMMAND_BYTES = 256
-const PORT_BYTES = 250
+const MTU_BYTES = 250
 
 /**
  * Deadline in election timeouts: two for a forwarded call to time out, three to detect the loss, plus an election, with
  * slack for nodes with different timings.
  */
-const NARROW_TIMEOUTS = 20
+const SMALL_MTU_TIMEOUTS = 20
 
 /**
  * Cooldown in ms before a leader that probed its links or transferred leadership during the fault phase does so again.
  */
-const PATIENCE_MS = 60_000
+const COOLDOWN_MS = 60_000
 
 /** Client id for this scenario's calls. */
-const NARROW_CLIENT = -6
+const SMALL_MTU_CLIENT = -6
 
 /**
  * Runs the scenario. All faults must be healed first. Does nothing if there is no quorum without the randomly chosen
  * machine.
  */
-export async function expectWritesPastNarrowPort<Result, SM extends StateMachine<Uint8Array, Result>>(
+export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachine<Uint8Array, Result>>(
   options: LivenessOptions<Uint8Array, Result, SM>,
   { nextCommand, random }: { readonly nextCommand: () => Uint8Array; readonly random: SimulationRandom },
 ): Promise<void> {
@@ -41,13 +41,13 @@ export async function expectWritesPastNarrowPort<Result, SM extends StateMachine
   if (invariants.violation !== null || leader === null || followers.length === 0 || soundIds.length < ids.length) return
   const narrow = random.chance(0.7) ? leader : random.pick(followers)
   const others = ids.filter((id) => id !== narrow.id)
-  if (!canGoOn(cluster, others)) return
+  if (!canMakeProgress(cluster, others)) return
   const writer = narrow === leader && random.chance(0.5) ? random.pick(followers) : leader
   const { escape = null, testedAt = 0 } = leader.current?.witness.coreState ?? {}
-  const boundMs = NARROW_TIMEOUTS * electionTimeoutMs + (escape !== null || testedAt > 0 ? 2 * PATIENCE_MS : 0)
+  const boundMs = SMALL_MTU_TIMEOUTS * electionTimeoutMs + (escape !== null || testedAt > 0 ? 2 * COOLDOWN_MS : 0)
   const [changes, untilMs] = [invariants.leaderChanges, cluster.nowMs + boundMs]
   cluster.coverage.count('point.narrowPort')
-  cluster.inject({ type: 'narrowPort', node: narrow.id, maxBytes: PORT_BYTES })
+  cluster.inject({ type: 'narrowPort', node: narrow.id, maxBytes: MTU_BYTES })
   let isWritten = false
   while (!isWritten && cluster.nowMs < untilMs && invariants.violation === null) {
     // Once the affected machine is no longer the leader, its own clients must switch to another node.
@@ -55,7 +55,7 @@ export async function expectWritesPastNarrowPort<Result, SM extends StateMachine
     isWritten = await writeLarge(options, through, nextCommand())
   }
   if (narrow === leader && invariants.leaderChanges > changes) cluster.coverage.count('point.narrowPort.leaderReplaced')
-  if (narrow !== leader) await cluster.run(cluster.nowMs + NARROW_TIMEOUTS * electionTimeoutMs)
+  if (narrow !== leader) await cluster.run(cluster.nowMs + SMALL_MTU_TIMEOUTS * electionTimeoutMs)
   const trouble = `only ${narrow.id} loses large messages (H132)`
   if (!isWritten) invariants.fail('liveness', `no liveness: no large command in ${boundMs} ms, though ${trouble}`)
   if (narrow !== leader && invariants.leaderChanges > changes)
@@ -78,7 +78,7 @@ async function writeLarge<Result, SM extends StateMachine<Uint8Array, Result>>(
   const action: CallerAction<Uint8Array, SM> = { type: 'propose', commands: [command], asMany: false, input: 'large' }
   let isWritten = false
   if (process.isUp) {
-    caller.call({ process, client: NARROW_CLIENT, action, timeoutMs: electionTimeoutMs }, ({ outcome }) => {
+    caller.call({ process, client: SMALL_MTU_CLIENT, action, timeoutMs: electionTimeoutMs }, ({ outcome }) => {
       isWritten = outcome === 'ok'
     })
   }

@@ -5,7 +5,7 @@ import type { NodeId } from '../../../../dist/core/types.js'
 import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { canGoOn } from '../../../../dist/testing/cluster/quorum-view.js'
+import { canMakeProgress } from '../../../../dist/testing/cluster/quorum-view.js'
 
 /** Duration of the partial partition, in election timeouts. */
 const STEADY_TIMEOUTS = 12
@@ -14,7 +14,7 @@ const STEADY_TIMEOUTS = 12
  * A `deaf` node receives no messages at all. In the other cases only its link to the leader is cut, in one or both
  * directions.
  */
-const PARTINGS = ['deaf', 'parted', 'leaderUnheard', 'unheardByLeader'] as const
+const PARTITION_KINDS = ['deaf', 'parted', 'leaderUnheard', 'unheardByLeader'] as const
 
 /**
  * Runs the cluster with one node partially partitioned. All faults must be healed first. Does nothing if the quorum
@@ -27,22 +27,22 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
   const { invariants, soundIds } = cluster
   const leader = cluster.leader?.id
   const mayMiss = (outcast: NodeId): boolean =>
-    canGoOn(
+    canMakeProgress(
       cluster,
       soundIds.filter((id) => id !== outcast),
     )
   const others = soundIds.filter((id) => id !== leader && mayMiss(id))
   if (leader === undefined || others.length === 0) return
   const outcast = random.pick(others)
-  const parting = random.pick(PARTINGS)
-  cluster.coverage.count(`steady.${parting}`)
-  part(cluster, { leader, outcast }, parting)
+  const partitionKind = random.pick(PARTITION_KINDS)
+  cluster.coverage.count(`steady.${partitionKind}`)
+  part(cluster, { leader, outcast }, partitionKind)
   const [changesBefore, configurationsBefore] = [invariants.leaderChanges, invariants.configurations.version]
   await cluster.run(cluster.nowMs + STEADY_TIMEOUTS * electionTimeoutMs)
   const changes = invariants.leaderChanges - changesBefore
   // A delayed membership change may still replace or remove the leader.
   if (invariants.configurations.version !== configurationsBefore) return cluster.network.heal()
-  const trouble = `${outcast} was ${parting}, and all others heard ${leader}`
+  const trouble = `${outcast} was ${partitionKind}, and all others heard ${leader}`
   if (changes > 0) invariants.fail('leader-changes', `leadership moved ${changes} times while ${trouble} (H9, H14)`)
   // A leader that steps down without a successor doesn't change the count.
   if (cluster.leader?.id !== leader)
@@ -53,10 +53,10 @@ export async function expectSteadyLeader<Command, Result, SM extends StateMachin
 function part<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   { leader, outcast }: { readonly leader: NodeId; readonly outcast: NodeId },
-  parting: (typeof PARTINGS)[number],
+  partitionKind: (typeof PARTITION_KINDS)[number],
 ): void {
   const cut = (from: NodeId, to: NodeId): void => cluster.inject({ type: 'cut', from, to })
-  if (parting === 'deaf') for (const id of cluster.ids) if (id !== outcast) cut(id, outcast)
-  if (parting === 'parted' || parting === 'leaderUnheard') cut(leader, outcast)
-  if (parting === 'parted' || parting === 'unheardByLeader') cut(outcast, leader)
+  if (partitionKind === 'deaf') for (const id of cluster.ids) if (id !== outcast) cut(id, outcast)
+  if (partitionKind === 'parted' || partitionKind === 'leaderUnheard') cut(leader, outcast)
+  if (partitionKind === 'parted' || partitionKind === 'unheardByLeader') cut(outcast, leader)
 }

@@ -387,9 +387,9 @@ const PROFILE_BUCKETS: Readonly<Partial<Record<Profile, readonly string[]>>> = {
 }
 
 /** Disk rollback buckets, required in every profile. */
-const OLD_DISK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
+const ROLLBACK_BUCKETS = ['oldDisk.forgot.entries', 'oldDisk.noticed', 'oldDisk.repaired']
 
 /** Returns a profile's required buckets. A bias that is part of the default mix has no buckets of its own. */
 export function requiredBuckets(profile: Profile): readonly string[] {
-  return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...OLD_DISK_BUCKETS]
+  return [...(profile === 'default' ? REQUIRED_BUCKETS : (PROFILE_BUCKETS[profile] ?? [])), ...ROLLBACK_BUCKETS]
 }

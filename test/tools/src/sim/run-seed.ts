@@ -2,7 +2,7 @@
 // verifies every call's outcome against the log.
 import type { StoredAs } from '../../../../dist/testing/disk/medium.js'
 import { Caller, type CallerAction } from '../../../../dist/testing/cluster/caller.js'
-import { ChainMachine, type ChainPace, type ChainState } from '../swarm/chain-machine.js'
+import { ChainMachine, type ChainLatency, type ChainState } from '../swarm/chain-machine.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 import { bytesCodec } from '../../../../dist/codec/bytes.js'
 import type { ApplyContext } from '../../../../dist/interfaces/state-machine.js'
@@ -15,7 +15,7 @@ import {
   expectLiveness,
   expectSettledMembership,
   healAll,
-  SLOW_DISKS_PACE,
+  SLOW_DISK_TARGETS,
 } from '../../../../dist/testing/liveness/liveness.js'
 import { expectServiceWithoutDials } from '../scenarios/hung-dials.js'
 import { expectLease } from '../scenarios/leases.js'
@@ -34,19 +34,19 @@ import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { SessionClients } from '../swarm/session-clients.js'
 import { SessionChecker } from '../swarm/session-checker.js'
 import { healRandomQuorum } from '../../../../dist/testing/liveness/random-quorum.js'
-import { expectCatchUpOverSlowLine, LONG_COMMAND_BYTES } from '../scenarios/slow-link.js'
+import { expectCatchUpOverSlowLink, LONG_COMMAND_BYTES } from '../scenarios/slow-link.js'
 import { expectSteadyLeader } from '../scenarios/steady-leader.js'
-import { expectLeaderThatApplies, expectSnapshotGivenUp } from '../scenarios/hung-machine.js'
-import { expectNoReadByLateCopies } from '../scenarios/late-read-copies.js'
-import { expectWritesPastNarrowPort } from '../scenarios/small-mtu.js'
+import { expectLeaderThatApplies, expectSnapshotAbandoned } from '../scenarios/hung-machine.js'
+import { expectNoStaleReadFromDuplicates } from '../scenarios/late-read-copies.js'
+import { expectWritesDespiteSmallMtu } from '../scenarios/small-mtu.js'
 import { expectResultsOfSlowLeader } from '../scenarios/slow-leader.js'
-import { drawSwarm, isOfLayer, type Profile } from '../swarm/swarm.js'
+import { drawSwarm, isLayerProfile, type Profile } from '../swarm/swarm.js'
 import type { SwarmSettings } from '../swarm/swarm-settings.js'
 import { traceHeader } from '../../../../dist/testing/trace/format.js'
 import { TraceWriter } from '../../../../dist/testing/trace/trace-writer.js'
 import { SIMULATION_EPOCH_MS } from '../../../../dist/testing/world/virtual-clock.js'
-import { CALM_DISK, type DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
-import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { HEALTHY_DISK, type DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
+import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 import { replaceWiped } from '../scenarios/replace-wiped.js'
 import { Workload } from '../swarm/workload.js'
 
@@ -99,16 +99,16 @@ const queryState = (machine: ChainMachine): ChainState => machine.state
 const SLOW_DISKS_RATIO = 0.1
 
 /** Fraction of runs that bootstrap the cluster while faults are being injected. */
-const FAULTY_FOUNDING_RATIO = 0.1
+const FAULTY_BOOTSTRAP_RATIO = 0.1
 
 function slowerThan(electionTimeoutMs: number): DiskSpeed {
-  return { ...CALM_DISK, writeMs: [1.05 * electionTimeoutMs, 1.5 * electionTimeoutMs] }
+  return { ...HEALTHY_DISK, writeMs: [1.05 * electionTimeoutMs, 1.5 * electionTimeoutMs] }
 }
 
 /** Runs one seed. A library bug is reported in `violation` rather than as a rejection. */
 export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<SeedResult> {
   const { plan, recorder, profile, like = seed } = options
-  if (isOfLayer(profile)) return runLayerSeed(seed, options)
+  if (isLayerProfile(profile)) return runLayerSeed(seed, options)
   const random = new SimulationRandom(seed)
   const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
   const { cluster, judge } = createCluster(settings, random, options, writerOf(seed, settings, options))
@@ -118,12 +118,13 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
     plan === undefined
       ? new Workload(cluster, caller, settings.workload, random.fork('workload'))
       : new PlannedWorkload(cluster, caller, plan)
-  const harm = plan === undefined ? drawHarm(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
+  const injectors =
+    plan === undefined ? drawFaultInjectors(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
   const sessions =
     settings.sessions === undefined
       ? []
       : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
-  await runFaults(cluster, settings, random.fork('start'), [workload, ...harm, ...sessions])
+  await runFaults(cluster, settings, random.fork('start'), [workload, ...injectors, ...sessions])
   recorder?.end()
   const { electionTimeoutMs, limits } = settings.shape.options
   const commands = new LivenessCommands()
@@ -138,24 +139,24 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   if (await replaceWiped(cluster, electionTimeoutMs)) await expectLiveness(liveness)
   await expectResultsOfSlowLeader({ cluster, caller, electionTimeoutMs, nextCommand })
   await expectSteadyLeader(cluster, { electionTimeoutMs, random: random.fork('steady') })
-  if (settings.bias === 'staleReads') await expectNoReadByLateCopies(liveness)
+  if (settings.bias === 'staleReads') await expectNoStaleReadFromDuplicates(liveness)
   if (settings.bias === 'lease') await expectLease(liveness)
   // The node that was partitioned until now has requested votes from all others, so it is connected to them.
   if (settings.usesTcp === true) await expectServiceWithoutDials(liveness)
   const takesLong = (limits?.commandBytes ?? 0) >= LONG_COMMAND_BYTES
-  if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLine(liveness, nextCommand)
+  if (settings.usesTcp === true && takesLong) await expectCatchUpOverSlowLink(liveness, nextCommand)
   // These scenarios run only in their own profile, so that the other profiles' seeds produce unchanged runs.
   if (settings.bias === 'liveness') {
     const hang = (machine: ChainMachine): (() => void) => machine.hang()
     await expectLeaderThatApplies({ cluster, caller, electionTimeoutMs, nextCommand, hang })
-    await expectSnapshotGivenUp({ cluster, electionTimeoutMs, hang })
-    await expectWritesPastNarrowPort(liveness, { nextCommand, random: random.fork('narrow port') })
+    await expectSnapshotAbandoned({ cluster, electionTimeoutMs, hang })
+    await expectWritesDespiteSmallMtu(liveness, { nextCommand, random: random.fork('narrow port') })
   }
   // Runs after all nodes have caught up, because catching up on a slow disk would exceed any deadline.
   if (random.fork('slow disks').chance(SLOW_DISKS_RATIO)) {
     cluster.coverage.count('point.liveOnSlowDisks')
     for (const { disk } of cluster.processes) disk.speed = slowerThan(electionTimeoutMs)
-    await expectLiveness({ ...liveness, pace: SLOW_DISKS_PACE })
+    await expectLiveness({ ...liveness, pace: SLOW_DISK_TARGETS })
     healAll(cluster)
   }
   await settleCalls(cluster, 2 * settings.workload.timeoutMs[1])
@@ -167,7 +168,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   return options.wantsHistory === true ? { ...result, history: countHistory(cluster.history.records) } : result
 }
 
-function drawHarm(
+function drawFaultInjectors(
   cluster: ChainCluster,
   { nemesis, shape }: SwarmSettings,
   random: SimulationRandom,
@@ -259,7 +260,7 @@ function drawStore(random: SimulationRandom, { levelRatio, walRatio }: SwarmSett
 }
 
 /** Gives half of all runs a state machine slow enough for other events to interleave with an apply. */
-function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainPace, 'host'> | null {
+function drawPace(random: SimulationRandom, unitMs: number): Omit<ChainLatency, 'host'> | null {
   if (random.chance(0.5)) return null
   return { slowRatio: random.pick([0.02, 0.2, 1]), slowMs: [0, unitMs / random.pick([200, 1_000])] }
 }
@@ -299,8 +300,8 @@ async function runFaults(
 ): Promise<void> {
   const staggerMs = random.chance(0.5) ? settings.shape.options.electionTimeoutMs * 2 : 0
   for (const process of cluster.processes) cluster.timeline.after(random.between(0, staggerMs), () => process.start())
-  const isFaulty = random.chance(FAULTY_FOUNDING_RATIO) || settings.foundsUnderFaults === true
-  if (!isFaulty) await foundCalmly(cluster, settings, staggerMs)
+  const isFaulty = random.chance(FAULTY_BOOTSTRAP_RATIO) || settings.foundsUnderFaults === true
+  if (!isFaulty) await bootstrapWithoutFaults(cluster, settings, staggerMs)
   for (const actor of actors) actor.begin()
   await cluster.run(settings.durationMs, () => cluster.eventCount >= settings.maxEvents)
   // Also run the remaining events at this timestamp, because a plan records when a run ended but not after which event.
@@ -312,10 +313,14 @@ async function runFaults(
 }
 
 /** Bootstraps the cluster without faults, so that the faults hit a working cluster. */
-async function foundCalmly(cluster: ChainCluster, settings: SwarmSettings, staggerMs: number): Promise<void> {
-  cluster.setLinks(CALM_LINKS)
-  cluster.setDisks(CALM_DISK)
-  await cluster.untilFounded(staggerMs)
+async function bootstrapWithoutFaults(
+  cluster: ChainCluster,
+  settings: SwarmSettings,
+  staggerMs: number,
+): Promise<void> {
+  cluster.setLinks(HEALTHY_LINKS)
+  cluster.setDisks(HEALTHY_DISK)
+  await cluster.untilBootstrapped(staggerMs)
   cluster.setLinks(settings.links)
   cluster.setDisks(settings.disk)
 }

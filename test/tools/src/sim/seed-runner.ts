@@ -3,22 +3,22 @@
 import { availableParallelism } from 'node:os'
 import { runSeedGuarded } from './guarded-run.js'
 import type { SeedResult } from './run-seed.js'
-import { type SeedOrder, SeedThread } from './seed-thread.js'
+import { type SeedRequest, SeedThread } from './seed-thread.js'
 
 /** Minimum number of seeds per worker thread. With fewer, starting the thread costs more than it saves. */
-const SEEDS_WORTH_A_THREAD = 16
+const MIN_SEEDS_PER_THREAD = 16
 
 /** Maximum number of threads, regardless of core count. */
 const MAX_THREADS = 8
 
-interface SeedRange extends Omit<SeedOrder, 'seed'> {
+interface SeedRange extends Omit<SeedRequest, 'seed'> {
   readonly firstSeed: bigint
   readonly seedCount: number
 }
 
 /** Returns the number of threads to use for `seedCount` seeds. */
 export function threadsFor(seedCount: number): number {
-  return Math.max(1, Math.min(MAX_THREADS, availableParallelism(), Math.floor(seedCount / SEEDS_WORTH_A_THREAD)))
+  return Math.max(1, Math.min(MAX_THREADS, availableParallelism(), Math.floor(seedCount / MIN_SEEDS_PER_THREAD)))
 }
 
 /** Runs all seeds and calls `onResult` once per seed, in seed order. */
@@ -41,7 +41,7 @@ export async function runSeeds(range: SeedRange, onResult: (result: SeedResult) 
 /** Dispatches each run to the next idle thread and calls `onResult` once per run, in the original order. */
 export async function runOn(
   threads: readonly SeedThread[],
-  { count, orderAt }: { readonly count: number; readonly orderAt: (at: number) => SeedOrder },
+  { count, orderAt }: { readonly count: number; readonly orderAt: (at: number) => SeedRequest },
   onResult: (result: SeedResult) => void,
 ): Promise<void> {
   const ordered = new InOrder(onResult)

@@ -7,7 +7,7 @@ import type { SeedResult } from './run-seed.js'
 import type { RunKind } from './script-commands.js'
 
 /** A request to run one seed. */
-export interface SeedOrder extends RunKind {
+export interface SeedRequest extends RunKind {
   readonly seed: bigint
   readonly wantsHistory?: boolean | undefined
 }
@@ -29,7 +29,7 @@ export class SeedThread {
   }
 
   /** Runs one seed. Must not be called while another run is in progress. Rejects only after `close`. */
-  async run(order: SeedOrder): Promise<SeedResult> {
+  async run(order: SeedRequest): Promise<SeedResult> {
     if (this.#isClosed) throw new Error('the thread is closed')
     const worker = (this.#worker ??= new Worker(this.#program))
     worker.postMessage(order)

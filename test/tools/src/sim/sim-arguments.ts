@@ -4,7 +4,7 @@ import { BUGS, bugNames } from '../../../../dist/testing/bugs/index.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../base/command-line.js'
 import { DEFAULT_SHRINK_RUNS } from './script-commands.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
-import { isOfLayer, type Profile, PROFILES } from '../swarm/swarm.js'
+import { isLayerProfile, type Profile, PROFILES } from '../swarm/swarm.js'
 
 export interface SimArguments {
   readonly firstSeed: bigint
@@ -102,7 +102,7 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
       '--script runs one script, with the seed that it contains: leave --seed, --profile, --shrink and --corpus out',
     )
   }
-  if (wantsShrink && isOfLayer(raw.profile)) {
+  if (wantsShrink && isLayerProfile(raw.profile)) {
     throw new UsageError(`--shrink makes plans of the other profiles small: leave it out with --profile ${raw.profile}`)
   }
   if (wantsShrink && (raw.trace !== undefined || raw.corpus !== undefined)) {
@@ -113,13 +113,13 @@ function checkOneRun(raw: RawArguments, seedCount: number): void {
 /** Validates the options that only apply to swarm-generated runs. */
 function checkSwarmOnly(raw: RawArguments): void {
   const { like, histories, profile } = raw
-  if (like !== undefined && isOfLayer(profile)) {
+  if (like !== undefined && isLayerProfile(profile)) {
     throw new UsageError(`--like is for the other profiles: leave it out with --profile ${profile}`)
   }
   if (like !== undefined && (raw.script !== undefined || raw.corpus !== undefined)) {
     throw new UsageError('--like changes what a seed draws: leave --script and --corpus out')
   }
-  if (histories !== undefined && (isOfLayer(profile) || profile === 'sessions')) {
+  if (histories !== undefined && (isLayerProfile(profile) || profile === 'sessions')) {
     throw new UsageError(`--histories needs every write, and the clients of --profile ${profile} record only some`)
   }
   if (histories !== undefined && (isShrink(raw) || raw.script !== undefined)) {

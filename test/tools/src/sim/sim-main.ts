@@ -12,7 +12,7 @@ import { runSeeds, threadsFor } from './seed-runner.js'
 import { UsageError } from '../base/command-line.js'
 import { parseSimArguments, SIM_USAGE, type SimArguments } from './sim-arguments.js'
 import { SimTotals } from './sim-totals.js'
-import { isOfLayer } from '../swarm/swarm.js'
+import { isLayerProfile } from '../swarm/swarm.js'
 
 /** Maximum number of violations printed in full. Further ones are only counted. */
 const MAX_PRINTED = 20
@@ -81,7 +81,7 @@ function reportViolation({ seed, violation }: SeedResult, options: SimArguments,
   const more = flagsOf(options)
   console.error(`violation in seed ${seed}, after ${totals.seeds} seeds: ${violation}`)
   console.error(`  replay: npm run sim -- --seed ${seed} --seeds 1${more} --trace trace-${seed}.ndjson`)
-  if (!isOfLayer(options.profile)) console.error(`  shrink: npm run sim -- --seed ${seed}${more} --shrink`)
+  if (!isLayerProfile(options.profile)) console.error(`  shrink: npm run sim -- --seed ${seed}${more} --shrink`)
   if (totals.violations === MAX_PRINTED) console.error('further violations are only counted')
 }
 

@@ -11,7 +11,7 @@ const SEEDS_FOR_COVERAGE = 1_000
 const MS_PER_HOUR = 3_600_000
 
 /** Extra counters in the summary line of the `deployments` and `churn` profiles, mapped to their coverage buckets. */
-const OF_DEPLOYMENTS = {
+const DEPLOYMENT_COUNTERS = {
   deployments: 'deployments.done',
   voterChanges: 'deployments.votersChanged',
   forgotten: 'deployments.forgotten',
@@ -44,10 +44,10 @@ export class SimTotals {
     this.#faults += faults
     for (const [bucket, count] of Object.entries(coverage)) this.#sums.set(bucket, this.#sumOf(bucket) + count)
     if (violation !== null) this.violations += 1
-    const news = Object.keys(coverage).filter((bucket) => !this.#hit.has(bucket))
-    if (news.length === 0) return
-    this.#firstHits.set(seed, news)
-    for (const bucket of news) this.#hit.add(bucket)
+    const newBuckets = Object.keys(coverage).filter((bucket) => !this.#hit.has(bucket))
+    if (newBuckets.length === 0) return
+    this.#firstHits.set(seed, newBuckets)
+    for (const bucket of newBuckets) this.#hit.add(bucket)
   }
 
   /** Required buckets that no run hit. Empty if there were too few runs to enforce coverage. */
@@ -80,7 +80,7 @@ export class SimTotals {
 
   line(profile: string): string {
     const hours = (this.#simulatedMs / MS_PER_HOUR).toFixed(2)
-    const counted = profile === 'deployments' || profile === 'churn' ? Object.entries(OF_DEPLOYMENTS) : []
+    const counted = profile === 'deployments' || profile === 'churn' ? Object.entries(DEPLOYMENT_COUNTERS) : []
     const more = counted.map(([name, bucket]) => `${name}=${this.#sumOf(bucket)} `).join('')
     return (
       `profile=${profile} seeds=${this.seeds} events=${this.#events} simulatedHours=${hours} ` +

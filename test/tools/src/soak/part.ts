@@ -1,9 +1,9 @@
 // One part of the soak search, as plain data: which runs come next, and how their results update it. The same commit
 // and part number always give the same runs in the same order, regardless of interruptions and thread count.
-import { isOfLayer, type Profile, PROFILES } from '../swarm/swarm.js'
+import { isLayerProfile, type Profile, PROFILES } from '../swarm/swarm.js'
 import type { SeedResult } from '../sim/run-seed.js'
 import { flagsOf } from '../sim/script-commands.js'
-import type { SeedOrder } from '../sim/seed-thread.js'
+import type { SeedRequest } from '../sim/seed-thread.js'
 
 /** Part N uses consecutive seeds starting at N times this value, so no two parts share a run. */
 export const SEEDS_PER_PART = 1_000_000_000
@@ -56,7 +56,7 @@ export function newPart(identity: Pick<Part, 'number' | 'commit' | 'bug'>): Part
  * Plans the next batch of runs and deducts them from their leads. The part must not be saved until all of them are
  * counted.
  */
-export function takeBatch(part: Part): readonly SeedOrder[] {
+export function takeBatch(part: Part): readonly SeedRequest[] {
   const { sums } = part
   const firstSeed = BigInt(part.number) * BigInt(SEEDS_PER_PART) + BigInt(sums.runs)
   return Array.from({ length: BATCH_RUNS }, (_, at) => {
@@ -74,24 +74,24 @@ export function takeBatch(part: Part): readonly SeedOrder[] {
 }
 
 /** Counts a run. Returns the buckets in which it set a new coverage record for its profile. */
-export function countRun(part: Part, order: SeedOrder, result: SeedResult): readonly string[] {
+export function countRun(part: Part, order: SeedRequest, result: SeedResult): readonly string[] {
   const { sums } = part
   sums.runs += 1
   sums.simulatedMs += Math.round(result.simulatedMs)
   sums.faults += result.faults
   sums.operations += result.calls
-  if (result.violation === null) return noteCoverage(part, order, result)
+  if (result.violation === null) return recordCoverage(part, order, result)
   sums.violations += 1
   if (part.findings.length < MAX_FINDINGS) part.findings.push({ violation: result.violation, replay: replayOf(order) })
   return []
 }
 
-export function replayOf(order: SeedOrder): string {
+export function replayOf(order: SeedRequest): string {
   return `npm run sim -- --seed ${order.seed} --seeds 1${flagsOf(order)}`
 }
 
-function noteCoverage(part: Part, { seed, profile, like = seed }: SeedOrder, { coverage }: SeedResult): string[] {
-  const news: string[] = []
+function recordCoverage(part: Part, { seed, profile, like = seed }: SeedRequest, { coverage }: SeedResult): string[] {
+  const newBuckets: string[] = []
   let runsLeft = RUNS_FOR_RECORD
   for (const [bucket, count] of Object.entries(coverage)) {
     const name = `${profile} ${bucket}`
@@ -99,10 +99,10 @@ function noteCoverage(part: Part, { seed, profile, like = seed }: SeedOrder, { c
     if (digits <= before) continue
     if (before === 0) runsLeft = RUNS_FOR_BUCKET
     part.reached[name] = digits
-    news.push(bucket)
+    newBuckets.push(bucket)
   }
-  if (news.length > 0) addLead(part, { profile, like: isOfLayer(profile) ? null : String(like), runsLeft })
-  return news
+  if (newBuckets.length > 0) addLead(part, { profile, like: isLayerProfile(profile) ? null : String(like), runsLeft })
+  return newBuckets
 }
 
 /** Adds a lead. An existing lead that finds new coverage again moves to the front. */

@@ -6,7 +6,7 @@ import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
 import type { SeedResult } from '../sim/run-seed.js'
 import { runOn } from '../sim/seed-runner.js'
-import { type SeedOrder, SeedThread } from '../sim/seed-thread.js'
+import { type SeedRequest, SeedThread } from '../sim/seed-thread.js'
 import { currentCommit } from './commit.js'
 import { checkContinues, summaryOf, withParts } from './page.js'
 import { countRun, newPart, type Part, replayOf, takeBatch } from './part.js'
@@ -64,7 +64,7 @@ async function search(part: Part, { forMs, maxRuns, threadCount, directory }: Ye
   try {
     while (part.sums.runs < maxRuns && performance.now() < endMs) {
       const orders = takeBatch(part)
-      const orderAt = (at: number): SeedOrder => orders[at] as SeedOrder
+      const orderAt = (at: number): SeedRequest => orders[at] as SeedRequest
       let counted = 0
       await runOn(threads, { count: orders.length, orderAt }, (result) => count(part, orderAt(counted++), result))
       savePart(fileOf(directory, part), part)
@@ -75,13 +75,13 @@ async function search(part: Part, { forMs, maxRuns, threadCount, directory }: Ye
   }
 }
 
-function count(part: Part, order: SeedOrder, result: SeedResult): void {
+function count(part: Part, order: SeedRequest, result: SeedResult): void {
   const known = part.findings.length
-  const news = countRun(part, order, result)
+  const newBuckets = countRun(part, order, result)
   for (const finding of part.findings.slice(known)) report(finding)
-  if (news.length === 0) return
-  const more = news.length > MAX_NAMED ? ` and ${news.length - MAX_NAMED} more` : ''
-  console.error(`further in ${news.slice(0, MAX_NAMED).join(', ')}${more}: ${replayOf(order)}`)
+  if (newBuckets.length === 0) return
+  const more = newBuckets.length > MAX_NAMED ? ` and ${newBuckets.length - MAX_NAMED} more` : ''
+  console.error(`further in ${newBuckets.slice(0, MAX_NAMED).join(', ')}${more}: ${replayOf(order)}`)
 }
 
 function report({ violation, replay }: Part['findings'][number]): void {

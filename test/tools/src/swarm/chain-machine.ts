@@ -11,7 +11,7 @@ export interface ChainState {
 }
 
 /** Simulated latency of the state machine. Without it, every operation completes immediately. */
-export interface ChainPace {
+export interface ChainLatency {
   readonly host: MachineHost
   /** Fraction of entries that are slow to apply. */
   readonly slowRatio: number
@@ -23,7 +23,7 @@ type OnApply = (command: Uint8Array, context: ApplyContext) => void
 
 /** Applies raw byte commands and returns its whole state as the result. */
 export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
-  readonly #pace: ChainPace | null
+  readonly #pace: ChainLatency | null
   readonly #onApply: OnApply | undefined
   readonly version: number
   readonly digest?: () => string
@@ -32,7 +32,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   #hung: Promise<void> | null = null
 
   constructor(
-    pace: ChainPace | null = null,
+    pace: ChainLatency | null = null,
     onApply?: OnApply,
     { version = 1, tellsDigest = false }: { version?: number; tellsDigest?: boolean } = {},
   ) {
@@ -76,7 +76,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   /**
    * A slow query that compares the state before and after a delay, to detect an entry applied during the read (H130).
    */
-  async stateForAWhile(): Promise<ChainState> {
+  async slowRead(): Promise<ChainState> {
     const before = this.#state
     if (this.#pace !== null) await this.#wait(this.#pace)
     return before === this.#state ? before : { hash: this.#state.hash, count: -1 }
@@ -97,7 +97,7 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
     this.#state = { hash: view.getUint32(0), count: view.getUint32(4) }
   }
 
-  #wait({ host, slowMs }: ChainPace): Promise<void> {
+  #wait({ host, slowMs }: ChainLatency): Promise<void> {
     return host.wait(host.random.between(...slowMs))
   }
 

@@ -15,17 +15,17 @@ interface Clocked {
 }
 
 /** Faults to inject together, and the faults that later undo them. `ends` is empty if the change may stay. */
-interface ClockHarm {
+interface ClockFaults {
   readonly faults: readonly FaultKind[]
   readonly ends: readonly FaultKind[]
 }
 
-export function drawClockHarm(
+export function drawClockFaults(
   kind: 'clockRate' | 'slewApart' | 'wallClock',
   node: NodeId,
   { ids, leader, clockRates: { slowest, fastest } }: Clocked,
   random: SimulationRandom,
-): ClockHarm {
+): ClockFaults {
   if (kind === 'clockRate') {
     return { faults: [{ type: kind, node, ratio: random.between(slowest, fastest) }], ends: [] }
   }

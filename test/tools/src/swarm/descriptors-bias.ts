@@ -1,17 +1,17 @@
 // The `descriptors` profile: the built-in WalLogStore occasionally fails to open a file during startup, segment writes
 // and reads.
 import type { NemesisKind } from './nemesis-kinds.js'
-import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
+import { type BiasedSettings, type Draw, workloadOf } from './swarm-draw.js'
 
 /** Fault mixes to pick from. Each includes restarts, which also revive processes that stopped after a failed open. */
-const HARM: readonly (readonly NemesisKind[])[] = [
+const FAULT_MIXES: readonly (readonly NemesisKind[])[] = [
   ['crash'],
   ['crash', 'crashAll', 'crashStarting'],
   ['crash', 'crashAtEffect', 'crashLeader'],
   ['crash', 'isolateLeader', 'snapshot'],
 ]
 
-export function drawDescriptors({ random, unitMs, drawn }: Draw): Partial<Bent> {
+export function drawDescriptors({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([200, 50])
   const snapshot = { everyEntries: random.integer(10, 80), trailingEntries: random.pick([0, 10]) }
   const workload = workloadOf(unitMs, {
@@ -32,7 +32,11 @@ export function drawDescriptors({ random, unitMs, drawn }: Draw): Partial<Bent> 
     },
     levelRatio: 0,
     walRatio: 1,
-    nemesis: { kinds: random.pick(HARM), intervalMs: [unitMs / 2, 3 * unitMs], durationMs: [unitMs / 10, unitMs] },
+    nemesis: {
+      kinds: random.pick(FAULT_MIXES),
+      intervalMs: [unitMs / 2, 3 * unitMs],
+      durationMs: [unitMs / 10, unitMs],
+    },
     // Long commands, so that each run fills many segments.
     workload: { ...workload, paddingBytes: [100, 240] },
   }

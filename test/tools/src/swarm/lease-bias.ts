@@ -1,13 +1,13 @@
 // The `lease` profile: clients issue lease reads while leaders are partitioned, paused, suspended, transfer leadership
 // or are replaced, and while voters restart and must keep their lease promises (H68, H69, H117).
 import type { NemesisKind } from './nemesis-kinds.js'
-import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
-import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { type BiasedSettings, type Draw, workloadOf } from './swarm-draw.js'
+import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 
-export function drawLease({ random, unitMs, drawn }: Draw): Partial<Bent> {
+export function drawLease({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const fastest = unitMs / random.pick([400, 100, 30])
   const links = {
-    ...CALM_LINKS,
+    ...HEALTHY_LINKS,
     latencyMs: [fastest / 10, fastest],
     lossRatio: random.pick([0, 0, 0.1]),
     duplicateRatio: random.pick([0, 0.3]),

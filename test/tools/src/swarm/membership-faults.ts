@@ -5,7 +5,7 @@ import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import { MAX_VOTERS } from '../../../../dist/testing/cluster/cluster-shape.js'
 import type { Asked, ChangeFault } from '../../../../dist/testing/cluster/fault-plan.js'
-import type { MembershipHarm } from './nemesis-kinds.js'
+import type { MembershipFaultKind } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { currentMembers } from '../../../../dist/testing/cluster/quorum-view.js'
 
@@ -20,13 +20,13 @@ interface Draw {
 
 /** Returns the membership changes to request, in order. */
 export function drawChanges<Command, Result, SM extends StateMachine<Command, Result>>(
-  kind: MembershipHarm,
+  kind: MembershipFaultKind,
   cluster: Cluster<Command, Result, SM>,
   { random, longestMs }: Draw,
 ): readonly ChangeFault[] {
   const members = currentMembers(cluster).members.map(({ id }) => id)
   const all = Array.from({ length: MAX_VOTERS }, (_, at) => `n${at + 1}`)
-  const asked = drawAsked(cluster.ids, { random, longestMs })
+  const asked = drawRequestOptions(cluster.ids, { random, longestMs })
   // Usually pick a node for which the change is valid, and occasionally any node.
   const pick = (likely: readonly NodeId[]): NodeId =>
     random.pick(likely.length > 0 && random.chance(0.8) ? likely : all)
@@ -53,7 +53,7 @@ export function drawChanges<Command, Result, SM extends StateMachine<Command, Re
   }
 }
 
-function drawAsked(ids: readonly NodeId[], { random, longestMs }: Draw): Asked {
+function drawRequestOptions(ids: readonly NodeId[], { random, longestMs }: Draw): Asked {
   return {
     ...(random.chance(0.4) ? { via: random.pick(ids) } : {}),
     ...(random.chance(0.3) ? { timeoutMs: random.integer(1, Math.max(1, Math.ceil(longestMs))) } : {}),

@@ -54,10 +54,10 @@ export type NemesisKind =
   | 'crashPromised'
   /** A node installs a snapshot and immediately becomes leader, or crashes during the installation. */
   | 'installLate'
-  | MembershipHarm
+  | MembershipFaultKind
 
 /** Membership changes. `readd`: a member is removed and added again. */
-export type MembershipHarm = 'add' | 'remove' | 'promote' | 'demote' | 'replace' | 'removeLeader' | 'readd'
+export type MembershipFaultKind = 'add' | 'remove' | 'promote' | 'demote' | 'replace' | 'removeLeader' | 'readd'
 
 export interface NemesisSettings {
   /** Fault kinds for this run. Each injection picks one at random, so a kind listed twice is twice as likely. */
@@ -69,7 +69,7 @@ export interface NemesisSettings {
 }
 
 /** Fault kinds that target one arbitrary node. */
-export type HarmToOne = Extract<
+export type SingleNodeFaultKind = Extract<
   NemesisKind,
   | 'crashAtEffect'
   | 'crashLoop'

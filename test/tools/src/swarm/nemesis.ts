@@ -6,10 +6,10 @@ import type { StateMachine } from '../../../../dist/interfaces/state-machine.js'
 import type { Cluster } from '../../../../dist/testing/cluster/cluster.js'
 import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import { bridgeCuts, type Link, ringCuts } from './link-patterns.js'
-import { drawClockHarm } from './clock-faults.js'
+import { drawClockFaults } from './clock-faults.js'
 import { drawBadAddress } from './tcp-bias.js'
 import { drawChanges } from './membership-faults.js'
-import type { HarmToOne, MembershipHarm, NemesisKind, NemesisSettings } from './nemesis-kinds.js'
+import type { SingleNodeFaultKind, MembershipFaultKind, NemesisKind, NemesisSettings } from './nemesis-kinds.js'
 import * as returns from './restart-faults.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 
@@ -51,15 +51,15 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     const target = this.#random.pick(this.#cluster.ids)
     switch (kind) {
       case 'crash':
-        return this.#downFor([target])
+        return this.#crashAndRestart([target])
       case 'crashLeader':
-        return this.#downFor(this.#leader())
+        return this.#crashAndRestart(this.#leader())
       case 'crashCandidate':
         return this.#crashNext('candidate')
       case 'crashNewLeader':
         return this.#crashNext('leader')
       case 'crashAll':
-        return this.#downFor(this.#cluster.ids)
+        return this.#crashAndRestart(this.#cluster.ids)
       case 'stop':
         return this.#stop(target)
       case 'transfer':
@@ -102,22 +102,22 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
       case 'readd':
         return this.#changeMembership(kind)
       default:
-        return this.#harm(kind, target)
+        return this.#strikeNode(kind, target)
     }
   }
 
-  #harm(kind: HarmToOne, node: NodeId): void {
+  #strikeNode(kind: SingleNodeFaultKind, node: NodeId): void {
     switch (kind) {
       case 'crashAtEffect':
         return this.#crashAtEffect(node)
       case 'crashLoop':
-        return returns.crashLoop(this.#hands, node)
+        return returns.crashLoop(this.#injector, node)
       case 'crashPromised':
-        return returns.crashPromised(this.#hands, this.#cluster)
+        return returns.crashPromised(this.#injector, this.#cluster)
       case 'installLate':
-        return returns.installLate(this.#hands, this.#cluster, node)
+        return returns.installLate(this.#injector, this.#cluster, node)
       case 'crashStarting':
-        return returns.crashStarting(this.#hands, node)
+        return returns.crashStarting(this.#injector, node)
       case 'wipe':
         return this.#wipe(node)
       case 'pause':
@@ -139,7 +139,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
       default:
         this.#inject({ type: kind, node })
         // Restart the node even if no write was in flight and the disk fault had no effect.
-        return this.#later(this.#settings.durationMs, () => this.#downFor([node]))
+        return this.#later(this.#settings.durationMs, () => this.#crashAndRestart([node]))
     }
   }
 
@@ -161,7 +161,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   #changeClock(kind: 'clockRate' | 'slewApart' | 'wallClock', node: NodeId): void {
-    const { faults, ends } = drawClockHarm(kind, node, this.#cluster, this.#random)
+    const { faults, ends } = drawClockFaults(kind, node, this.#cluster, this.#random)
     for (const fault of faults) this.#inject(fault)
     for (const end of ends) this.#later(this.#settings.durationMs, () => this.#inject(end))
   }
@@ -172,7 +172,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /** Crashes several nodes simultaneously and restarts each after its own random delay. */
-  #downFor(ids: readonly NodeId[]): void {
+  #crashAndRestart(ids: readonly NodeId[]): void {
     for (const node of ids) {
       this.#inject({ type: 'crash', node })
       this.#later(this.#settings.durationMs, () => this.#inject({ type: 'restart', node }))
@@ -184,7 +184,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
    */
   #crashRotten(node: NodeId): void {
     this.#inject({ type: 'rotDisk', node })
-    this.#downFor([node])
+    this.#crashAndRestart([node])
   }
 
   /** Wipes a node's disk. Usually a simulated operator then removes the node and adds it back (H19). */
@@ -215,7 +215,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
   }
 
   /** Requests related membership changes in quick succession, so that the first may still be in progress. */
-  #changeMembership(kind: MembershipHarm): void {
+  #changeMembership(kind: MembershipFaultKind): void {
     const [, longest] = this.#settings.durationMs
     const [first, ...more] = drawChanges(kind, this.#cluster, { random: this.#random, longestMs: longest })
     if (first !== undefined) this.#inject(first)
@@ -246,11 +246,11 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
       this.#inject({ type: 'cut', from: node, to: other })
       if (!mayHear) this.#inject({ type: 'cut', from: other, to: node })
     }
-    const connectsAnew = this.#random.chance(0.3)
+    const reconnects = this.#random.chance(0.3)
     this.#later(this.#settings.durationMs, () => {
       this.#inject({ type: 'heal' })
       // Simulate an idle timeout: a long-silent connection is closed, and its replacement starts with no state.
-      if (connectsAnew) for (const other of others) this.#inject({ type: 'reset', nodes: [node, other] })
+      if (reconnects) for (const other of others) this.#inject({ type: 'reset', nodes: [node, other] })
     })
   }
 
@@ -272,7 +272,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#isolate(leader, this.#random.integer(0, Math.floor(this.#cluster.ids.length / 2)))
     const [shortest] = this.#settings.durationMs
     this.#later([shortest / 4, shortest], () => {
-      this.#downFor([node])
+      this.#crashAndRestart([node])
       this.#inject({ type: 'heal' })
     })
   }
@@ -289,7 +289,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#inject({ type: 'slowDisk', node, writeMs: [longest, 3 * longest] })
     this.#later([shortest / 20, shortest / 4], () => this.#isolate([node], 0))
     this.#later([2 * longest, 4 * longest], () => {
-      if (this.#random.chance(0.3)) this.#downFor([node])
+      if (this.#random.chance(0.3)) this.#crashAndRestart([node])
       this.#inject({ type: 'slowDisk', node, writeMs: before })
     })
   }
@@ -370,7 +370,7 @@ export class Nemesis<Command, Result, SM extends StateMachine<Command, Result>> 
     if (one !== undefined && other !== undefined) this.#inject({ type: 'reset', nodes: [one, other] })
   }
 
-  get #hands(): returns.Hands {
+  get #injector(): returns.FaultInjector {
     return {
       random: this.#random,
       durationMs: this.#settings.durationMs,

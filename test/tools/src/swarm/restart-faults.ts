@@ -13,7 +13,7 @@ const MAX_EFFECTS_OF_INSTALL = 4
 type Span = readonly [min: number, max: number]
 
 /** The nemesis facilities that these faults use. */
-export interface Hands {
+export interface FaultInjector {
   readonly random: SimulationRandom
   /** Duration of reversible faults, in ms. */
   readonly durationMs: Span
@@ -21,34 +21,34 @@ export interface Hands {
   readonly later: (delayMs: Span, act: () => void) => void
 }
 
-interface Led {
+interface ClusterView {
   readonly ids: readonly NodeId[]
   readonly leader: { readonly id: NodeId } | null
 }
 
-interface Watched extends Led {
+interface ObservableCluster extends ClusterView {
   /** Calls `act` once, right after the next node starts or finishes installing a snapshot. */
   onNext(moment: 'installing' | 'installed', act: (id: NodeId) => void): void
 }
 
 /** Crashes and restarts a node repeatedly, so that messages for one incarnation reach the next (H66, H95). */
-export function crashLoop({ random, durationMs: [shortest], inject, later }: Hands, node: NodeId): void {
-  const lives = random.integer(2, 5)
+export function crashLoop({ random, durationMs: [shortest], inject, later }: FaultInjector, node: NodeId): void {
+  const incarnations = random.integer(2, 5)
   inject({ type: 'crash', node })
   let atMs = 0
-  for (let life = 1; life <= lives; life++) {
+  for (let incarnation = 1; incarnation <= incarnations; incarnation++) {
     atMs += random.between(0, shortest / 4)
     later([atMs, atMs], () => inject({ type: 'restart', node }))
     atMs += random.between(0, shortest)
-    if (life < lives) later([atMs, atMs], () => inject({ type: 'crash', node }))
+    if (incarnation < incarnations) later([atMs, atMs], () => inject({ type: 'crash', node }))
   }
 }
 
 /** Crashes a node at a random effect during or just after its startup (H80). */
-export function crashStarting({ random, durationMs, inject, later }: Hands, node: NodeId): void {
+export function crashStarting({ random, durationMs, inject, later }: FaultInjector, node: NodeId): void {
   inject({ type: 'crash', node })
-  const lives = random.integer(1, 4)
-  for (let life = 1, atMs = 0; life <= lives; life++) {
+  const incarnations = random.integer(1, 4)
+  for (let incarnation = 1, atMs = 0; incarnation <= incarnations; incarnation++) {
     atMs += random.between(...durationMs)
     const afterEffects = random.integer(0, MAX_EFFECTS_OF_START)
     later([atMs, atMs], () => {
@@ -57,7 +57,7 @@ export function crashStarting({ random, durationMs, inject, later }: Hands, node
     })
   }
   const [, longest] = durationMs
-  later([(lives + 1) * longest, (lives + 2) * longest], () => inject({ type: 'restart', node }))
+  later([(incarnations + 1) * longest, (incarnations + 2) * longest], () => inject({ type: 'restart', node }))
 }
 
 /**
@@ -65,7 +65,10 @@ export function crashStarting({ random, durationMs, inject, later }: Hands, node
  * their majority are cut off from the leader. These either crash and restart, usually long before their lease promise
  * expires (H69), or only have their connection to the leader reset (H117).
  */
-export function crashPromised({ random, durationMs, inject, later }: Hands, { ids, leader }: Led): void {
+export function crashPromised(
+  { random, durationMs, inject, later }: FaultInjector,
+  { ids, leader }: ClusterView,
+): void {
   if (leader === null) return
   const others = random.shuffle(ids.filter((id) => id !== leader.id))
   const needed = Math.floor(ids.length / 2)
@@ -97,7 +100,11 @@ const BEHIND_MS = 3_600_000
  * wall clock is wrong meanwhile, so the snapshot is its only source of log time (H127). Sometimes it crashes during the
  * installation and restarts with its log and state only partly replaced (H55).
  */
-export function installLate({ random, durationMs, inject, later }: Hands, cluster: Watched, node: NodeId): void {
+export function installLate(
+  { random, durationMs, inject, later }: FaultInjector,
+  cluster: ObservableCluster,
+  node: NodeId,
+): void {
   if (cluster.leader?.id === node) return
   inject({ type: 'crash', node })
   later(durationMs, () => {

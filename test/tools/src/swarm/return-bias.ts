@@ -1,11 +1,11 @@
 // Biases some runs of a profile towards testing the state that nodes restore; see `restart-faults.ts`. It uses its own
 // random stream, so the profile's other runs are unaffected.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { type Bent, workloadOf } from './swarm-draw.js'
+import { type BiasedSettings, workloadOf } from './swarm-draw.js'
 import type { Bias } from './swarm-settings.js'
 
 /** Fraction of runs with this bias, in the profiles that support it. */
-const RETURNS_RATIO = 0.25
+const RESTART_BIAS_RATIO = 0.25
 
 interface Drawn {
   readonly bias: Bias | null
@@ -14,22 +14,22 @@ interface Drawn {
 }
 
 /** Returns overrides for the drawn settings. Empty for most runs. */
-export function drawReturns({ bias, voters, unitMs }: Drawn, random: SimulationRandom): Partial<Bent> {
-  if (voters < 3 || !random.chance(RETURNS_RATIO)) return {}
+export function drawRestartBias({ bias, voters, unitMs }: Drawn, random: SimulationRandom): Partial<BiasedSettings> {
+  if (voters < 3 || !random.chance(RESTART_BIAS_RATIO)) return {}
   switch (bias) {
     case 'lease':
       return drawPromises(random, unitMs)
     case 'snapshots':
       return drawInstalls(random, unitMs)
     case 'membership':
-      return drawFoundings(unitMs)
+      return drawBootstraps(unitMs)
     default:
       return {}
   }
 }
 
 /** Settings for lease promise runs. Writes are rare, so that a node that was partitioned can still be elected. */
-function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
+function drawPromises(random: SimulationRandom, unitMs: number): Partial<BiasedSettings> {
   const intervalMs = [2.5 * unitMs, 4.5 * unitMs] as const
   return {
     nemesis: { kinds: ['crashPromised'], intervalMs, durationMs: [unitMs, 2 * unitMs] },
@@ -48,7 +48,7 @@ function drawPromises(random: SimulationRandom, unitMs: number): Partial<Bent> {
  * Settings for snapshot install runs. Writes are rare, so that a node can become leader with no entries after its
  * snapshot.
  */
-function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
+function drawInstalls(random: SimulationRandom, unitMs: number): Partial<BiasedSettings> {
   return {
     snapshot: { everyEntries: 1, trailingEntries: 0 },
     nemesis: {
@@ -70,7 +70,7 @@ function drawInstalls(random: SimulationRandom, unitMs: number): Partial<Bent> {
  * Settings for bootstrap runs. The bootstrapping node is the first leader, and crashes before it has added all other
  * nodes.
  */
-function drawFoundings(unitMs: number): Partial<Bent> {
+function drawBootstraps(unitMs: number): Partial<BiasedSettings> {
   const durationMs = [unitMs / 4, unitMs] as const
   return { foundsUnderFaults: true, nemesis: { kinds: ['crashNewLeader'], intervalMs: [0, unitMs], durationMs } }
 }

@@ -6,14 +6,14 @@ import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { Timeline } from '../../../../dist/testing/world/timeline.js'
 
 /** Fraction of runs with disk rollbacks. */
-const OLD_DISKS_RATIO = 0.4
+const ROLLBACK_RATIO = 0.4
 
 /**
  * Fraction of rollbacks during which the leader is partitioned, so that the rolled-back node takes part in an election.
  */
 const LEADERLESS_RATIO = 0.4
 
-interface Harmed {
+interface FaultTarget {
   readonly ids: readonly NodeId[]
   readonly leader: { readonly id: NodeId } | null
   readonly timeline: Timeline
@@ -21,20 +21,20 @@ interface Harmed {
 }
 
 export class RollbackFaults {
-  readonly #cluster: Harmed
+  readonly #cluster: FaultTarget
   readonly #random: SimulationRandom
   /** The election timeout, in ms. */
   readonly #unitMs: number
   #isEnded = false
 
-  constructor(cluster: Harmed, unitMs: number, random: SimulationRandom) {
+  constructor(cluster: FaultTarget, unitMs: number, random: SimulationRandom) {
     this.#cluster = cluster
     this.#unitMs = unitMs
     this.#random = random
   }
 
   begin(): void {
-    if (this.#random.chance(OLD_DISKS_RATIO)) this.#later(2, () => this.#choose())
+    if (this.#random.chance(ROLLBACK_RATIO)) this.#later(2, () => this.#choose())
   }
 
   end(): void {
@@ -49,12 +49,12 @@ export class RollbackFaults {
     const node = this.#random.pick(this.#cluster.ids)
     if (this.#random.chance(0.8)) this.#cluster.inject({ type: 'copyDisk', node })
     this.#later(this.#random.pick([0.5, 2, 6]), () => {
-      this.#putBack(node)
+      this.#rollBack(node)
       this.#later(3, () => this.#choose())
     })
   }
 
-  #putBack(node: NodeId): void {
+  #rollBack(node: NodeId): void {
     const cluster = this.#cluster
     const leader = cluster.leader?.id
     cluster.inject({ type: 'putBack', node })

@@ -1,9 +1,9 @@
 // The `sessions` profile: clients retry each command on other nodes until they learn its outcome, while leaders crash,
 // disks hang, messages are lost and logs are compacted (H72, H87, H114).
 import type { NemesisKind } from './nemesis-kinds.js'
-import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
+import { type BiasedSettings, type Draw, workloadOf } from './swarm-draw.js'
 
-export function drawSessions({ random, unitMs, drawn }: Draw): Partial<Bent> {
+export function drawSessions({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([200, 50, 10])
   const kinds = random.pick<NemesisKind[]>([
     [],

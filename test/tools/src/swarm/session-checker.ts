@@ -9,7 +9,7 @@ import type { Invariants } from '../../../../dist/testing/checkers/invariants.js
 export const SESSION_COMMANDS = 0xc000_0000
 
 /** The response that a client received for one of its commands. */
-interface SessionAnswerHeard {
+interface SessionResponse {
   readonly number: number
   readonly index: LogIndex
   readonly result: unknown
@@ -41,7 +41,7 @@ export class SessionChecker {
     this.#applied.set(number, first)
   }
 
-  answered({ number, index, result }: SessionAnswerHeard): void {
+  answered({ number, index, result }: SessionResponse): void {
     const applied = this.#applied.get(number)
     if (applied !== index) {
       const where = applied === undefined ? 'nowhere' : `at ${applied}`

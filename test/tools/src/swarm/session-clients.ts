@@ -50,16 +50,16 @@ interface Client {
 
 export class SessionClients {
   readonly #cluster: ChainCluster
-  readonly #judge: SessionChecker
+  readonly #checker: SessionChecker
   readonly #settings: SessionSettings
   readonly #random: SimulationRandom
   #commands = 0
   #calls = 0
   #isEnded = false
 
-  constructor(cluster: ChainCluster, judge: SessionChecker, settings: SessionSettings, random: SimulationRandom) {
+  constructor(cluster: ChainCluster, checker: SessionChecker, settings: SessionSettings, random: SimulationRandom) {
     this.#cluster = cluster
-    this.#judge = judge
+    this.#checker = checker
     this.#settings = settings
     this.#random = random
   }
@@ -96,18 +96,18 @@ export class SessionClients {
     this.#calls += 1
     const incarnation = this.#choose(client)
     let isOver = false
-    const goOn = (): void => {
+    const proceed = (): void => {
       if (isOver) return
       isOver = true
       this.#think(client)
     }
     // If the process crashes or pauses during the call, the client times out and tries another node.
     const [, longest] = this.#settings.timeoutMs
-    this.#cluster.timeline.after(longest * 1.5, goOn)
+    this.#cluster.timeline.after(longest * 1.5, proceed)
     if (incarnation === null) return
     incarnation.gate.enter('call', () => {
       if (isOver) return
-      this.#call(client, incarnation.node).then(goOn, goOn)
+      this.#call(client, incarnation.node).then(proceed, proceed)
     })
   }
 
@@ -160,7 +160,7 @@ export class SessionClients {
     const holders = processes.filter(({ disk }) =>
       disk.past.storesOf(undefined).some(({ log }) => log.lastIndex >= index),
     )
-    this.#judge.counted({ index, count, holders: holders.length })
+    this.#checker.counted({ index, count, holders: holders.length })
   }
 
   async #open(client: Client, node: RaftNode<Uint8Array, ChainState>, timeoutMs: number): Promise<ChainSession> {
@@ -185,33 +185,33 @@ export class SessionClients {
     { index, result }: Proposed<ChainState>,
   ): void {
     // An abandoned attempt may get a late response, after a retry already got one.
-    this.#judge.answered({ number, index, result })
+    this.#checker.answered({ number, index, result })
     if (client.pending?.number !== number) return
     this.#cluster.coverage.count('session.answered')
     this.#settle(client, sequence)
   }
 
   #onError(client: Client, pending: NonNullable<Client['pending']>, error: unknown): void {
-    if (!isRaftError(error)) return this.#judge.lost(client.name, String(error))
+    if (!isRaftError(error)) return this.#checker.lost(client.name, String(error))
     if (client.pending?.number !== pending.number) return
     const { coverage } = this.#cluster
     coverage.count(`session.${error.outcome}.${error.code}`)
     // The client trusts a `rejected` outcome, even after a retry.
     const isRejected = error.outcome === 'rejected'
     if (error.code === 'RAFT_SESSION_EXPIRED') {
-      if (isRejected) this.#judge.rejected(pending.number)
+      if (isRejected) this.#checker.rejected(pending.number)
       return this.#lose(client, error.message)
     }
     // Sometimes abandon a command that definitely wasn't applied, and continue with a new sequence number.
     if (!isRejected || !this.#random.chance(0.5)) return
-    this.#judge.rejected(pending.number)
+    this.#checker.rejected(pending.number)
     this.#settle(client, pending.sequence)
   }
 
   /** Resets a client whose session has ended, discarding any outstanding command. */
   #lose(client: Client, reason: string): void {
     this.#cluster.coverage.count('session.lost')
-    if (client.ttlMs === FOREVER_MS) this.#judge.lost(client.name, reason)
+    if (client.ttlMs === FOREVER_MS) this.#checker.lost(client.name, reason)
     client.pending = null
     client.held = null
     client.settled = 0

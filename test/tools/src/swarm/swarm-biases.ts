@@ -4,10 +4,10 @@ import type { NemesisKind } from './nemesis-kinds.js'
 import { drawDescriptors } from './descriptors-bias.js'
 import { drawLease } from './lease-bias.js'
 import { drawSessions } from './session-bias.js'
-import { type Bent, type Draw, type SwarmBias, workloadOf } from './swarm-draw.js'
+import { type BiasedSettings, type Draw, type SwarmBias, workloadOf } from './swarm-draw.js'
 import { drawTcp } from './tcp-bias.js'
 import type { Bias } from './swarm-settings.js'
-import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 
 export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
   figure8: { voters: [5], draw: drawFigure8 },
@@ -27,7 +27,7 @@ export const BIASES: Readonly<Record<Bias, SwarmBias>> = {
   descriptors: { voters: [1, 2, 3, 3, 3, 5], draw: drawDescriptors },
 }
 
-function drawFigure8({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawFigure8({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const bulkLossRatio = random.pick([0.3, 0.5, 0.7, 0.85])
   const latencyMs = [unitMs / 100, unitMs / random.pick([10, 40])] as const
   const kinds: NemesisKind[] = ['strandLeader', 'crashLeader']
@@ -38,10 +38,16 @@ function drawFigure8({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-function drawStaleReads({ random, unitMs }: Draw): Partial<Bent> {
+function drawStaleReads({ random, unitMs }: Draw): Partial<BiasedSettings> {
   const straggleRatio = random.pick([0.05, 0.2, 0.5])
   const latencyMs = [unitMs / 200, unitMs / random.pick([20, 60])] as const
-  const links = { ...CALM_LINKS, latencyMs, straggleRatio, straggleMs: unitMs * random.pick([3, 6]), keepsOrder: false }
+  const links = {
+    ...HEALTHY_LINKS,
+    latencyMs,
+    straggleRatio,
+    straggleMs: unitMs * random.pick([3, 6]),
+    keepsOrder: false,
+  }
   const kinds = random.pick<NemesisKind[]>([
     ['isolateLeader'],
     ['pauseLeader'],
@@ -60,10 +66,10 @@ function drawStaleReads({ random, unitMs }: Draw): Partial<Bent> {
   return { links, nemesis, workload }
 }
 
-function drawElections({ random, unitMs }: Draw): Partial<Bent> {
+function drawElections({ random, unitMs }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([3, 6, 20])
   const links = {
-    ...CALM_LINKS,
+    ...HEALTHY_LINKS,
     latencyMs: [slowest / 10, slowest],
     duplicateRatio: random.pick([0.1, 0.5]),
     straggleRatio: random.pick([0.05, 0.2, 0.5]),
@@ -88,11 +94,11 @@ function drawElections({ random, unitMs }: Draw): Partial<Bent> {
   return { links, nemesis, workload }
 }
 
-function drawLateCopies({ random, unitMs }: Draw): Partial<Bent> {
+function drawLateCopies({ random, unitMs }: Draw): Partial<BiasedSettings> {
   const straggle = { straggleRatio: random.pick([0.1, 0.25, 0.4]), straggleMs: unitMs * random.pick([1, 2, 3]) }
   const latencyMs = [unitMs / 200, unitMs / 30] as const
   const copies = { lossRatio: 0.05, duplicateRatio: 0.5, answerStraggleRatio: random.pick([0, 0.5]) }
-  const links = { ...CALM_LINKS, ...straggle, ...copies, latencyMs, keepsOrder: false }
+  const links = { ...HEALTHY_LINKS, ...straggle, ...copies, latencyMs, keepsOrder: false }
   const kinds = random.pick<NemesisKind[]>([
     ['crashLeader'],
     ['crashLoop'],
@@ -112,7 +118,7 @@ function drawLateCopies({ random, unitMs }: Draw): Partial<Bent> {
   return { links, nemesis, workload }
 }
 
-function drawDivergence({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawDivergence({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const latencyMs = [unitMs / 200, unitMs / random.pick([10, 40])] as const
   const straggle = { straggleRatio: random.pick([0, 0.1, 0.4]), straggleMs: unitMs * random.pick([1, 4, 8]) }
   const copies = {
@@ -131,7 +137,7 @@ function drawDivergence({ random, unitMs, drawn }: Draw): Partial<Bent> {
   const small = { appendEntries: random.pick([1, 1, 2, 64]), ...windows }
   return {
     limits: { ...drawn.limits, ...small },
-    links: { ...CALM_LINKS, ...straggle, ...copies, latencyMs, keepsOrder: false },
+    links: { ...HEALTHY_LINKS, ...straggle, ...copies, latencyMs, keepsOrder: false },
     disk: { ...drawn.disk, writeMs: [slowest / 10, slowest] },
     nemesis: { kinds, intervalMs: [unitMs / 2, unitMs * 2.5], durationMs: [unitMs / 2, unitMs * 2] },
     workload: workloadOf(unitMs, {
@@ -144,7 +150,7 @@ function drawDivergence({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-function drawShortLives({ random, unitMs }: Draw): Partial<Bent> {
+function drawShortLives({ random, unitMs }: Draw): Partial<BiasedSettings> {
   const latencyMs = [unitMs / 200, unitMs / 30] as const
   const straggle = { straggleRatio: random.pick([0.2, 0.4]), straggleMs: unitMs * random.pick([0.5, 1.5]) }
   const kinds = random.pick<NemesisKind[]>([
@@ -154,7 +160,7 @@ function drawShortLives({ random, unitMs }: Draw): Partial<Bent> {
     ['crashNewLeader', 'crashLoop', 'isolateLeader'],
   ])
   return {
-    links: { ...CALM_LINKS, ...straggle, latencyMs, duplicateRatio: 0.5, keepsOrder: false },
+    links: { ...HEALTHY_LINKS, ...straggle, latencyMs, duplicateRatio: 0.5, keepsOrder: false },
     nemesis: { kinds, intervalMs: [unitMs / 2, unitMs * 2], durationMs: [unitMs / 2, unitMs] },
     workload: workloadOf(unitMs, {
       clients: random.integer(4, 10),
@@ -166,10 +172,10 @@ function drawShortLives({ random, unitMs }: Draw): Partial<Bent> {
   }
 }
 
-function drawLiveness({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawLiveness({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([100, 30, 8])
   const links = {
-    ...CALM_LINKS,
+    ...HEALTHY_LINKS,
     latencyMs: [slowest / 10, slowest],
     lossRatio: random.pick([0, 0.05, 0.2]),
     bulkLossRatio: random.pick([0, 0.3]),
@@ -201,7 +207,7 @@ function drawLiveness({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-function drawSnapshots({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawSnapshots({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([200, 50, 10])
   const kinds = random.pick<NemesisKind[]>([
     ['snapshot'],
@@ -232,10 +238,10 @@ function drawSnapshots({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-function drawMembership({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawMembership({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([100, 30, 8])
   const links = {
-    ...CALM_LINKS,
+    ...HEALTHY_LINKS,
     latencyMs: [slowest / 10, slowest],
     lossRatio: random.pick([0, 0.05, 0.2]),
     bulkLossRatio: random.pick([0, 0, 0.3]),
@@ -285,7 +291,7 @@ function drawMembership({ random, unitMs, drawn }: Draw): Partial<Bent> {
   }
 }
 
-function drawStorage({ random, unitMs, drawn }: Draw): Partial<Bent> {
+function drawStorage({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([200, 50, 10, 3])
   const kinds = random.pick<NemesisKind[]>([
     ['crashLoop', 'crashAtEffect', 'failWrite', 'slowDisk'],

@@ -6,7 +6,10 @@ import type { SwarmLimits, SwarmSettings } from './swarm-settings.js'
 import type { WorkloadSettings } from './workload.js'
 
 /** The settings that a bias may override. */
-export type Bent = Pick<SwarmSettings, 'links' | 'disk' | 'levelRatio' | 'walRatio' | 'workload' | 'nemesis'> & {
+export type BiasedSettings = Pick<
+  SwarmSettings,
+  'links' | 'disk' | 'levelRatio' | 'walRatio' | 'workload' | 'nemesis'
+> & {
   readonly limits: SwarmLimits
   readonly snapshot?: SnapshotPolicy | undefined
   readonly learners?: number | undefined
@@ -24,7 +27,7 @@ export interface Draw {
   /** The election timeout, in ms. All other times are drawn in this unit. */
   readonly unitMs: number
   /** The settings as drawn before the bias is applied. */
-  readonly drawn: Bent
+  readonly drawn: BiasedSettings
 }
 
 export interface SwarmBias {
@@ -35,7 +38,7 @@ export interface SwarmBias {
   readonly voters: readonly number[]
   /** Election timeouts, in ms. @defaultValue 150 ms to 10 s */
   readonly electionTimeoutsMs?: readonly number[] | undefined
-  readonly draw: (draw: Draw) => Partial<Bent>
+  readonly draw: (draw: Draw) => Partial<BiasedSettings>
 }
 
 /** Returns workload settings that default to unpadded commands. */

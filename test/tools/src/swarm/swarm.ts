@@ -2,7 +2,7 @@
 // fault kind enabled rarely reach deep states, while runs with only a few often do (swarm testing).
 import { NEMESIS_KINDS, type NemesisKind, type NemesisSettings } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { drawReturns } from './return-bias.js'
+import { drawRestartBias } from './return-bias.js'
 import { BIASES } from './swarm-biases.js'
 import type { Bias, SwarmLimits, SwarmSettings } from './swarm-settings.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'
@@ -24,7 +24,7 @@ export type Profile = SwarmProfile | LayerProfile
 
 export const PROFILES: readonly Profile[] = ['default', ...(Object.keys(BIASES) as Bias[]), ...LAYER_PROFILES]
 
-export function isOfLayer(profile: string | undefined): profile is LayerProfile {
+export function isLayerProfile(profile: string | undefined): profile is LayerProfile {
   return LAYER_PROFILES.some((name) => name === profile)
 }
 
@@ -73,8 +73,8 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
     workload: drawWorkload(random, unitMs),
     nemesis: drawNemesis(random, unitMs),
   }
-  const returns = drawReturns({ bias: name, voters, unitMs }, random.fork('what comes back'))
-  const { limits, snapshot, learners, ...bent } = { ...drawn, ...bias?.draw({ random, unitMs, drawn }), ...returns }
+  const returns = drawRestartBias({ bias: name, voters, unitMs }, random.fork('what comes back'))
+  const { limits, snapshot, learners, ...biased } = { ...drawn, ...bias?.draw({ random, unitMs, drawn }), ...returns }
   const policy = snapshot === undefined ? {} : { snapshot }
   const more = learners === undefined ? {} : { learners }
   const stallTimeouts = random.fork('storage stall').pick([1, 2])
@@ -82,9 +82,9 @@ export function drawSwarm(random: SimulationRandom, profile: SwarmProfile = 'def
   const shape = { voters, ...more, options: { ...timings, limits, ...policy } }
   // Don't mix versions in runs that add nodes: a node on the old version correctly stops when it joins an upgraded
   // cluster.
-  const mayMix = !bent.nemesis.kinds.some((kind) => ADDING.includes(kind))
+  const mayMix = !biased.nemesis.kinds.some((kind) => ADDING.includes(kind))
   const mixesVersions = mayMix && random.fork('versions').chance(0.25)
-  return { bias: name, shape, ...bent, mixesVersions, durationMs, maxEvents: MAX_EVENTS }
+  return { bias: name, shape, ...biased, mixesVersions, durationMs, maxEvents: MAX_EVENTS }
 }
 
 function drawLimits(random: SimulationRandom): SwarmLimits {

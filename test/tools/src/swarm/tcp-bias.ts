@@ -4,13 +4,13 @@ import { DEFAULT_LIMITS } from '../../../../dist/node/options/limits.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultKind } from '../../../../dist/testing/cluster/fault-plan.js'
 import type { NemesisKind, NemesisSettings } from './nemesis-kinds.js'
-import { type Bent, type Draw, workloadOf } from './swarm-draw.js'
-import { CALM_LINKS } from '../../../../dist/testing/world/link-faults.js'
+import { type BiasedSettings, type Draw, workloadOf } from './swarm-draw.js'
+import { HEALTHY_LINKS } from '../../../../dist/testing/world/link-faults.js'
 
-export function drawTcp({ random, unitMs, drawn }: Draw): Partial<Bent> {
+export function drawTcp({ random, unitMs, drawn }: Draw): Partial<BiasedSettings> {
   const slowest = unitMs / random.pick([200, 50, 20])
   const links = {
-    ...CALM_LINKS,
+    ...HEALTHY_LINKS,
     latencyMs: [slowest / 10, slowest],
     lossRatio: random.pick([0, 0, 0.02]),
     straggleRatio: random.pick([0, 0.02]),

@@ -120,7 +120,7 @@ export class Workload {
     }
     const takesAWhile = random.chance(0.1)
     const query = (machine: ChainMachine): ChainState | Promise<ChainState> => {
-      return takesAWhile ? machine.stateForAWhile() : machine.state
+      return takesAWhile ? machine.slowRead() : machine.state
     }
     const common = { type: 'read', query, input: takesAWhile ? SLOW_READ : 'state' } as const
     const { leaseRatio = 0 } = this.#settings

@@ -1,11 +1,15 @@
 // The logic of ClusterState outside its parts: versions, processes, local events, and snapshots that it must reject.
 import { beforeEach, expect, it } from 'vitest'
-import { ClusterState, QUEUES_WANTED, THIRD_WANTED } from '../../../../src/cluster/state/cluster-state.js'
+import {
+  ClusterState,
+  QUEUES_VERSION_REQUEST,
+  THIRD_VERSION_REQUEST,
+} from '../../../../src/cluster/state/cluster-state.js'
 import { decodeRecords, encodeRecords } from '../../../../src/cluster/state/records.js'
-import { bytes, STARTED, Subject } from './subject.js'
+import { bytes, STARTED, StateReplica } from './subject.js'
 
-let subject: Subject
-beforeEach(() => void (subject = new Subject()))
+let replica: StateReplica
+beforeEach(() => void (replica = new StateReplica()))
 
 async function listOf<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
   const all: Item[] = []
@@ -26,40 +30,40 @@ it("wantedVersion rises only when a process requests it, and 'raised' is emitted
     return [state.wantedVersion, state.versionInForce, rises]
   }
   expect(after(['processes', { type: 'hello', id: 'a', after: 0, aliveMs: 9, foundingId: 'f' }])).toEqual([1, 1, 0])
-  expect(after(['orders', 1, QUEUES_WANTED], 1)).toEqual([2, 1, 0])
+  expect(after(['orders', 1, QUEUES_VERSION_REQUEST], 1)).toEqual([2, 1, 0])
   expect([after(['tick'], 2), after(['tick'], 2)]).toEqual([
     [2, 2, 1],
     [2, 2, 1],
   ])
-  expect(after(['orders', 1, THIRD_WANTED], 2)).toEqual([3, 2, 1])
-  expect(subject.state.wantedVersion).toBe(3)
+  expect(after(['orders', 1, THIRD_VERSION_REQUEST], 2)).toEqual([3, 2, 1])
+  expect(replica.state.wantedVersion).toBe(3)
 })
 
 it("a log time gap of more than a second emits 'gap' before the entry is applied", () => {
   const seen: number[][] = []
-  subject.state.events.on('gap', (timestamp) => void seen.push([subject.state.logTime, timestamp]))
-  subject.pass(1_000)
-  subject.pass(1_001)
+  replica.state.events.on('gap', (timestamp) => void seen.push([replica.state.logTime, timestamp]))
+  replica.advance(1_000)
+  replica.advance(1_001)
   expect(seen).toEqual([[STARTED + 1_000, STARTED + 2_001]])
 })
 
 it('nextDue returns the earliest due time of all parts', () => {
-  expect([subject.apply(['tick']), subject.state.nextDue()]).toEqual([{ type: 'none' }, null])
-  subject.send('queues', { type: 'add', queue: 'q', data: bytes(1), inMs: 50 })
-  expect(subject.state.nextDue()).toBe(STARTED + 50)
-  subject.send('maps', { type: 'set', map: 'm', key: 'k', value: bytes(1), ttlMs: 20 })
-  expect(subject.state.nextDue()).toBe(STARTED + 20)
+  expect([replica.apply(['tick']), replica.state.nextDue()]).toEqual([{ type: 'none' }, null])
+  replica.send('queues', { type: 'add', queue: 'q', data: bytes(1), inMs: 50 })
+  expect(replica.state.nextDue()).toBe(STARTED + 50)
+  replica.send('maps', { type: 'set', map: 'm', key: 'k', value: bytes(1), ttlMs: 20 })
+  expect(replica.state.nextDue()).toBe(STARTED + 20)
 })
 
 it('ClusterState emits heard, knows, ended and closed events for process commands', () => {
   const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
-    subject.listen(name),
+    replica.listen(name),
   )
-  subject.hello('c')
-  subject.apply(['processes', { type: 'beat', process: 3 }])
-  subject.apply(['processes', { type: 'beat', process: 3, knows: 4 }])
-  subject.kill(1)
-  subject.close(2)
+  replica.hello('c')
+  replica.apply(['processes', { type: 'beat', process: 3 }])
+  replica.apply(['processes', { type: 'beat', process: 3, knows: 4 }])
+  replica.kill(1)
+  replica.close(2)
   expect({ heard, knows, ended, closed }).toEqual({
     heard: [[3], [3], [3]],
     knows: [[3, 4]],
@@ -70,16 +74,16 @@ it('ClusterState emits heard, knows, ended and closed events for process command
 
 it('an error thrown by a listener is reported, and the entry is still applied', () => {
   const [errors, error] = [[] as unknown[], new Error('of a listener')]
-  subject.state.events.report = (thrown) => void errors.push(thrown)
-  subject.state.events.on('heard', () => {
+  replica.state.events.report = (thrown) => void errors.push(thrown)
+  replica.state.events.on('heard', () => {
     throw error
   })
-  expect([subject.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
+  expect([replica.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
 })
 
 it('the 4,097th process is rejected, but a new incarnation of a registered process is accepted', () => {
-  for (let at = 3; at < 4_096; at++) subject.hello(`p${at}`)
-  const answers = [subject.hello('last'), subject.hello('more'), subject.hello('a', { after: 1 })]
+  for (let at = 3; at < 4_096; at++) replica.hello(`p${at}`)
+  const answers = [replica.hello('last'), replica.hello('more'), replica.hello('a', { after: 1 })]
   expect(answers.map(({ type }) => type)).toEqual(['alive', 'full', 'alive'])
 })
 
@@ -87,11 +91,11 @@ it("restore takes log time and state version from the snapshot, then emits 'rest
   const state = new ClusterState()
   const seen: number[][] = []
   state.events.on('restored', () => void seen.push([state.logTime, state.versionInForce]))
-  await state.restore(subject.state.snapshot(), {
+  await state.restore(replica.state.snapshot(), {
     lastIncludedTimestamp: 7,
     configuration: { stateVersion: 2 },
   } as never)
-  await state.restore(subject.state.snapshot())
+  await state.restore(replica.state.snapshot())
   expect(seen).toEqual([
     [7, 2],
     [0, 1],
@@ -103,9 +107,9 @@ it.each([
   [['pigeons', 0], 'RAFT_VERSION', /'pigeons'.*start a newer one/],
   [['constructor', 0], 'RAFT_VERSION', /'constructor'/],
 ])('restore rejects a snapshot with the records %j and leaves the state unchanged', async (records, code, message) => {
-  const before = subject.state.digest()
-  const error = await subject.state.restore(encodeRecords(records)).catch((thrown) => thrown)
-  expect([error.code, error.message, subject.state.digest()]).toEqual([code, expect.stringMatching(message), before])
+  const before = replica.state.digest()
+  const error = await replica.state.restore(encodeRecords(records)).catch((thrown) => thrown)
+  expect([error.code, error.message, replica.state.digest()]).toEqual([code, expect.stringMatching(message), before])
 })
 
 it('encodeRecords ends a chunk with the record that reaches 64 KiB', async () => {

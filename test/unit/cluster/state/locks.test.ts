@@ -2,31 +2,31 @@
 // limit.
 import { beforeEach, expect, it } from 'vitest'
 import { Locks } from '../../../../src/cluster/state/locks.js'
-import { STARTED, Subject } from './subject.js'
+import { STARTED, StateReplica } from './subject.js'
 
-let subject: Subject
-beforeEach(() => void (subject = new Subject()))
+let replica: StateReplica
+beforeEach(() => void (replica = new StateReplica()))
 
 const ask = (part: 'locks' | 'roles', lock: string, ticket: number, process: number) =>
-  subject.send(part, { type: 'ask', lock, ticket, waits: true }, process)
+  replica.send(part, { type: 'ask', lock, ticket, waits: true }, process)
 
 it("a 'granted' event is emitted when a waiting ticket acquires the lock", () => {
-  const granted = subject.listen('granted')
-  const tokens = () => [1, 2, 3].map((process) => subject.state.parts.locks.tokenOf(process, 7))
+  const granted = replica.listen('granted')
+  const tokens = () => [1, 2, 3].map((process) => replica.state.parts.locks.tokenOf(process, 7))
   for (const process of [1, 2]) ask('locks', 'x', 7, process)
-  expect([tokens(), subject.state.parts.locks.tokenOf(1, 8)]).toEqual([[STARTED, 0, null], null])
-  subject.send('locks', { type: 'leave', ticket: 7 })
+  expect([tokens(), replica.state.parts.locks.tokenOf(1, 8)]).toEqual([[STARTED, 0, null], null])
+  replica.send('locks', { type: 'leave', ticket: 7 })
   expect([tokens(), granted]).toEqual([[null, STARTED + 1, null], [[2, 7]]])
 })
 
 it("a dead process's locks are released in ticket order, and none is granted to its own waiting tickets", () => {
-  const granted = subject.listen('granted')
+  const granted = replica.listen('granted')
   ask('locks', 'y', 2, 1)
   ask('locks', 'x', 1, 1)
   ask('locks', 'x', 3, 1)
   ask('locks', 'y', 5, 2)
   ask('locks', 'x', 6, 2)
-  subject.kill(1)
+  replica.kill(1)
   expect(granted).toEqual([
     [2, 6],
     [2, 5],
@@ -34,17 +34,17 @@ it("a dead process's locks are released in ticket order, and none is granted to 
 })
 
 it('a role goes to the earliest waiter among the processes that hold the fewest roles', () => {
-  subject.hello('c')
+  replica.hello('c')
   const holders = ['x', 'y', 'z'].map((lock, ticket) => {
     for (const process of [1, 2, 3]) ask('roles', lock, ticket, process)
-    subject.send('roles', { type: 'leave', ticket })
-    return subject.state.parts.roles.holderOf(lock)?.process
+    replica.send('roles', { type: 'leave', ticket })
+    return replica.state.parts.roles.holderOf(lock)?.process
   })
   expect(holders).toEqual([2, 3, 2])
-  for (const ticket of [0, 2]) subject.send('roles', { type: 'leave', ticket }, 2)
+  for (const ticket of [0, 2]) replica.send('roles', { type: 'leave', ticket }, 2)
   for (const process of [1, 3, 2]) ask('roles', 'w', 9, process)
-  subject.send('roles', { type: 'leave', ticket: 9 })
-  expect(subject.state.parts.roles.holderOf('w')?.process).toBe(2)
+  replica.send('roles', { type: 'leave', ticket: 9 })
+  expect(replica.state.parts.roles.holderOf('w')?.process).toBe(2)
 })
 
 it('the 100,001st lock ticket is rejected', () => {

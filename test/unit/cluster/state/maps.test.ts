@@ -5,20 +5,20 @@ import { MapEntry } from '../../../../src/cluster/state/maps/entry.js'
 import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/maps/history.js'
 import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
 import { bytesOfValue } from '../../../../src/cluster/state/stored-value.js'
-import { bytes, STARTED, Subject, withLimits } from './subject.js'
+import { bytes, STARTED, StateReplica, withLimits } from './subject.js'
 
-let subject: Subject
-beforeEach(() => void (subject = new Subject()))
+let replica: StateReplica
+beforeEach(() => void (replica = new StateReplica()))
 
 const change = (key: string, more: object = {}) => ({ type: 'set', map: 'm', key, value: bytes(1), ...more })
 /** Sets a key. Returns the name of the limit that rejected it, otherwise the result's type. */
 function set(key: string, more: object = {}, process = 1): string {
-  const { type, limit } = subject.send('maps', change(key, more), process)
+  const { type, limit } = replica.send('maps', change(key, more), process)
   return type === 'full' ? limit : type
 }
-const remove = (key: string) => subject.send('maps', { type: 'delete', map: 'm', key })
-const write = (changes: object[], jobs: object[] = []) => subject.send('writes', { type: 'write', changes, jobs })
-const table = (name = 'm') => subject.state.parts.maps.table(name)!
+const remove = (key: string) => replica.send('maps', { type: 'delete', map: 'm', key })
+const write = (changes: object[], jobs: object[] = []) => replica.send('writes', { type: 'write', changes, jobs })
+const table = (name = 'm') => replica.state.parts.maps.table(name)!
 const entryOf = (value: unknown) =>
   new MapEntry({ name: 'm', number: 0 }, { key: 'key', version: 1, endsAt: 0, owner: 0 }, bytesOfValue('m', value))
 
@@ -67,13 +67,13 @@ it('a write command applies all of its changes and jobs, or none', () => {
   withLimits(MAP_LIMITS, { keys: 1 }, () => {
     expect(write([change('a'), change('b')], [job])).toEqual({ type: 'mapsFull', limit: 'keys' })
   })
-  expect([table(), subject.state.parts.queues.table('q')]).toEqual([undefined, undefined])
+  expect([table(), replica.state.parts.queues.table('q')]).toEqual([undefined, undefined])
   expect(write([change('a'), change('b')], [job])).toEqual({ type: 'written', jobs: [[STARTED * 1_000, true]] })
   expect([...table().entries.keys()]).toEqual(['a', 'b'])
 })
 
 it("a dead process's keys expire map by map, oldest first, each with a 'changed' event", () => {
-  const changed = subject.listen('changed')
+  const changed = replica.listen('changed')
   set('first')
   for (const [map, key] of [
     ['n', 'x'],
@@ -83,7 +83,7 @@ it("a dead process's keys expire map by map, oldest first, each with a 'changed'
   ])
     set(key!, { map, whileAlive: true })
   changed.length = 0
-  subject.kill(1)
+  replica.kill(1)
   expect(changed).toEqual([
     ['m', 'z', 5],
     ['m', 'y', 6],
@@ -94,7 +94,7 @@ it("a dead process's keys expire map by map, oldest first, each with a 'changed'
 it('the map history records each change together with the previous entry', () => {
   set('a')
   set('a', { ttlMs: 5 })
-  subject.pass(5)
+  replica.advance(5)
   set('a')
   remove('a')
   const changes = [0, 1, 2, 3, 4].map((version) => table().history.after(version)!)
@@ -109,11 +109,11 @@ it('the map history records each change together with the previous entry', () =>
 
 it('the map history is reset after a snapshot restore and when the cluster is recreated', async () => {
   set('a')
-  await subject.restart()
+  await replica.restart()
   expect([table().history.base, table().history.after(1)]).toEqual([1, undefined])
-  const changed = subject.listen('changed')
-  subject.hello('c', { foundingId: 'new' })
-  subject.hello('d', { foundingId: 'newer' })
+  const changed = replica.listen('changed')
+  replica.hello('c', { foundingId: 'new' })
+  replica.hello('d', { foundingId: 'newer' })
   expect(changed).toEqual([
     ['m', null, STARTED * 1_000],
     ['m', null, STARTED * 1_000 + 1],

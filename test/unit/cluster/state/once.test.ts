@@ -1,16 +1,16 @@
 // The state behind `once`: claiming a key, recording the outcome, and evicting the key.
 import { beforeEach, expect, it } from 'vitest'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
-import { STARTED, Subject } from './subject.js'
+import { STARTED, StateReplica } from './subject.js'
 
-let subject: Subject
-beforeEach(() => void (subject = new Subject()))
+let replica: StateReplica
+beforeEach(() => void (replica = new StateReplica()))
 
 const claim = (key: string, ticket: number, process = 1, forMs = 100) =>
-  subject.send('orders', { type: 'claim', key, ticket, by: 'a', forMs }, process)
+  replica.send('orders', { type: 'claim', key, ticket, by: 'a', forMs }, process)
 const finish = (key: string, ticket: number, process = 1, isDone = true) =>
-  subject.send('orders', { type: 'finish', key, ticket, isDone }, process)
-const outcomeOf = (key: string) => subject.state.parts.orders.get(key)?.outcome
+  replica.send('orders', { type: 'finish', key, ticket, isDone }, process)
+const outcomeOf = (key: string) => replica.state.parts.orders.get(key)?.outcome
 
 it('a repeated claim gets the same token, and all other claims of the key are rejected', () => {
   const claimed = { type: 'claimed', token: STARTED }
@@ -21,9 +21,9 @@ it('a repeated claim gets the same token, and all other claims of the key are re
 it('a once key can be claimed again only when forMs has elapsed and its task has ended', () => {
   for (const key of ['a', 'b', 'c', 'd', 'e', 'f', 'runs', 'ended']) claim(key, 1)
   finish('ended', 1)
-  subject.pass(99)
+  replica.advance(99)
   expect(claim('ended', 2).type).toBe('taken')
-  subject.pass(1)
+  replica.advance(1)
   expect([claim('ended', 2).type, claim('runs', 2).type]).toEqual(['claimed', 'taken'])
 })
 
@@ -38,25 +38,25 @@ it('finish is ignored unless it comes from the claim that started the task', () 
 })
 
 it("withdraw frees a once key immediately and emits 'withdrawn'", () => {
-  const withdrawn = subject.listen('withdrawn')
+  const withdrawn = replica.listen('withdrawn')
   claim('k', 1)
-  subject.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })
+  replica.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })
   expect([withdrawn, claim('k', 1, 2).type]).toEqual([[['k', STARTED]], 'claimed'])
-  subject.kill(1)
+  replica.kill(1)
   expect(outcomeOf('k')).toBe('running')
 })
 
 it("the running once jobs of a dead process are marked 'broken'", () => {
   for (const key of ['first', 'done', 'last']) claim(key, 1)
   finish('done', 1)
-  subject.kill(1)
+  replica.kill(1)
   expect(['first', 'done', 'last'].map(outcomeOf)).toEqual(['broken', 'done', 'broken'])
 })
 
 it('each claim evicts up to two expired keys', () => {
   for (const key of ['a', 'b', 'c']) claim(key, 1)
   for (const key of ['a', 'b', 'c']) finish(key, 1)
-  subject.pass(100)
+  replica.advance(100)
   const left = ['x', 'y'].map((key) => claim(key, 1) && ['a', 'b', 'c'].filter(outcomeOf).length)
   expect(left).toEqual([1, 0])
 })

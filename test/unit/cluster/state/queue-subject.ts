@@ -1,7 +1,7 @@
 // Shorthands for the commands of `cluster.queue`. All use the queue `q` unless they name another.
-import { bytes, Subject } from './subject.js'
+import { bytes, StateReplica } from './subject.js'
 
-export class QueueSubject extends Subject {
+export class QueueReplica extends StateReplica {
   get table() {
     return this.state.parts.queues.table('q')!
   }

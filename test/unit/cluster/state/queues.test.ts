@@ -2,14 +2,14 @@
 import { beforeEach, expect, it } from 'vitest'
 import { idOf } from '../../../../src/cluster/state/queues/job.js'
 import { QUEUE_LIMITS } from '../../../../src/cluster/state/queues/limits.js'
-import { QueueSubject } from './queue-subject.js'
+import { QueueReplica } from './queue-subject.js'
 import { bytes, STARTED, withLimits } from './subject.js'
 
 const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
 const full = (limit: string) => ({ type: 'full', limit })
 
-let q: QueueSubject
-beforeEach(() => void (q = new QueueSubject()))
+let q: QueueReplica
+beforeEach(() => void (q = new QueueReplica()))
 
 /** Finishes the running jobs one by one, and returns their ids in that order. */
 function drain(): string {
@@ -27,7 +27,7 @@ it('jobs are dispatched by priority, then in the order in which they became read
   q.put('plain')
   q.put('high', { priority: -1 })
   expect(told.map(([job]) => job.state).join()).toBe('delayed,delayed,delayed,waiting,waiting,waiting')
-  q.pass(5)
+  q.advance(5)
   q.room(1)
   expect([drain(), q.state.nextDue()]).toEqual(['high,plain,due,also,low', STARTED + 6])
 })
@@ -97,7 +97,7 @@ it('retry backoff grows fourfold up to one hour, until the attempts are exhauste
   const pauses = [1, 2, 3, 4].map(() => {
     q.end('a', 'failed')
     const pause = q.get('a')!.at - q.now
-    q.pass(pause)
+    q.advance(pause)
     return pause
   })
   expect([pauses, q.get('a')?.error]).toEqual([[100_000, 400_000, 1_600_000, 3_600_000], { message: '', stack: '' }])
@@ -109,7 +109,7 @@ it('a retryMs of more than one hour is not capped', () => {
   q.room(1)
   q.put('a', { retryMs: 4_000_000 })
   q.end('a', 'failed')
-  q.pass(4_000_000)
+  q.advance(4_000_000)
   q.end('a', 'failed')
   expect(q.get('a')?.at).toBe(q.now + 4_000_000)
 })
@@ -165,7 +165,7 @@ it.each([
   const { token } = q.get('a')!.run!
   q.do('cancel', { id: 'a' })
   expect([q.put('a', { inMs }).isNew, q.get('a')]).toMatchObject([true, { state: 'running', run: { token } }])
-  q.pass(5)
+  q.advance(5)
   q.end('a', 'done')
   expect([q.get('a')?.state, q.get('a')?.run?.token === token]).toEqual([state, false])
 })
@@ -210,7 +210,7 @@ it('a stopped worker is removed after its last job, and an empty queue is remove
 
 it('at the queue limit, only commands that would create another queue are rejected', () => {
   withLimits(QUEUE_LIMITS, { queues: 1, jobsOfProcess: 2 }, () => {
-    const hasRoom = (queue: string) => q.state.parts.queues.hasRoomFor(1, queue)
+    const hasRoom = (queue: string) => q.state.parts.queues.hasCapacityFor(1, queue)
     expect([hasRoom('r'), q.room(1).room, hasRoom('r'), hasRoom('q')]).toEqual([true, 1, false, true])
     const other = { queue: 'r', name: 's', data: bytes(1) }
     const makers = [
@@ -272,11 +272,11 @@ it('at the byte limit, the error of a retried job is dropped, but that of a fina
 it('one entry promotes or evicts only a bounded number of due jobs', () => {
   withLimits(QUEUE_LIMITS, { dueAtOnce: 2 }, () => {
     for (const id of ['a', 'b', 'c']) q.put(id, { inMs: 1 })
-    q.pass(1)
+    q.advance(1)
     expect(q.table.counts).toMatchObject({ waiting: 2, delayed: 1 })
     q.room(3)
     drain()
-    q.pass(86_400_000)
+    q.advance(86_400_000)
     expect([...q.table.jobs.keys()]).toEqual(['c'])
   })
 })
@@ -290,7 +290,7 @@ it.each([
   for (const id of ['d1', 'd2', 'f1']) q.put(id)
   for (const id of ['d1', 'd2']) q.end(id, 'done', { result: bytes(2) })
   q.end('f1', 'failed', { error: 'no', isFinal: true })
-  withLimits(QUEUE_LIMITS, { endedBytes: count * 405 }, () => q.pass(1))
+  withLimits(QUEUE_LIMITS, { endedBytes: count * 405 }, () => q.advance(1))
   expect([...q.table.jobs.keys()].join()).toBe(left)
 })
 

@@ -1,29 +1,29 @@
 // Rate limit counters: refunds, expiry order, and which limiter loses a counter at the limit.
 import { beforeEach, expect, it } from 'vitest'
 import { RATE_LIMITS } from '../../../../src/cluster/state/rates.js'
-import { Subject, withLimits } from './subject.js'
+import { StateReplica, withLimits } from './subject.js'
 
-let subject: Subject
-beforeEach(() => void (subject = new Subject()))
+let replica: StateReplica
+beforeEach(() => void (replica = new StateReplica()))
 
 const draw = (name: string, key: string, windowMs = 100) =>
-  subject.send('rates', { type: 'draw', name, key, want: 1, windowMs })
-const drawn = (name: string, key: string) => subject.state.parts.rates.get(name, key)?.drawn
+  replica.send('rates', { type: 'draw', name, key, want: 1, windowMs })
+const drawn = (name: string, key: string) => replica.state.parts.rates.get(name, key)?.drawn
 
 it("a refund applies only within the request's window, and never takes the counter below zero", () => {
   const { window } = draw('api', 'ada')
   const after = [window + 1, window, window].map((of) => {
-    expect(subject.send('rates', { type: 'refund', name: 'api', key: 'ada', window: of })).toEqual({ type: 'noted' })
+    expect(replica.send('rates', { type: 'refund', name: 'api', key: 'ada', window: of })).toEqual({ type: 'noted' })
     return drawn('api', 'ada')
   })
   expect(after).toEqual([1, 0, 0])
-  expect(subject.send('rates', { type: 'reset', name: 'none', key: 'ada' })).toEqual({ type: 'noted' })
+  expect(replica.send('rates', { type: 'reset', name: 'none', key: 'ada' })).toEqual({ type: 'noted' })
 })
 
 it('each counter is evicted at the end of its own window', () => {
   for (const windowMs of [30, 10, 20]) draw('api', `${windowMs}`, windowMs)
   const left = [9, 1, 10, 10].map((ms) => {
-    subject.pass(ms)
+    replica.advance(ms)
     return ['10', '20', '30'].filter((key) => drawn('api', key)).join()
   })
   expect(left).toEqual(['10,20,30', '20,30', '30', ''])

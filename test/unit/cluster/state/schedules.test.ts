@@ -1,12 +1,12 @@
 // Schedules of `cluster.queue`: fixed intervals, and custom rules that only the processes can evaluate.
 import { beforeEach, expect, it } from 'vitest'
-import { QueueSubject } from './queue-subject.js'
+import { QueueReplica } from './queue-subject.js'
 import { bytes, STARTED } from './subject.js'
 
 const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
 
-let q: QueueSubject
-beforeEach(() => void (q = new QueueSubject()))
+let q: QueueReplica
+beforeEach(() => void (q = new QueueReplica()))
 
 const declare = (more: object = {}, process = 1) => q.do('schedule', { name: 's', data: bytes(1), ...more }, process)
 const schedule = () => q.table.schedules.get('s')!
@@ -17,27 +17,27 @@ const ids = () => [...q.table.jobs.keys()]
 it('an interval schedule adds one job per interval, and a single job for several missed intervals', () => {
   q.room(9)
   declare({ everyMs: 100, priority: 3 })
-  q.pass(99)
+  q.advance(99)
   expect([ids(), dueIn()]).toEqual([[], 100])
-  q.pass(1)
-  q.pass(350)
+  q.advance(1)
+  q.advance(350)
   expect([ids(), dueIn(), q.get(ids()[0]!)?.priority]).toEqual([[`s@${STARTED + 100}`, `s@${STARTED + 200}`], 500, 3])
 })
 
 it('a schedule skips a run while its last job is waiting or awaiting a retry, even if redeclared', () => {
   declare({ everyMs: 100 })
-  q.pass(100)
+  q.advance(100)
   declare({ everyMs: 100 })
-  q.pass(100)
+  q.advance(100)
   q.room(1)
   q.end(ids()[0]!, 'failed')
-  q.pass(100)
+  q.advance(100)
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 100}`], 400])
 })
 
 it('redeclaring an interval schedule does not postpone its next run', () => {
   declare({ everyMs: 100 })
-  q.pass(60)
+  q.advance(60)
   declare({ everyMs: 80 })
   expect([dueIn(), schedule().knownTo]).toEqual([80, []])
 })
@@ -51,7 +51,7 @@ it('due schedules run by due time, then in declaration order', () => {
     declare({ name, everyMs })
   q.put('job', { inMs: 30 })
   expect(dueIn()).toBe(10)
-  q.pass(20)
+  q.advance(20)
   expect(ids().map((id) => id[0])).toEqual(['j', 'b', 'a', 'c'])
 })
 
@@ -64,7 +64,7 @@ it('a rule schedule requests each due date, and accepts only the first answer to
     YES,
     NO,
   ])
-  q.pass(70)
+  q.advance(70)
   expect(undated.map(([{ after }]) => after - STARTED)).toEqual([0, 70])
   answer(STARTED)
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 50}`], 71])
@@ -72,7 +72,7 @@ it('a rule schedule requests each due date, and accepts only the first answer to
 
 it('redeclaring a rule recomputes its date from now, unless a date request is still pending', () => {
   declare()
-  q.pass(10)
+  q.advance(10)
   declare()
   expect(schedule().after).toBe(STARTED)
   answer(STARTED + 50)

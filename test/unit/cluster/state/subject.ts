@@ -6,7 +6,7 @@ import { Replica } from '../../bullmq/state.js'
 export { STARTED } from '../../bullmq/state.js'
 
 /** Starts with processes 1 (`a`) and 2 (`b`) registered. */
-export class Subject extends Replica {
+export class StateReplica extends Replica {
   /** Applies a command after passing it through validation and the codec, as a node does. */
   send(part: PartName, command: object, process = 1): any {
     return this.apply([part, process, command] as ClusterCommand, true)
@@ -25,7 +25,7 @@ export class Subject extends Replica {
   }
 
   /** Advances log time. */
-  pass(ms: number): void {
+  advance(ms: number): void {
     this.now += ms
     this.apply(['tick'])
   }

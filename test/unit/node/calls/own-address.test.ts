@@ -5,7 +5,7 @@ import { OwnAddress } from '../../../../src/node/calls/own-address.js'
 import type { Membership } from '../../../../src/node/calls/membership.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
-import { ManualClock } from '../../../support/test-cluster.js'
+import { TestClock } from '../../../support/test-cluster.js'
 
 /** Builds a follower that is configured with the address `told`, while the cluster has it at `known`. */
 function follower(told: string, known: string, now: () => number, change: Membership['change']): OwnAddress {
@@ -13,7 +13,7 @@ function follower(told: string, known: string, now: () => number, change: Member
   const runtime = new FakeRuntime({
     transport,
     addresses: { a: told },
-    clock: Object.assign(new ManualClock(), { now }),
+    clock: Object.assign(new TestClock(), { now }),
   })
   runtime.configuration = bootstrapConfiguration([{ id: 'a', address: known }])
   runtime.state.leaderId = 'b'
@@ -27,7 +27,7 @@ function asks(told: string, known: string): boolean {
     isAsked = true
     throw new Error('refused')
   }
-  follower(told, known, () => 0, change).askIfMoved()
+  follower(told, known, () => 0, change).updateIfMoved()
   return isAsked
 }
 
@@ -45,7 +45,7 @@ async function asksAt(code: RaftErrorCode, seconds: number): Promise<readonly nu
     },
   )
   for (; second <= seconds; second += 1) {
-    own.askIfMoved()
+    own.updateIfMoved()
     await new Promise(setImmediate)
   }
   return times

@@ -3,7 +3,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, test } from 'vitest'
 import { type EndReason, NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { endText, PendingCall, PendingCalls } from '../../../../src/node/calls/pending-call.js'
-import { errorOf, ManualClock } from '../../../support/test-cluster.js'
+import { errorOf, TestClock } from '../../../support/test-cluster.js'
 
 class Call extends PendingCall<string> {
   endings = 0
@@ -21,7 +21,7 @@ const forever = Number.POSITIVE_INFINITY
 
 describe('PendingCall', () => {
   test('a PendingCall settles once, with the first outcome', async () => {
-    const calls = new PendingCalls(new ManualClock(), NODE_RULES)
+    const calls = new PendingCalls(new TestClock(), NODE_RULES)
     const call = new Call(calls, { signal: undefined, timeoutMs: 100 })
     call.resolve('value')
     call.resolve('another')
@@ -32,7 +32,7 @@ describe('PendingCall', () => {
   })
 
   test('a PendingCall times out at its deadline and not earlier, and never if the timeout is infinite', async () => {
-    const clock = new ManualClock(0)
+    const clock = new TestClock(0)
     const calls = new PendingCalls(clock, NODE_RULES)
     const short = new Call(calls, { signal: undefined, timeoutMs: 100 })
     const long = new Call(calls, { signal: undefined, timeoutMs: 300 })
@@ -52,7 +52,7 @@ describe('PendingCall', () => {
   })
 
   test('100,000 settled calls on one AbortSignal leak no listener or timer (H108)', async () => {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     const controller = new AbortController()
     let listeners = 0
@@ -83,7 +83,7 @@ describe('PendingCall', () => {
     const controller = new AbortController()
     const { signal } = controller
     const made = [1, 2].flatMap(() => {
-      const calls = new PendingCalls(new ManualClock(), NODE_RULES)
+      const calls = new PendingCalls(new TestClock(), NODE_RULES)
       return Array.from({ length: 50 }, () => new Call(calls, { signal, timeoutMs: forever }))
     })
     expect(getEventListeners(signal, 'abort')).toHaveLength(1)
@@ -104,7 +104,7 @@ describe('PendingCall', () => {
     [[0, 3, 1], '2'],
     [[3, 2, 1, 0], ''],
   ])('after calls %j have settled, the remaining calls time out in creation order', async (settled, left) => {
-    const clock = new ManualClock(0)
+    const clock = new TestClock(0)
     const calls = new PendingCalls(clock, NODE_RULES)
     const made = Array.from({ length: 4 }, () => new Call(calls, { signal: undefined, timeoutMs: 100 }))
     let ended = ''
@@ -117,7 +117,7 @@ describe('PendingCall', () => {
   })
 
   test('PendingCalls uses a single timer for all deadlines', () => {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const calls = new PendingCalls(clock, NODE_RULES)
     for (let count = 0; count < 100; count++) {
       new Call(calls, { signal: undefined, timeoutMs: 1_000 - count }).promise.catch(() => undefined)

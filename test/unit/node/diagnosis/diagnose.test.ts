@@ -2,41 +2,41 @@
 import { diagnose } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { bytes, type TestNode } from '../../../support/test-cluster.js'
-import { begin, endAll, found, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
 
-afterEach(endAll)
+afterEach(stopAllClusters)
 
 test('diagnose finds nothing in a healthy cluster, given any subset of its statuses or none', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   await cluster.clock.run(1_000)
   const [a, b, c] = nodesOf(cluster) as [TestNode, TestNode, TestNode]
-  for (const some of [[a, b, c], [a], [b], [c], [b, a], []]) expect(found(...some)).toEqual([])
+  for (const some of [[a, b, c], [a], [b], [c], [b, a], []]) expect(findingsOf(...some)).toEqual([])
 })
 
 test("diagnose reports a member as down from the leader's status, with or without the member's final status", async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const { leader } = cluster
   const [gone, other] = cluster.followers as [TestNode, TestNode]
   await gone.stop({ transferMs: 0 })
   await cluster.clock.run(1_000)
   for (const asked of [[leader], [leader, other], [gone, other, leader]]) {
-    expect(found(...asked)).toMatchObject([{ kind: 'down', severity: 'warning', members: [gone.id] }])
+    expect(findingsOf(...asked)).toMatchObject([{ kind: 'down', severity: 'warning', members: [gone.id] }])
   }
 })
 
 test('diagnose reports a lost majority as a single error, not one finding per node', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const [left] = cluster.followers as [TestNode]
   for (const node of nodesOf(cluster)) if (node !== left) await node.stop({ transferMs: 0 })
   await cluster.clock.run(1_000)
-  const [finding, ...rest] = found(left)
+  const [finding, ...rest] = findingsOf(left)
   expect(rest).toEqual([])
   expect(finding).toMatchObject({ kind: 'down', severity: 'error' })
   expect(finding!.cause).toMatch(/^There is no leader, because '.' and '.' are down: 2 of 3 voters are needed\.$/)
 })
 
 test('diagnose also reports unreachable outgoing voters in a joint configuration', async () => {
-  const cluster = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
+  const cluster = await startCluster({ ids: ['a', 'b', 'c', 'd', 'e'] })
   const status = cluster.node('c').status()
   const all = status.configuration.members
   const members = all.map((member) => (member.id < 'c' ? { ...member, suffrage: 'learner' as const } : member))
@@ -47,7 +47,7 @@ test('diagnose also reports unreachable outgoing voters in a joint configuration
 })
 
 test('given only two statuses, diagnose reports clock skew without blaming either node', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const one = cluster.node('a').status()
   cluster.clock.wallOffset -= 90_000
   expect(diagnose([one, cluster.node('c').status()])).toMatchObject([
@@ -58,9 +58,9 @@ test('given only two statuses, diagnose reports clock skew without blaming eithe
 })
 
 test('diagnose reports a slow disk until a minute after its last slow write', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const store = cluster.store('b')
-  const isSlow = () => found(...nodesOf(cluster)).some(({ kind }) => kind === 'slowDisk')
+  const isSlow = () => findingsOf(...nodesOf(cluster)).some(({ kind }) => kind === 'slowDisk')
   store.isHeld = true
   await cluster.settled(cluster.leader.propose(bytes(1)))
   await cluster.clock.run(400)
@@ -71,41 +71,41 @@ test('diagnose reports a slow disk until a minute after its last slow write', as
   await cluster.clock.run(1_000)
   expect(isSlow()).toBe(true)
   await cluster.clock.run(61_000)
-  expect(found(...nodesOf(cluster))).toEqual([])
+  expect(findingsOf(...nodesOf(cluster))).toEqual([])
 })
 
 test('diagnose does not report a lagging member within its 30 s grace period', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   cluster.network.isLost = ({ to, message }) => to === 'b' && message.type === 'appendEntries'
   await cluster.settled(cluster.leader.propose(bytes(1)))
   await cluster.clock.run(20_000)
-  expect(found(...nodesOf(cluster))).toEqual([])
+  expect(findingsOf(...nodesOf(cluster))).toEqual([])
 })
 
 test('diagnose names the isolated node in a symmetric partition, even if it was the leader', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const alone = cluster.leader
   cluster.network.isolate(alone.id)
   await cluster.runUntil(() => nodesOf(cluster).some((node) => node !== alone && node.isLeader))
   await cluster.clock.run(1_000)
-  const [finding, ...rest] = found(...nodesOf(cluster))
+  const [finding, ...rest] = findingsOf(...nodesOf(cluster))
   expect(rest).toEqual([])
   expect(finding).toMatchObject({ kind: 'partition', severity: 'error' })
   expect(finding!.cause).toContain(`'${alone.id}' runs and is cut off`)
 })
 
 test('diagnose reports a voter as distant while its round-trip time is 10 ms or more', async () => {
-  const cluster = await begin()
+  const cluster = await startCluster()
   const { leader, network, clock } = cluster
   await clock.run(100)
   expect(leader.status().peers.map(({ roundTripMs }) => roundTripMs)).toEqual([2, 2])
   network.latencyMs = 6
   await clock.run(25_000)
-  const [finding, ...rest] = found(leader)
+  const [finding, ...rest] = findingsOf(leader)
   expect(rest).toHaveLength(1)
   expect(finding).toMatchObject({ kind: 'distant', severity: 'advice' })
   expect(finding!.cause).toMatch(/^A message from '.', which leads, to '.' and back takes 12 ms/)
   network.latencyMs = 1
   await clock.run(100)
-  expect(found(leader)).toEqual([])
+  expect(findingsOf(leader)).toEqual([])
 })

@@ -1,15 +1,18 @@
 // H132: what the log, the status and `diagnose` report when heartbeats get through but entries don't.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { TestCluster } from '../../../support/test-cluster.js'
-import { begin, endAll, found, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
 
-afterEach(endAll)
+afterEach(stopAllClusters)
 
 /** Starts a cluster led by 'a', drops large entries to and from `id`, and proposes one such entry. */
-async function narrowAt(id: string, ids = ['a', 'b', 'c']): Promise<{ cluster: TestCluster; warnings: string[] }> {
+async function startWithLargeMessageLoss(
+  id: string,
+  ids = ['a', 'b', 'c'],
+): Promise<{ cluster: TestCluster; warnings: string[] }> {
   const warnings: string[] = []
   const warn = (_: object, text: string): void => void warnings.push(text)
-  const cluster = await begin({ ids, options: { logger: { debug() {}, info() {}, warn, error: warn } } })
+  const cluster = await startCluster({ ids, options: { logger: { debug() {}, info() {}, warn, error: warn } } })
   cluster.network.isLost = ({ from, to, message }) =>
     (from === id || to === id) &&
     message.type === 'appendEntries' &&
@@ -24,29 +27,29 @@ const lostBetween = (names: string): string =>
 
 describe('loss of large messages', () => {
   it('the leader reports a follower that loses large messages until they arrive again', async () => {
-    const { cluster, warnings } = await narrowAt('c')
+    const { cluster, warnings } = await startWithLargeMessageLoss('c')
     expect(cluster.node('a').status()).toMatchObject({ largeMessagesLostTo: ['c'], explanation: null })
     expect(warnings).toEqual([expect.stringContaining(`${lostBetween("'a' and 'c'")} Most often an MTU is wrong`)])
-    expect(found(...nodesOf(cluster))).toMatchObject([
+    expect(findingsOf(...nodesOf(cluster))).toMatchObject([
       { kind: 'largeMessages', severity: 'error', cause: lostBetween("'a' and 'c'"), members: ['a', 'c'] },
     ])
     cluster.network.heal()
     await cluster.clock.run(500)
-    expect(found(...nodesOf(cluster))).toEqual([])
+    expect(findingsOf(...nodesOf(cluster))).toEqual([])
   })
 
   it('a leader whose large messages are lost transfers leadership and reports the loss for a minute', async () => {
-    const { cluster, warnings } = await narrowAt('a')
+    const { cluster, warnings } = await startWithLargeMessageLoss('a')
     expect(cluster.node('a').isLeader).toBe(false)
     expect(warnings).toContainEqual(expect.stringContaining(lostBetween("'a' and 'b', 'c'")))
     const cause = `${lostBetween("'a' and 'b', 'c'")} So 'a' gave up its leadership within the last minute.`
-    expect(found(...nodesOf(cluster))).toMatchObject([{ kind: 'largeMessages', severity: 'warning', cause }])
+    expect(findingsOf(...nodesOf(cluster))).toMatchObject([{ kind: 'largeMessages', severity: 'warning', cause }])
     await cluster.clock.run(60_000)
-    expect(found(...nodesOf(cluster))).toEqual([])
+    expect(findingsOf(...nodesOf(cluster))).toEqual([])
   })
 
   it('a leader that can neither commit nor transfer leadership explains that large messages are lost', async () => {
-    const { cluster } = await narrowAt('a', ['a', 'b'])
+    const { cluster } = await startWithLargeMessageLoss('a', ['a', 'b'])
     expect(cluster.node('a').status().explanation).toContain(`${lostBetween("'a' and 'b'")} Nothing is committed.`)
   })
 })

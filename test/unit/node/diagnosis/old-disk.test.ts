@@ -4,11 +4,11 @@ import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { afterEach, describe, expect, test } from 'vitest'
 import { samplesIn } from '../../../support/samples.js'
-import { look } from '../../status-page/reader.js'
+import { renderPage } from '../../status-page/reader.js'
 import { bytes, errorOf, type Sent, type TestCluster } from '../../../support/test-cluster.js'
-import { begin, endAll, found, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
 
-afterEach(endAll)
+afterEach(stopAllClusters)
 
 /** 'a' leads, and entry 1 is the first of its term. */
 async function watched() {
@@ -17,7 +17,9 @@ async function watched() {
     void lines.push({ node: fields.node, line: `${level} ${message}` })
   const logger: Logger = { debug: () => {}, info: note('info'), warn: note('warn'), error: note('error') }
   const register = new Registry()
-  const cluster = await begin({ options: { logger, instrumentation: [prometheusInstrumentation({ register })] } })
+  const cluster = await startCluster({
+    options: { logger, instrumentation: [prometheusInstrumentation({ register })] },
+  })
   return {
     cluster,
     said: (id: string, pattern: RegExp) =>
@@ -61,8 +63,8 @@ describe('a member with a rolled-back disk', () => {
 
   /** Returns a cluster whose leader has detected the loss, with the repair messages being dropped. */
   async function underRepair() {
-    const stage = await watched()
-    const { cluster } = stage
+    const setup = await watched()
+    const { cluster } = setup
     await write(cluster, 2)
     const putBack = copyDisk(cluster)
     await write(cluster, 5)
@@ -72,7 +74,7 @@ describe('a member with a rolled-back disk', () => {
     const isEntryFour = ({ message }: Sent) => message.type === 'appendEntries' && message.prevLogIndex <= 3
     cluster.network.isLost = (sent) => bringsEntriesTo('b')(sent) && isEntryFour(sent)
     await cluster.clock.run(500)
-    return stage
+    return setup
   }
 
   test('a rolled-back member is reported with its lost entries during repair, and not as a slow member', async () => {
@@ -81,12 +83,12 @@ describe('a member with a rolled-back disk', () => {
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })
     expect(lossOf(cluster, 'c')).toBeNull()
     expect(cluster.node('b').status().explanation).toContain('it has applied 3 of 8 entries')
-    expect(found(cluster.node('a'))).toMatchObject([
+    expect(findingsOf(cluster.node('a'))).toMatchObject([
       { kind: 'lostEntries', severity: 'warning', cause: `${LOSS}.`, members: ['b'] },
     ])
     expect([await metric('lost_entries', 'b'), await metric('rollbacks_total', 'b')]).toEqual([5, 1])
     expect([await metric('lost_entries', 'c'), await metric('rollbacks_total', 'c')]).toEqual([0, 0])
-    expect((await look(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
+    expect((await renderPage(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
   })
 
   test('a repaired rollback is still reported as advice, and the cluster counts as healthy', async () => {
@@ -95,9 +97,9 @@ describe('a member with a rolled-back disk', () => {
     await cluster.clock.run(500)
     expect(said('a', /forgotten|repaired/).slice(1)).toEqual(["info 'b' is repaired: it has entries 4 to 8 again"])
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: true })
-    expect(found(...nodesOf(cluster))).toMatchObject([{ kind: 'lostEntries', severity: 'advice', members: ['b'] }])
+    expect(findingsOf(...nodesOf(cluster))).toMatchObject([{ kind: 'lostEntries', severity: 'advice', members: ['b'] }])
     expect([await metric('lost_entries', 'b'), await metric('rollbacks_total', 'b')]).toEqual([0, 1])
-    const { words } = await look(cluster.node('a'))
+    const { words } = await renderPage(cluster.node('a'))
     expect(words).toContain('The cluster is healthy')
     expect(words).toContain("Advice: 'b' had forgotten entries 4 to 8 and is repaired")
   })
@@ -114,21 +116,21 @@ describe('a voter that lacks committed entries', () => {
 
   /** 'c' learns that entries 2 to 6 are committed, but receives none of them. */
   async function lagging() {
-    const stage = await watched()
-    const putBack = copyDisk(stage.cluster)
-    stage.cluster.network.isLost = bringsEntriesTo('c')
-    await write(stage.cluster, 5)
-    return { ...stage, putBack }
+    const setup = await watched()
+    const putBack = copyDisk(setup.cluster)
+    setup.cluster.network.isLost = bringsEntriesTo('c')
+    await write(setup.cluster, 5)
+    return { ...setup, putBack }
   }
 
   /** Only 'a' has the committed entries, and 'a' is down. */
   async function standingStill() {
-    const stage = await lagging()
-    await stage.cluster.node('a').stop({ transferMs: 0 })
-    await stage.putBack()
-    stage.cluster.network.heal()
-    await stage.cluster.clock.run(3_000)
-    return stage
+    const setup = await lagging()
+    await setup.cluster.node('a').stop({ transferMs: 0 })
+    await setup.putBack()
+    setup.cluster.network.heal()
+    await setup.cluster.clock.run(3_000)
+    return setup
   }
 
   test("a voter missing committed entries explains the wait in its log (once), status and errors until 'a' returns", async () => {
@@ -167,7 +169,7 @@ describe('a voter that lacks committed entries', () => {
       ])
     }
     expect(diagnose(connected)[0]!.mend).toContain('accept the loss with recoverCluster.')
-    const { words } = await look(cluster.node('b'), { others: (): RaftStatus[] => [c] })
+    const { words } = await renderPage(cluster.node('b'), { others: (): RaftStatus[] => [c] })
     expect(words).toMatch(/ c c:1 State Waiting for a leader voter /)
   })
 
@@ -184,10 +186,10 @@ describe('a voter that lacks committed entries', () => {
     cluster.network.isolate('c')
     await cluster.clock.run(2_000)
     expect(said('c', WAITS)).toHaveLength(1)
-    expect(found(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
+    expect(findingsOf(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
     cluster.network.isolate('a', 'b', 'c')
     await cluster.clock.run(2_000)
-    expect(found(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
+    expect(findingsOf(...nodesOf(cluster)).map(({ kind }) => kind)).toEqual(['partition'])
     expect(cluster.node('b').status().standstill).toBeNull()
   })
 })

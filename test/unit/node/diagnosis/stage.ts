@@ -4,17 +4,17 @@ import { TestCluster, type TestClusterOptions, type TestNode } from '../../../su
 
 const clusters: TestCluster[] = []
 
-export async function begin(options: TestClusterOptions = {}): Promise<TestCluster> {
+export async function startCluster(options: TestClusterOptions = {}): Promise<TestCluster> {
   const cluster = new TestCluster(options)
   clusters.push(cluster)
   return cluster.start()
 }
 
 /** Stops all started clusters. Call it from afterEach. */
-export async function endAll(): Promise<void> {
+export async function stopAllClusters(): Promise<void> {
   for (const cluster of clusters.splice(0)) await cluster.stop()
 }
 
-export const found = (...nodes: TestNode[]): readonly Finding[] => diagnose(nodes.map((node) => node.status()))
+export const findingsOf = (...nodes: TestNode[]): readonly Finding[] => diagnose(nodes.map((node) => node.status()))
 
 export const nodesOf = (cluster: TestCluster): TestNode[] => [...cluster.nodes.values()]

@@ -8,7 +8,7 @@ import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Reads } from '../../../../src/node/calls/reads.js'
-import { ManualClock, settle, TestLogStore } from '../../../support/test-cluster.js'
+import { TestClock, settle, TestLogStore } from '../../../support/test-cluster.js'
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const entry = (index: number, type: LogEntry['type'] = 'command'): LogEntry => {
@@ -16,7 +16,7 @@ const entry = (index: number, type: LogEntry['type'] = 'command'): LogEntry => {
 }
 
 async function makeApplier(apply: (value: number) => unknown, cachedFrom = 1, appliedIndex = 0, count = 40) {
-  const clock = new ManualClock()
+  const clock = new TestClock()
   const store = new TestLogStore()
   await store.open()
   store.entries = Array.from({ length: count }, (_, at) => entry(at + 1, at === 0 ? 'noop' : 'command'))

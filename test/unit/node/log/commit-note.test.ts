@@ -1,11 +1,11 @@
 // A node that restarts without its peers applies the entries it knew to be committed, and no others.
 import { type LogPosition, MemoryLogStore, memoryStorage, RaftError, type RestoredLog } from 'helios-raft'
 import { describe, expect, onTestFinished, test } from 'vitest'
-import { COMMIT_NOTE_MS } from '../../../../src/node/log/commit-index-writer.js'
+import { COMMIT_INDEX_INTERVAL_MS } from '../../../../src/node/log/commit-index-writer.js'
 import { INTERNALS, internalsOf } from '../../../../src/node/rules/internals.js'
-import { founded } from '../../../support/founded.js'
+import { preBootstrapped } from '../../../support/founded.js'
 import { bytes, TestCluster } from '../../../support/test-cluster.js'
-import { SnapshotStage } from '../snapshot-stage.js'
+import { SingleNodeServer } from '../snapshot-stage.js'
 
 class WatchedStore extends MemoryLogStore {
   readonly notes: LogPosition[] = []
@@ -28,24 +28,27 @@ class WatchedStore extends MemoryLogStore {
 /** Returns a single voter that has written a no-op and the commands 7, 8 and 9 in term 1. */
 async function written() {
   const logStore = new WatchedStore()
-  const stage = await new SnapshotStage({}, { logStore }).start()
-  await stage.propose(7, 8, 9)
-  return { stage, logStore }
+  const server = await new SingleNodeServer({}, { logStore }).start()
+  await server.propose(7, 8, 9)
+  return { server, logStore }
 }
 
 /** Restarts the node on `logStore` with two other voters, which never respond. */
-async function alone(logStore: MemoryLogStore, internals: object = {}): Promise<SnapshotStage> {
-  const options = { bootstrap: undefined, [INTERNALS]: { ...internalsOf(founded('a', 'b', 'c')), ...internals } }
-  const stage = new SnapshotStage(options, { logStore })
-  await stage.node.start()
-  return stage
+async function restartWithoutPeers(logStore: MemoryLogStore, internals: object = {}): Promise<SingleNodeServer> {
+  const options = {
+    bootstrap: undefined,
+    [INTERNALS]: { ...internalsOf(preBootstrapped('a', 'b', 'c')), ...internals },
+  }
+  const server = new SingleNodeServer(options, { logStore })
+  await server.node.start()
+  return server
 }
 
 describe('a node that restarts without its peers', () => {
   test('after a restart without peers, the first local read sees everything applied before the stop', async () => {
-    const { stage, logStore } = await written()
-    await stage.node.stop()
-    const next = await alone(logStore)
+    const { server, logStore } = await written()
+    await server.node.stop()
+    const next = await restartWithoutPeers(logStore)
     const read = next.node.read(() => [...next.machine.values], { consistency: 'local' })
     expect((await next.settled(read)).value).toEqual([7, 8, 9])
     expect(next.node.status()).toMatchObject({ role: 'follower', commitIndex: 4, ready: false })
@@ -57,29 +60,29 @@ describe('a node that restarts without its peers', () => {
     ['of another term', { index: 4, term: 2 }, []],
     ['not an integer', { index: 2.5, term: 1 }, []],
   ])('a restarted node whose stored commit position is %s (%o) applies %o', async (_, claims, values) => {
-    const { stage, logStore } = await written()
-    await stage.node.stop()
+    const { server, logStore } = await written()
+    await server.node.stop()
     logStore.claims = claims
-    const next = await alone(logStore)
+    const next = await restartWithoutPeers(logStore)
     await next.clock.run(10)
     expect(next.machine.values).toEqual(values)
   })
 
   test('a restarted node applies nothing without a leader if its store has no noteCommitted', async () => {
-    const { stage, logStore } = await written()
-    await stage.node.stop()
-    const next = await alone(Object.assign(logStore, { noteCommitted: undefined }))
+    const { server, logStore } = await written()
+    await server.node.stop()
+    const next = await restartWithoutPeers(Object.assign(logStore, { noteCommitted: undefined }))
     await next.clock.run(10)
     expect(next.machine.values).toEqual([])
   })
 
   test('a node clears its stored commit position before it emits RAFT_INVARIANT, so the next start trusts the leader', async () => {
-    const { stage, logStore } = await written()
-    await stage.node.stop()
+    const { server, logStore } = await written()
+    await server.node.stop()
     const observe = (_: unknown, event: unknown): void => {
       if (event !== null) throw new RaftError('RAFT_INVARIANT', 'the leader contradicts what is committed')
     }
-    const next = await alone(logStore, { observe })
+    const next = await restartWithoutPeers(logStore, { observe })
     const noteAtFatal = new Promise((resolve) => next.node.on('fatal', () => resolve(logStore.notes.at(-1))))
     expect(await next.settled(noteAtFatal)).toEqual({ index: 0, term: 0 })
   })
@@ -114,20 +117,20 @@ describe('a node that rejoins a cluster that has lost committed entries', () => 
 
 describe('the stored commit position', () => {
   test('the commit position is stored at most once a second, including after the last write, and only if it changed', async () => {
-    const { stage, logStore } = await written()
-    await stage.clock.run(COMMIT_NOTE_MS / 2)
+    const { server, logStore } = await written()
+    await server.clock.run(COMMIT_INDEX_INTERVAL_MS / 2)
     expect(logStore.notes).toEqual([{ index: 1, term: 1 }])
-    await stage.clock.run(COMMIT_NOTE_MS)
+    await server.clock.run(COMMIT_INDEX_INTERVAL_MS)
     expect(logStore.notes.at(-1)).toEqual({ index: 4, term: 1 })
-    await stage.clock.run(3 * COMMIT_NOTE_MS)
-    await stage.node.stop()
+    await server.clock.run(3 * COMMIT_INDEX_INTERVAL_MS)
+    await server.node.stop()
     expect(logStore.notes).toHaveLength(2)
   })
 
   test('the node fails when the store cannot persist the commit position (H78)', async () => {
-    const { stage, logStore } = await written()
+    const { server, logStore } = await written()
     logStore.failure = new Error('EIO')
-    await stage.clock.run(2 * COMMIT_NOTE_MS)
-    expect(stage.node.status()).toMatchObject({ role: 'failed', explanation: expect.stringContaining('EIO') })
+    await server.clock.run(2 * COMMIT_INDEX_INTERVAL_MS)
+    expect(server.node.status()).toMatchObject({ role: 'failed', explanation: expect.stringContaining('EIO') })
   })
 })

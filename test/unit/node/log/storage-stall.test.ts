@@ -4,7 +4,7 @@ import { StorageWatch } from '../../../../src/node/log/storage-watch.js'
 import {
   bytes,
   errorOf,
-  ManualClock,
+  TestClock,
   TestCluster,
   type TestClusterOptions,
   type TestNode,
@@ -132,7 +132,7 @@ describe('storageStallMs', () => {
 
 describe('StorageWatch', () => {
   function watched() {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const runtime = new FakeRuntime({ clock, storageStallMs: 100, heartbeatIntervalMs: 50 })
     return { clock, watch: new StorageWatch(runtime), stalled: runtime.pushed }
   }

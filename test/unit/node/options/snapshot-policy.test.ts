@@ -2,7 +2,7 @@
 // until the log is as large as the last snapshot.
 import { describe, expect, it } from 'vitest'
 import { isDueBySize, resolveSnapshotPolicy } from '../../../../src/node/options/snapshot-policy.js'
-import { SnapshotStage } from '../snapshot-stage.js'
+import { SingleNodeServer } from '../snapshot-stage.js'
 
 const MIB = 1024 * 1024
 
@@ -75,12 +75,12 @@ describe('isDueBySize', () => {
 
 describe('a node with a large state', () => {
   const LARGE = 3 * MIB
-  async function large(): Promise<SnapshotStage> {
-    const stage = await new SnapshotStage({ snapshot: { trailingEntries: 0 } }).start()
-    makeLarge(stage)
-    return stage
+  async function large(): Promise<SingleNodeServer> {
+    const server = await new SingleNodeServer({ snapshot: { trailingEntries: 0 } }).start()
+    makeLarge(server)
+    return server
   }
-  function makeLarge({ machine }: SnapshotStage): void {
+  function makeLarge({ machine }: SingleNodeServer): void {
     machine.onSnapshot = async function* () {
       yield new Uint8Array(LARGE)
     }
@@ -88,24 +88,24 @@ describe('a node with a large state', () => {
       for await (const chunk of chunks) void chunk
     }
   }
-  const propose = (stage: SnapshotStage, count: number) => {
-    return stage.propose(...Array.from({ length: count }, () => 1))
+  const propose = (server: SingleNodeServer, count: number) => {
+    return server.propose(...Array.from({ length: count }, () => 1))
   }
 
   it('a node takes no second snapshot until its log is as large as the first, even across a restart', async () => {
-    const stage = await large()
-    await propose(stage, 9_999)
-    expect(stage.node.status().snapshotIndex).toBe(10_000)
-    await propose(stage, 12_000)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    await stage.node.stop()
-    stage.make()
-    makeLarge(stage)
-    await stage.start()
-    expect(stage.machine.snapshots).toHaveLength(0)
-    await propose(stage, 300)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    expect(stage.node.status().snapshotIndex).toBeGreaterThanOrEqual(10_000 + Math.ceil(LARGE / 257))
-    await stage.node.stop()
+    const server = await large()
+    await propose(server, 9_999)
+    expect(server.node.status().snapshotIndex).toBe(10_000)
+    await propose(server, 12_000)
+    expect(server.machine.snapshots).toHaveLength(1)
+    await server.node.stop()
+    server.createNode()
+    makeLarge(server)
+    await server.start()
+    expect(server.machine.snapshots).toHaveLength(0)
+    await propose(server, 300)
+    expect(server.machine.snapshots).toHaveLength(1)
+    expect(server.node.status().snapshotIndex).toBeGreaterThanOrEqual(10_000 + Math.ceil(LARGE / 257))
+    await server.node.stop()
   })
 })

@@ -8,8 +8,8 @@ import { NodeLog } from '../../../../src/node/log/node-log.js'
 import { Peers } from '../../../../src/node/peers/peers.js'
 import { bootNumber, makeStoreId } from '../../../../src/node/peers/store-identity.js'
 import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
-import { ManualClock } from '../../../support/test-cluster.js'
-import { founded } from './store-identities.js'
+import { TestClock } from '../../../support/test-cluster.js'
+import { memberIdentity } from './store-identities.js'
 
 const listOf = (addresses: Record<string, string>): Configuration =>
   bootstrapConfiguration(Object.entries(addresses).map(([id, address]) => ({ id, address })))
@@ -30,7 +30,7 @@ function open(
   const runtime = new FakeRuntime({
     addresses: told,
     transport: { ...NO_TRANSPORT, address: '0.0.0.0:7000' },
-    clock: Object.assign(new ManualClock(), { now: () => clock.now }),
+    clock: Object.assign(new TestClock(), { now: () => clock.now }),
     logger: { ...SILENT, warn: (_, text) => void warnings.push(text) },
   })
   runtime.options = { ...runtime.options, bootstrap: listed === undefined ? null : listOf(listed) }
@@ -85,12 +85,12 @@ describe('AddressBook', () => {
   })
 
   test("a node keeps a peer's address once a heartbeat echoes its boot number (the core's, not the store's bootCount)", () => {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const dialled: (string | undefined)[] = []
     const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }
     const runtime = new FakeRuntime({ clock, transport, addresses: { b: 'other:1' } })
     runtime.configuration = listOf({ a: 'a:1', b: 'right:1' })
-    const stored = { ...founded, storeId: makeStoreId(clock.wallTime(), 'f'.repeat(32)) }
+    const stored = { ...memberIdentity, storeId: makeStoreId(clock.wallTime(), 'f'.repeat(32)) }
     const peers = new Peers(runtime, stored, new NodeLog(runtime, 0, undefined))
     const askForVote = () =>
       peers.send([{ to: 'b', message: { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 } }])

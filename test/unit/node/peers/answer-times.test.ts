@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest'
-import { AnswerTimes } from '../../../../src/node/peers/round-trip.js'
+import { HeartbeatLatency } from '../../../../src/node/peers/round-trip.js'
 
 test('HeartbeatLatency reports the shortest recent response time and expires old samples', () => {
-  const times = new AnswerTimes()
+  const times = new HeartbeatLatency()
   const after = (sentAt: number, now: number): number | null => {
     times.answered('b', sentAt, now)
     return times.shortestMs('b', now)
@@ -20,7 +20,7 @@ test('HeartbeatLatency reports the shortest recent response time and expires old
 })
 
 test('HeartbeatLatency ignores responses to messages sent before this node restarted', () => {
-  const times = new AnswerTimes()
+  const times = new HeartbeatLatency()
   times.answered('b', 500, 20)
   times.answered('b', -1, 20)
   expect(times.shortestMs('b', 20)).toBe(null)

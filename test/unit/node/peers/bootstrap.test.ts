@@ -5,16 +5,16 @@ import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { AddressBook } from '../../../../src/node/peers/address-book.js'
 import { Bootstrap } from '../../../../src/node/peers/bootstrap.js'
-import type { Heard, Identity } from '../../../../src/node/peers/identity.js'
-import { ManualClock } from '../../../support/test-cluster.js'
+import type { PeerHello, Identity } from '../../../../src/node/peers/identity.js'
+import { TestClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT, SILENT } from '../../../support/fake-runtime.js'
 
 const LIST = bootstrapConfiguration(['a', 'b', 'c'].map((id) => ({ id, address: `${id}:1` })))
 
 /** Builds a Bootstrap whose peers the test can connect and disconnect. */
-function stage(id: string, bootstrap: typeof LIST | null = LIST) {
-  const clock = new ManualClock()
-  const heard = new Map<string, Pick<Heard, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()
+function createBootstrap(id: string, bootstrap: typeof LIST | null = LIST) {
+  const clock = new TestClock()
+  const heard = new Map<string, Pick<PeerHello, 'nonce' | 'storeId' | 'hasList' | 'offeredNonce'>>()
   const [said, founded]: [string[], (readonly { id: string; storeId?: string | undefined }[])[]] = [[], []]
   const sent: { to: string; address: string | undefined; message: Message }[] = []
   const runtime = new FakeRuntime({
@@ -42,7 +42,7 @@ function stage(id: string, bootstrap: typeof LIST | null = LIST) {
 
 describe('Bootstrap.explanation', () => {
   test('the bootstrap explanation names the missing members and how many are present', () => {
-    const { founding, said, up } = stage('b')
+    const { founding, said, up } = createBootstrap('b')
     founding.begin()
     expect(founding.explanation).toBe('Waiting for a, c to create the cluster (1 of 3 members present)')
     up('a')
@@ -60,7 +60,7 @@ describe('Bootstrap.explanation', () => {
   })
 
   test('the bootstrap explanation names a bootstrapping node that was started without the list', () => {
-    const { founding, up } = stage('b')
+    const { founding, up } = createBootstrap('b')
     founding.begin()
     up('c')
     up('a', '', false)
@@ -70,7 +70,7 @@ describe('Bootstrap.explanation', () => {
   })
 
   test('the bootstrap explanation does not suggest a lost disk when another node merely joined first', () => {
-    const { founding, up } = stage('b')
+    const { founding, up } = createBootstrap('b')
     founding.begin()
     up('a')
     up('c', 'offer-a')
@@ -80,7 +80,7 @@ describe('Bootstrap.explanation', () => {
   })
 
   test('a node does not bootstrap when an unlisted peer already belongs to the cluster, and names that peer', () => {
-    const { founding, founded, up } = stage('a')
+    const { founding, founded, up } = createBootstrap('a')
     founding.begin()
     up('later', 'first')
     up('b')
@@ -92,7 +92,7 @@ describe('Bootstrap.explanation', () => {
   })
 
   test('a node that missed the bootstrap waits to be added; one that has joined or has no list explains nothing', () => {
-    const late = stage('a')
+    const late = createBootstrap('a')
     late.founding.begin()
     late.up('b', 'first')
     late.up('c', 'first')
@@ -100,8 +100,8 @@ describe('Bootstrap.explanation', () => {
       /^Waiting to be added: .* without this node's store, and b, c belong to it\. If 'a' is a member/,
     )
     expect(late.founded).toEqual([])
-    expect(stage('a', null).founding.explanation).toBeNull()
-    const joined = stage('b')
+    expect(createBootstrap('a', null).founding.explanation).toBeNull()
+    const joined = createBootstrap('b')
     joined.identity.isFounded = true
     expect(joined.founding.explanation).toBeNull()
   })
@@ -109,7 +109,7 @@ describe('Bootstrap.explanation', () => {
 
 describe('the bootstrapping node', () => {
   test('the cluster is bootstrapped once, when all members are present with empty stores, recording their store ids', () => {
-    const { founding, founded, up } = stage('a')
+    const { founding, founded, up } = createBootstrap('a')
     founding.begin()
     up('b')
     founding.onPeerStatus('b', 'reset')
@@ -125,18 +125,18 @@ describe('the bootstrapping node', () => {
 
   test('only the voter with the smallest id bootstraps, and not before begin() or after close()', () => {
     for (const id of ['b', 'c']) {
-      const { founding, founded, up } = stage(id)
+      const { founding, founded, up } = createBootstrap(id)
       founding.begin()
       for (const peer of ['a', 'b', 'c']) if (peer !== id) up(peer)
       expect(founded).toEqual([])
     }
-    const { founding, founded, up } = stage('a')
+    const { founding, founded, up } = createBootstrap('a')
     up('b')
     up('c')
     expect(founded).toEqual([])
     founding.begin()
     expect(founded).toHaveLength(1)
-    const ended = stage('a')
+    const ended = createBootstrap('a')
     ended.founding.begin()
     ended.founding.close()
     for (const peer of ['b', 'c']) ended.up(peer)
@@ -146,7 +146,7 @@ describe('the bootstrapping node', () => {
 
 describe('contacting the initial members', () => {
   test('a node contacts unconnected initial members every heartbeat interval until it belongs to a cluster', async () => {
-    const { clock, founding, identity, sent, up } = stage('b')
+    const { clock, founding, identity, sent, up } = createBootstrap('b')
     founding.begin()
     expect(sent.map(({ to, address }) => `${to} ${address}`)).toEqual(['a a:1', 'c c:1'])
     expect(sent[0]?.message).toMatchObject({ type: 'preVoteResponse', term: 0, voteGranted: false })
@@ -161,7 +161,7 @@ describe('contacting the initial members', () => {
   })
 
   test('Bootstrap.close() stops contacting the initial members', async () => {
-    const { clock, founding, sent } = stage('b')
+    const { clock, founding, sent } = createBootstrap('b')
     founding.begin()
     founding.close()
     await clock.run(500)
@@ -184,7 +184,7 @@ describe('Bootstrap.visibleEvents', () => {
   }
 
   test('the bootstrap explanation mentions a lost disk only after a member was refused for an empty store', () => {
-    const { founding, state, runtime } = stage('a')
+    const { founding, state, runtime } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
     Object.assign(runtime, { refusalOf: (id: string) => (id === 'c' ? { isEmpty: true } : null) })
@@ -192,40 +192,40 @@ describe('Bootstrap.visibleEvents', () => {
   })
 
   test('isFirstStart stays true until an entry after the initial configuration is committed', () => {
-    const { founding, state } = stage('a')
+    const { founding, state } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone }, { index: 3, configuration: LIST })
     const isFirstAt = (commitIndex: number): boolean => {
       state.commitIndex = commitIndex
-      founding.newsOf(new Output())
+      founding.visibleEvents(new Output())
       return founding.isFirstStart
     }
     expect([2, 3, 4].map(isFirstAt)).toEqual([true, true, false])
   })
 
   test('leader events are withheld until all initial members have joined, then emitted once', () => {
-    const { founding, state } = stage('a')
+    const { founding, state } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
-    expect(founding.isUnderWay).toBe(true)
+    expect(founding.isInProgress).toBe(true)
     expect(founding.explanation).toMatch(/is being created/)
-    expect(founding.newsOf(led(state))).toEqual({ roles: [], leader: undefined })
+    expect(founding.visibleEvents(led(state))).toEqual({ roles: [], leader: undefined })
     state.log.configurations.push({ index: 3, configuration: LIST })
-    expect(founding.newsOf(new Output())).toEqual({ roles: [], leader: undefined })
+    expect(founding.visibleEvents(new Output())).toEqual({ roles: [], leader: undefined })
     state.commitIndex = 3
-    expect(founding.newsOf(new Output())).toEqual({
+    expect(founding.visibleEvents(new Output())).toEqual({
       roles: [{ role: 'leader', previous: 'follower', term: 2, reason: 'the cluster was created' }],
       leader: { id: 'a', term: 2 },
     })
-    expect(founding.isUnderWay).toBe(false)
-    expect(founding.newsOf(new Output())).toEqual({ roles: [], leader: undefined })
+    expect(founding.isInProgress).toBe(false)
+    expect(founding.visibleEvents(new Output())).toEqual({ roles: [], leader: undefined })
   })
 
   test('leader events are not withheld with a single initial voter or without a bootstrap list', () => {
     const single = bootstrapConfiguration([{ id: 'a', address: 'a:1' }])
     for (const bootstrap of [single, null]) {
-      const { founding, state } = stage('a', bootstrap)
+      const { founding, state } = createBootstrap('a', bootstrap)
       state.log.configurations.push({ index: 1, configuration: single })
       const output = led(state)
-      expect(founding.newsOf(output)).toEqual({ roles: output.roles, leader: output.leader })
+      expect(founding.visibleEvents(output)).toEqual({ roles: output.roles, leader: output.leader })
     }
   })
 })

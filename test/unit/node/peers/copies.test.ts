@@ -6,19 +6,19 @@ import { CloneCheck } from '../../../../src/node/peers/clone-check.js'
 import { Identity } from '../../../../src/node/peers/identity.js'
 import { Inbound } from '../../../../src/node/peers/inbound.js'
 import { NO_TRANSPORT } from '../../../support/fake-runtime.js'
-import { ManualClock } from '../../../support/test-cluster.js'
-import { founded, voters, wireOf } from './store-identities.js'
+import { TestClock } from '../../../support/test-cluster.js'
+import { memberIdentity, voters, runtimeOf } from './store-identities.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 const TIMEOUT_MS = 1_000
 
 /** Builds node 'a', with 'b' connected at boot count 7. */
-function stage(transport: object = {}) {
+function createNodeWithPeer(transport: object = {}) {
   const asked: string[] = []
-  const clock = new ManualClock()
+  const clock = new TestClock()
   const answersAt = async (id: string, address: string) => asked.push(`${id} ${address}`) < 0
   const whoIsAt = () => new Promise<string>(() => {})
-  const runtime = wireOf({
+  const runtime = runtimeOf({
     ...{ clock, electionTimeoutMs: TIMEOUT_MS },
     transport: { ...NO_TRANSPORT, answersAt, whoIsAt, ...transport },
   })
@@ -26,7 +26,7 @@ function stage(transport: object = {}) {
   const nobody = { heard: () => {}, onPeerStatus: () => {}, intercepts: () => false }
   const { local: node } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    ...{ identity: new Identity(runtime, founded), log: { writeIdentity: () => {} } },
+    ...{ identity: new Identity(runtime, memberIdentity), log: { writeIdentity: () => {} } },
   })
   const check = new CloneCheck(runtime.options, node)
   const { local } = check
@@ -42,13 +42,13 @@ const REFUSED = /'b' at b:1 is still connected/
 
 describe('a second process of a peer', () => {
   test("a peer's new process is accepted immediately once the old process has disconnected", () => {
-    const { local, b } = stage()
+    const { local, b } = createNodeWithPeer()
     local.peerStatus('b', 'reset')
     expect(b(8)).toBe('b')
   })
 
   test("a peer's new process is accepted after the old one ignores a probe for half an election timeout", async () => {
-    const { clock, b, asked } = stage()
+    const { clock, b, asked } = createNodeWithPeer()
     expect(() => b(8)).toThrow(REFUSED)
     await clock.run(TIMEOUT_MS / 2 - 1)
     expect(() => b(8)).toThrow(REFUSED)
@@ -60,7 +60,7 @@ describe('a second process of a peer', () => {
   test.each(['message', 'hello'])(
     "after a %s from a peer's old process, the new one is refused until the old one disconnects",
     async (sign) => {
-      const { clock, local, b } = stage()
+      const { clock, local, b } = createNodeWithPeer()
       expect(() => b(8)).toThrow(REFUSED)
       if (sign === 'message') local.receive('b', heartbeat)
       else b(7)
@@ -73,7 +73,7 @@ describe('a second process of a peer', () => {
   )
 
   test('a restarted peer is not mistaken for a clone that was refused earlier', async () => {
-    const { clock, local, b } = stage()
+    const { clock, local, b } = createNodeWithPeer()
     expect(() => b(8)).toThrow(REFUSED)
     local.receive('b', heartbeat)
     expect(() => b(9)).toThrow(REFUSED)
@@ -82,7 +82,7 @@ describe('a second process of a peer', () => {
   })
 
   test("a peer's second process with the same boot count is refused while the first is connected", async () => {
-    const { clock, local, b } = stage()
+    const { clock, local, b } = createNodeWithPeer()
     expect(() => b(7, 2)).toThrow(REFUSED)
     await clock.run(10 * TIMEOUT_MS)
     expect(() => b(7, 2)).toThrow(REFUSED)
@@ -91,7 +91,7 @@ describe('a second process of a peer', () => {
   })
 
   test("a peer's new process is accepted immediately if the transport cannot probe the old one", () => {
-    expect(stage({ answersAt: undefined }).b(8)).toBe('b')
+    expect(createNodeWithPeer({ answersAt: undefined }).b(8)).toBe('b')
   })
 })
 
@@ -99,14 +99,14 @@ describe("a hello with this node's own store id", () => {
   const auth = Uint8Array.of(1)
 
   test("a node's hello differs on every start, even with the same boot count", async () => {
-    const { runtime, clock } = stage()
-    const first = new Identity(runtime, founded).hello
+    const { runtime, clock } = createNodeWithPeer()
+    const first = new Identity(runtime, memberIdentity).hello
     await clock.run(1)
-    expect(new Identity(runtime, founded).hello).not.toEqual(first)
+    expect(new Identity(runtime, memberIdentity).hello).not.toEqual(first)
   })
 
   test("a hello from a clone of this node is accepted, but none of the clone's messages reach the node", () => {
-    const { runtime, local, greet } = stage()
+    const { runtime, local, greet } = createNodeWithPeer()
     runtime.pushed.length = 0
     const name = greet({ auth })
     local.peerStatus(name, 'up')
@@ -115,14 +115,14 @@ describe("a hello with this node's own store id", () => {
   })
 
   test('a hello claiming to be this node is refused if its nonce, store id or node id differs', () => {
-    const { greet } = stage()
+    const { greet } = createNodeWithPeer()
     expect(() => greet({ auth, nonce: 'recovered' })).toThrow(/founding 'recovered'/)
     expect(() => greet({ auth, storeId: 'other' })).toThrow(/store 'other'|calls itself/)
     expect(() => greet({ auth, nodeId: 'c' })).toThrow(/has the store of 'a'/)
   })
 
   test('a node accepts its own hello only while the startup clone check is waiting', () => {
-    const { runtime, check, greet } = stage()
+    const { runtime, check, greet } = createNodeWithPeer()
     expect(() => greet({})).toThrow(/calls itself/)
     void check.ask(runtime.configuration)
     expect(greet({})).toBe('a (this node)')
@@ -131,7 +131,7 @@ describe("a hello with this node's own store id", () => {
   })
 
   test('the clone check is skipped if the node listens at its configured address or is not a member', () => {
-    expect(stage({ address: 'a:1' }).check.ask(voters('a', 'b'))).toBeNull()
-    expect(stage().check.ask(voters('b'))).toBeNull()
+    expect(createNodeWithPeer({ address: 'a:1' }).check.ask(voters('a', 'b'))).toBeNull()
+    expect(createNodeWithPeer().check.ask(voters('b'))).toBeNull()
   })
 })

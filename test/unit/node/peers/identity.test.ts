@@ -5,7 +5,15 @@ import { decodeHello, encodeHello, type Hello } from '../../../../src/codec/hell
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import { Identity } from '../../../../src/node/peers/identity.js'
 
-import { list, digestOf, wireOf, voters, waiting, founder, founded } from './store-identities.js'
+import {
+  list,
+  digestOf,
+  runtimeOf,
+  voters,
+  waitingIdentity,
+  bootstrappingIdentity,
+  memberIdentity,
+} from './store-identities.js'
 
 const hello: Hello = {
   minVersion: 1,
@@ -28,7 +36,7 @@ function identityOf(
     ...changes
   }: { inForce?: Configuration | null; bootstrap?: readonly MemberSpec[] | undefined } = {},
 ) {
-  const runtime = wireOf(changes)
+  const runtime = runtimeOf(changes)
   runtime.configuration = inForce
   return new Identity(runtime, identity)
 }
@@ -43,7 +51,7 @@ const refusal = (own: Identity, said: Hello) => {
 }
 
 describe('Identity.accept (H47, H49)', () => {
-  const own = identityOf(waiting)
+  const own = identityOf(waitingIdentity)
 
   test('Identity.accept returns the id of any peer of the same cluster, member or not', () => {
     expect(hears(own, hello)).toBe('b')
@@ -76,8 +84,8 @@ describe('Identity.accept (H47, H49)', () => {
   })
 
   test('a node without a cluster accepts only peers with the clusterId from its options', () => {
-    const joiner = new Identity(wireOf({ bootstrap: undefined, clusterId: 'blue' }), {
-      ...waiting,
+    const joiner = new Identity(runtimeOf({ bootstrap: undefined, clusterId: 'blue' }), {
+      ...waitingIdentity,
       clusterId: '',
       bootstrapDigest: '',
     })
@@ -93,19 +101,19 @@ describe('Identity.accept (H47, H49)', () => {
 
 describe('Identity.accept: bootstrap nonces and store ids', () => {
   test('a peer from another bootstrap of the same cluster is refused, with both nonces in the error (H120)', () => {
-    const refused = refusal(identityOf(founded), { ...member, nonce: 'second' })
+    const refused = refusal(identityOf(memberIdentity), { ...member, nonce: 'second' })
     expect(refused?.code).toBe('RAFT_IDENTITY')
     expect(refused?.message).toMatch(/founding 'second' of cluster 'blue' and 'a' to 'first'.*must be wiped/)
   })
 
   test('a nonce that was only offered for a bootstrap does not cause a refusal', () => {
-    const own = identityOf(founded)
+    const own = identityOf(memberIdentity)
     expect(hears(own, { ...hello, nonce: 'its own' })).toBe('b')
-    expect(hears(identityOf(founder), member)).toBe('b')
+    expect(hears(identityOf(bootstrappingIdentity), member)).toBe('b')
   })
 
   test('a wiped member is refused even with the bootstrap list, but accepted with its original store (H19, H112)', () => {
-    const own = identityOf(founded, { inForce: voters('a', 'b') })
+    const own = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     for (const empty of [hello, { ...hello, nonce: 'offered' }, { ...hello, bootstrapDigest: '', clusterId: '' }]) {
       const refused = refusal(own, { ...empty, storeId: 'wiped' })
       expect(refused?.code).toBe('RAFT_IDENTITY')
@@ -114,12 +122,12 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     }
     // A non-member, or a member that isn't bound to a store yet, may have any store id.
     expect(hears(own, { ...hello, nodeId: 'c', storeId: 'any' })).toBe('c')
-    const unbound = identityOf(founded, { inForce: bootstrapConfiguration(list('a', 'b')) })
+    const unbound = identityOf(memberIdentity, { inForce: bootstrapConfiguration(list('a', 'b')) })
     expect(hears(unbound, { ...hello, storeId: 'any' })).toBe('b')
   })
 
   test('a member with the same nonce but another store is accepted, since it may have been re-added (H122)', () => {
-    const own = identityOf(founded, { inForce: voters('a', 'b') })
+    const own = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     expect(hears(own, { ...member, storeId: 'new' })).toBe('b')
     expect(own.hasOtherStore('b')).toBe(true)
     expect(hears(own, member)).toBe('b')
@@ -135,24 +143,24 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
       ...voters('a', 'b'),
       members: [{ id: 'b', address: 'b:1', suffrage: 'voter', storeId: newer }],
     } as const
-    const own = identityOf(founded, { inForce })
+    const own = identityOf(memberIdentity, { inForce })
     expect(hears(own, { ...member, storeId: newer })).toBe('b')
     expect(refusal(own, { ...member, storeId: older })?.message).toMatch(/older than that of the member/)
     expect(own.hasOtherStore('b')).toBe(false)
     // A node with an outdated configuration accepts the newer store, which may be its leader's (H122).
     const behind = { ...inForce, members: [{ ...inForce.members[0], storeId: older }] }
-    const late = identityOf(founded, { inForce: behind })
+    const late = identityOf(memberIdentity, { inForce: behind })
     expect(hears(late, { ...member, storeId: older })).toBe('b')
     expect(hears(late, { ...member, storeId: newer })).toBe('b')
   })
 
   test('a node that is bootstrapping refuses a peer from another bootstrap', () => {
-    const alone = identityOf(founder, { inForce: voters('a') })
+    const alone = identityOf(bootstrappingIdentity, { inForce: voters('a') })
     expect(refusal(alone, { ...member, nonce: 'another' })?.code).toBe('RAFT_IDENTITY')
   })
 
   test('a peer whose boot count went backwards is refused, unless it has a new store (H19)', () => {
-    const own = identityOf(founded)
+    const own = identityOf(memberIdentity)
     hears(own, { ...member, bootCount: 7 })
     expect(hears(own, { ...member, bootCount: 7 })).toBe('b')
     expect(refusal(own, { ...member, bootCount: 6 })?.message).toMatch(
@@ -167,14 +175,15 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
 describe('adoptFrom', () => {
   const bootstrap = list('c', 'b', '0')
   const digest = digestOf('c', 'b', '0')
-  const listed = () => identityOf({ ...waiting, bootstrapDigest: digest }, { bootstrap: [...bootstrap, ...list('a')] })
+  const listed = () =>
+    identityOf({ ...waitingIdentity, bootstrapDigest: digest }, { bootstrap: [...bootstrap, ...list('a')] })
   const said = (changes: Partial<Hello>): Hello => ({ ...hello, bootstrapDigest: digest, ...changes })
 
   test("adoptFrom adopts the leader's cluster id and nonce, and includes them in later hellos", () => {
-    const own = identityOf({ ...waiting, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
+    const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, member)
     expect(own.isFounded).toBe(false)
-    expect(own.adoptFrom('b')).toEqual({ ...waiting, nonce: 'first', bootstrapDigest: '' })
+    expect(own.adoptFrom('b')).toEqual({ ...waitingIdentity, nonce: 'first', bootstrapDigest: '' })
     expect(own.isFounded).toBe(true)
     expect(own.clusterId).toBe('blue')
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
@@ -206,13 +215,16 @@ describe('adoptFrom', () => {
 
 describe('isFromOtherCluster', () => {
   test('isFromOtherCluster is true for peers of another cluster that connected before this node joined its own', () => {
-    const own = identityOf({ ...waiting, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
+    const own = identityOf({ ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, { bootstrap: undefined })
     hears(own, { ...member, nodeId: 'red', storeId: 'store-red', clusterId: 'red' })
     hears(own, { ...member, nodeId: 'late', storeId: 'store-late', nonce: 'second' })
     hears(own, member)
-    expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isStranger(id, false))).toEqual([])
+    expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isFromOtherCluster(id, false))).toEqual([])
     own.adoptFrom('b')
-    expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isStranger(id, false))).toEqual(['red', 'late'])
+    expect(['red', 'late', 'b', 'never heard'].filter((id) => own.isFromOtherCluster(id, false))).toEqual([
+      'red',
+      'late',
+    ])
   })
 })
 
@@ -220,27 +232,27 @@ describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49
   const offers = { ...hello, nonce: 'its own', storeId: 'store-b' }
 
   test('a peer that offers its own nonce counts as from another cluster, since it may lead one by now', () => {
-    const own = identityOf(founded, { inForce: voters('a') })
+    const own = identityOf(memberIdentity, { inForce: voters('a') })
     hears(own, offers)
-    expect(own.isStranger('b', false)).toBe(true)
+    expect(own.isFromOtherCluster('b', false)).toBe(true)
   })
 
   test('a peer that offers a nonce is not foreign if it is a member, or this node has no cluster or adopted the nonce', () => {
-    const member = identityOf(founded, { inForce: voters('a', 'b') })
+    const member = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     hears(member, offers)
-    expect(member.isStranger('b', false)).toBe(false)
-    const waits = identityOf(waiting)
+    expect(member.isFromOtherCluster('b', false)).toBe(false)
+    const waits = identityOf(waitingIdentity)
     hears(waits, offers)
-    expect(waits.isStranger('b', false)).toBe(false)
+    expect(waits.isFromOtherCluster('b', false)).toBe(false)
     expect(waits.adoptFrom('b')?.nonce).toBe('its own')
-    expect(waits.isStranger('b', false)).toBe(false)
+    expect(waits.isFromOtherCluster('b', false)).toBe(false)
   })
 })
 
 describe('isTakenForStranger', () => {
   /** Has `b` add a node with an empty log to its cluster, whose configuration then lists the stores of `known`. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
-    const runtime = wireOf()
+    const runtime = runtimeOf()
     const own = new Identity(runtime, identity)
     hears(own, member)
     const before = own.isTakenForStranger
@@ -250,13 +262,13 @@ describe('isTakenForStranger', () => {
   }
 
   test('isTakenForStranger is true for a wiped bootstrapping node that rejoins, until the members know its store', () => {
-    expect(joins(founder, 'b')).toEqual([false, true])
-    expect(joins(founder, 'a', 'b')).toEqual([false, false])
+    expect(joins(bootstrappingIdentity, 'b')).toEqual([false, true])
+    expect(joins(bootstrappingIdentity, 'a', 'b')).toEqual([false, false])
   })
 
   test('isTakenForStranger is false for a node that offered no nonce or completed its own bootstrap', () => {
-    expect(joins(waiting, 'b')).toEqual([false, false])
-    const own = identityOf(founder, { inForce: voters('b') })
+    expect(joins(waitingIdentity, 'b')).toEqual([false, false])
+    const own = identityOf(bootstrappingIdentity, { inForce: voters('b') })
     own.founded()
     expect(own.isTakenForStranger).toBe(false)
   })
@@ -264,9 +276,9 @@ describe('isTakenForStranger', () => {
 
 describe('Identity.founded', () => {
   test('Identity.founded() commits to the offered nonce, after which other nonces are refused', () => {
-    const own = identityOf(founder)
+    const own = identityOf(bootstrappingIdentity)
     expect(own.isFounded).toBe(false)
-    expect(own.founded()).toEqual({ ...founder, bootstrapDigest: '' })
+    expect(own.founded()).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '' })
     expect(own.isFounded).toBe(true)
     expect(refusal(own, { ...member, nonce: 'second' })?.code).toBe('RAFT_IDENTITY')
   })
@@ -274,7 +286,7 @@ describe('Identity.founded', () => {
 
 describe('lastHelloOf', () => {
   test('lastHelloOf remembers 1024 peers and evicts the least recently heard', () => {
-    const own = identityOf(founded)
+    const own = identityOf(memberIdentity)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
     for (let number = 1; number <= 1_023; number++) hear(number)
     expect(own.heardOf('n1')).toMatchObject({ storeId: 'store-1', nonce: 'first' })

@@ -8,15 +8,15 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 const heartbeat = { type: 'heartbeat', term: 1 } as Message
 
-function stage(identity: Partial<Identity>) {
+function createInbound(identity: Partial<Identity>) {
   const [pushed, adopted]: [string[], unknown[]] = [[], []]
-  const told = { isFounded: true, isStranger: () => false, hasOtherStore: () => false, adoptFrom: () => null }
+  const told = { isFounded: true, isFromOtherCluster: () => false, hasOtherStore: () => false, adoptFrom: () => null }
   const runtime = new FakeRuntime()
   runtime.push = (item) => void pushed.push(item.type === 'receive' ? item.message.type : item.type)
   const nobody = { heard: () => undefined, onPeerStatus: () => undefined, intercepts: () => false }
   const { local } = new Inbound(runtime, {
     ...{ addresses: nobody, founding: nobody, joining: nobody, claims: nobody, traced: null },
-    identity: { ...told, rivals: nobody, ...identity } as Identity,
+    identity: { ...told, cloneGuard: nobody, ...identity } as Identity,
     log: { writeIdentity: (each) => void adopted.push(each) },
   })
   return { local, pushed, adopted }
@@ -24,7 +24,7 @@ function stage(identity: Partial<Identity>) {
 
 describe('Inbound.receive', () => {
   test('Inbound drops votes and acknowledgements from a peer with the wrong store, but delivers its requests', () => {
-    const { local, pushed } = stage({ hasOtherStore: (peer) => peer === 'b' })
+    const { local, pushed } = createInbound({ hasOtherStore: (peer) => peer === 'b' })
     const answers = [
       'preVoteResponse',
       'requestVoteResponse',
@@ -48,17 +48,17 @@ describe('Inbound.receive', () => {
   })
 
   test('Inbound drops all messages from a peer of another cluster', () => {
-    const { local, pushed } = stage({ isStranger: () => true })
+    const { local, pushed } = createInbound({ isFromOtherCluster: () => true })
     local.receive('b', heartbeat)
     expect(pushed).toEqual([])
   })
 
   test("a node adopts a leader's cluster before delivering its messages, and drops them if it names no cluster", () => {
-    const mute = stage({ isFounded: false })
+    const mute = createInbound({ isFounded: false })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])
     const identity = { clusterId: 'blue' } as ReturnType<Identity['founded']>
-    const { local, pushed, adopted } = stage({ isFounded: false, adoptFrom: () => identity })
+    const { local, pushed, adopted } = createInbound({ isFounded: false, adoptFrom: () => identity })
     local.receive('b', { type: 'requestVote', term: 1 } as Message)
     expect(adopted).toEqual([])
     local.receive('b', heartbeat)

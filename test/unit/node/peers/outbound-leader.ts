@@ -9,7 +9,7 @@ import { EntryCache } from '../../../../src/node/log/entry-cache.js'
 import { LogReader } from '../../../../src/node/log/log-reader.js'
 import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { Outbound } from '../../../../src/node/peers/outbound.js'
-import { CORE_OPTIONS, ManualClock, TestLogStore } from '../../../support/test-cluster.js'
+import { CORE_OPTIONS, TestClock, TestLogStore } from '../../../support/test-cluster.js'
 import type { ResolvedLimits } from '../../../../src/node/options/limits.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 
@@ -56,7 +56,7 @@ export async function leader(limits: Partial<ResolvedLimits> = {}, cachedFrom = 
   const sent: { to: object; message: Message }[] = []
   const dropped: [string, number][] = []
   const clock = { nowMs: 0 }
-  const runtime = new FakeRuntime({ clock: Object.assign(new ManualClock(), { now: () => clock.nowMs }) })
+  const runtime = new FakeRuntime({ clock: Object.assign(new TestClock(), { now: () => clock.nowMs }) })
   runtime.state = state
   runtime.push = (item) => void (item.type === 'outboundDropped' && dropped.push([item.peer, item.index]))
   // Smaller than the options would allow.

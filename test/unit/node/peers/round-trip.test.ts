@@ -32,7 +32,7 @@ describe('RoundTrip', () => {
     roundTrip.answered(20, 100)
     expect(roundTrip.window(100)).toBe(5)
     roundTrip.sent(30, { nowMs: 200, isAlone: true })
-    roundTrip.forget()
+    roundTrip.cancelTiming()
     roundTrip.answered(30, 201)
     expect(roundTrip.window(201)).toBe(5)
   })

@@ -7,8 +7,8 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 export const list = (...ids: string[]): MemberSpec[] => ids.map((id) => ({ id, address: `${id}:1` }))
 export const digestOf = (...ids: string[]) => bootstrapDigest(bootstrapConfiguration(list(...ids)))
-export const wireOf = (changes: object = {}) => new FakeRuntime({ bootstrap: list('a', 'b'), ...changes })
-export const options = (changes: object = {}) => wireOf(changes).options
+export const runtimeOf = (changes: object = {}) => new FakeRuntime({ bootstrap: list('a', 'b'), ...changes })
+export const options = (changes: object = {}) => runtimeOf(changes).options
 
 /** Builds a configuration of voters, each bound to a store: `store-a` for `a`. */
 export const voters = (...ids: string[]): Configuration => ({
@@ -16,7 +16,7 @@ export const voters = (...ids: string[]): Configuration => ({
   votersOutgoing: [],
 })
 /** Builds the first configuration in the bootstrapping node's log: itself as the voter, the others as learners. */
-export const alone = (founder: string, ...others: string[]): Configuration => ({
+export const initialConfiguration = (founder: string, ...others: string[]): Configuration => ({
   members: [
     ...voters(founder).members,
     ...voters(...others).members.map((m) => ({ ...m, suffrage: 'learner' as const })),
@@ -25,7 +25,7 @@ export const alone = (founder: string, ...others: string[]): Configuration => ({
 })
 
 /** Identity of a node that waits for another node to bootstrap the cluster. */
-export const waiting: StoreIdentity = {
+export const waitingIdentity: StoreIdentity = {
   clusterId: 'blue',
   nonce: '',
   storeId: 'store-a',
@@ -35,5 +35,5 @@ export const waiting: StoreIdentity = {
   bootstrapDigest: digestOf('a', 'b'),
 }
 /** Identity of the bootstrapping node before the bootstrap. */
-export const founder: StoreIdentity = { ...waiting, nonce: 'offered' }
-export const founded: StoreIdentity = { ...waiting, nonce: 'first', bootstrapDigest: '' }
+export const bootstrappingIdentity: StoreIdentity = { ...waitingIdentity, nonce: 'offered' }
+export const memberIdentity: StoreIdentity = { ...waitingIdentity, nonce: 'first', bootstrapDigest: '' }

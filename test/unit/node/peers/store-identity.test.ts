@@ -4,19 +4,28 @@ import { describe, expect, test } from 'vitest'
 import { bootstrapConfiguration } from '../../../../src/core/configuration.js'
 import {
   bootstrapDigest,
-  founderOf,
+  bootstrapNodeOf,
   identityAtStart,
-  isStillFounding,
+  isStillBootstrapping,
   makeStoreId,
   nextBootCount,
 } from '../../../../src/node/peers/store-identity.js'
 
-import { list, digestOf, options, voters, alone, waiting, founder, founded } from './store-identities.js'
+import {
+  list,
+  digestOf,
+  options,
+  voters,
+  initialConfiguration,
+  waitingIdentity,
+  bootstrappingIdentity,
+  memberIdentity,
+} from './store-identities.js'
 
 describe('bootstrapNodeOf', () => {
   test('bootstrapNodeOf returns the voter with the smallest id, regardless of order, and never a learner', () => {
-    expect(founderOf(voters('c', 'b', 'd'))).toBe('b')
-    expect(founderOf(alone('c', 'a', 'b'))).toBe('c')
+    expect(bootstrapNodeOf(voters('c', 'b', 'd'))).toBe('b')
+    expect(bootstrapNodeOf(initialConfiguration('c', 'a', 'b'))).toBe('c')
   })
 })
 
@@ -63,7 +72,7 @@ describe('identityAtStart with an empty store', () => {
   })
 
   test('identityAtStart accepts a changed bootstrap list, and bootstrapping node, until the bootstrap begins', () => {
-    const begun = { identity: { ...founder, clusterId: digestOf('a', 'b') }, configuration: null }
+    const begun = { identity: { ...bootstrappingIdentity, clusterId: digestOf('a', 'b') }, configuration: null }
     const same = identityAtStart(options(), begun)
     expect(same).toEqual({ ...begun.identity, bootCount: 5 })
     const wider = identityAtStart(options({ bootstrap: list('a', 'b', 'c') }), begun)
@@ -73,7 +82,7 @@ describe('identityAtStart with an empty store', () => {
     expect(identityAtStart(options({ bootstrap }), begun).nonce).toBe('')
     const none = identityAtStart(options({ bootstrap: undefined }), begun)
     expect(none).toMatchObject({ nonce: '', bootstrapDigest: '', clusterId: '' })
-    const late = { identity: { ...waiting, clusterId: '', bootstrapDigest: '' }, configuration: null }
+    const late = { identity: { ...waitingIdentity, clusterId: '', bootstrapDigest: '' }, configuration: null }
     const joiner = identityAtStart(options({ clusterId: 'red' }), late)
     expect(joiner).toMatchObject({ clusterId: 'red', bootstrapDigest: digestOf('a', 'b') })
     expect(joiner.nonce).toMatch(/^[0-9a-f]{32}$/)
@@ -82,25 +91,25 @@ describe('identityAtStart with an empty store', () => {
 
 describe('identityAtStart with a used store', () => {
   test('identityAtStart ignores the bootstrap list, present or not, once the store belongs to a cluster', () => {
-    const adopted = { identity: founded, configuration: null }
-    const grown = { identity: founded, configuration: voters('a', 'b') }
+    const adopted = { identity: memberIdentity, configuration: null }
+    const grown = { identity: memberIdentity, configuration: voters('a', 'b') }
     for (const bootstrap of [list('a', 'b'), list('a', 'c'), list('a'), undefined]) {
       for (const stored of [adopted, grown]) {
-        expect(identityAtStart(options({ bootstrap }), stored)).toEqual({ ...founded, bootCount: 5 })
+        expect(identityAtStart(options({ bootstrap }), stored)).toEqual({ ...memberIdentity, bootCount: 5 })
       }
     }
   })
 
   test('identityAtStart clears the bootstrap digest if the initial configuration is already in force', () => {
-    const stored = { identity: founder, configuration: voters('a', 'b') }
-    expect(identityAtStart(options(), stored)).toEqual({ ...founder, bootstrapDigest: '', bootCount: 5 })
+    const stored = { identity: bootstrappingIdentity, configuration: voters('a', 'b') }
+    expect(identityAtStart(options(), stored)).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '', bootCount: 5 })
     const joint: Configuration = { ...voters('a', 'b'), votersOutgoing: voters('a').members }
-    expect(isStillFounding(founder, joint, bootstrapConfiguration(list('a', 'b')))).toBe(false)
+    expect(isStillBootstrapping(bootstrappingIdentity, joint, bootstrapConfiguration(list('a', 'b')))).toBe(false)
   })
 
   test('identityAtStart resumes an interrupted bootstrap with the same list, and rejects another list or none (H113)', () => {
-    const stored = { identity: founder, configuration: alone('a', 'b') }
-    expect(identityAtStart(options(), stored)).toEqual({ ...founder, bootCount: 5 })
+    const stored = { identity: bootstrappingIdentity, configuration: initialConfiguration('a', 'b') }
+    expect(identityAtStart(options(), stored)).toEqual({ ...bootstrappingIdentity, bootCount: 5 })
     const moved = options({ bootstrap: [{ id: 'b', address: 'elsewhere:1' }, ...list('a')] })
     expect(identityAtStart(moved, stored).bootstrapDigest).toBe(digestOf('a', 'b'))
     expect(() => identityAtStart(options({ bootstrap: list('a', 'c') }), stored)).toThrow(
@@ -112,19 +121,22 @@ describe('identityAtStart with a used store', () => {
   test('identityAtStart treats the bootstrap as complete if the list has no other voter', () => {
     const bootstrap: MemberSpec[] = [...list('a'), { id: 'b', address: 'b:1', suffrage: 'learner' }]
     const digest = bootstrapDigest(bootstrapConfiguration(bootstrap))
-    const stored = { identity: { ...founder, bootstrapDigest: digest }, configuration: alone('a', 'b') }
+    const stored = {
+      identity: { ...bootstrappingIdentity, bootstrapDigest: digest },
+      configuration: initialConfiguration('a', 'b'),
+    }
     expect(identityAtStart(options({ bootstrap }), stored).bootstrapDigest).toBe('')
   })
 
   test("identityAtStart rejects another node's store, which could lose or repeat votes (H19)", () => {
-    const stored = { identity: { ...founded, nodeId: 'b' }, configuration: null }
+    const stored = { identity: { ...memberIdentity, nodeId: 'b' }, configuration: null }
     expect(() => identityAtStart(options(), stored)).toThrow(/the store belongs to node 'b' and the options say 'a'/)
-    const nameless = { identity: { ...founded, nodeId: undefined }, configuration: null }
+    const nameless = { identity: { ...memberIdentity, nodeId: undefined }, configuration: null }
     expect(identityAtStart(options(), nameless).nodeId).toBe('a')
   })
 
   test('identityAtStart rejects a store of another cluster, with both cluster ids in the error', () => {
-    const stored = { identity: founded, configuration: voters('a') }
+    const stored = { identity: memberIdentity, configuration: voters('a') }
     expect(() => identityAtStart(options({ clusterId: 'red' }), stored)).toThrow(/'blue'.*'red'/)
     expect(identityAtStart(options({ clusterId: 'blue' }), stored).clusterId).toBe('blue')
   })

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { MAX_DELAY_MS, systemClock, turnScheduler } from '../../../../src/node/platform/system-clock.js'
 import { TickTimer } from '../../../../src/node/platform/tick-timer.js'
-import { ManualClock } from '../../../support/test-cluster.js'
+import { TestClock } from '../../../support/test-cluster.js'
 
 describe('systemClock', () => {
   beforeEach(
@@ -41,7 +41,7 @@ describe('systemClock', () => {
 
 describe('turnScheduler', () => {
   test('turnScheduler runs callbacks in order on the given clock', async () => {
-    const clock = new ManualClock()
+    const clock = new TestClock()
     const order: number[] = []
     const schedule = turnScheduler(clock)
     schedule(() => order.push(1))
@@ -55,7 +55,7 @@ describe('turnScheduler', () => {
 
 describe('TickTimer', () => {
   const make = () => {
-    const clock = new ManualClock(0)
+    const clock = new TestClock(0)
     const ticks: number[] = []
     const timer = new TickTimer({
       clock,

@@ -2,7 +2,7 @@ import { consoleLogger, RaftError } from 'helios-raft'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { GuardedEmitter } from '../../../../src/node/platform/guarded-emitter.js'
 import { guardedLogger, LogThrottle } from '../../../../src/node/platform/logger.js'
-import { ManualClock, settle } from '../../../support/test-cluster.js'
+import { TestClock, settle } from '../../../support/test-cluster.js'
 
 class Emitter extends GuardedEmitter<{ said: [word: string] }> {
   readonly errors: unknown[] = []
@@ -87,7 +87,7 @@ describe('untrusted text', () => {
 
 describe('LogThrottle', () => {
   test('LogThrottle allows each kind of message once per interval, and limits the kinds it tracks', () => {
-    const clock = new ManualClock(0)
+    const clock = new TestClock(0)
     const throttle = new LogThrottle(clock)
     expect([throttle.allows('a'), throttle.allows('a'), throttle.allows('b')]).toEqual([true, false, true])
     clock.jump(4_999)

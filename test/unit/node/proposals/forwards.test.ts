@@ -1,18 +1,18 @@
 import { describe, expect, test } from 'vitest'
 import { FORWARD_WINDOW } from '../../../../src/core/forward-origins.js'
 import { APPLIED_RESULTS, AppliedResults } from '../../../../src/node/proposals/applied-results.js'
-import { PATIENCE_INTERVALS } from '../../../../src/node/proposals/retry-queue.js'
+import { MAX_WAIT_INTERVALS } from '../../../../src/node/proposals/retry-queue.js'
 import { LogBudget } from '../../../../src/node/log/log-budget.js'
 import { DEFAULTS } from '../../../../src/node/options/options.js'
 import { PendingCalls } from '../../../../src/node/calls/pending-call.js'
 import { NODE_RULES } from '../../../../src/node/rules/node-rules.js'
 import { Proposals } from '../../../../src/node/proposals/proposals.js'
-import { bytes, errorOf, ManualClock } from '../../../support/test-cluster.js'
+import { bytes, errorOf, TestClock } from '../../../support/test-cluster.js'
 import { FakeRuntime, NO_TRANSPORT } from '../../../support/fake-runtime.js'
 
 /** Builds a follower of 'b' in term 1. The test plays the part of the core. */
 function follower(maxMessageBytes = 1_000_000) {
-  const clock = new ManualClock()
+  const clock = new TestClock()
   const runtime = new FakeRuntime({ clock, heartbeatIntervalMs: 50 })
   // Smaller than the options would allow.
   runtime.options = { ...runtime.options, transport: { ...NO_TRANSPORT, maxMessageBytes } }
@@ -190,7 +190,7 @@ describe('a refused forward', () => {
     forwardAll()
     proposals.onResult({ type: 'refused', number: 1, refusal: 'transferring' })
     void propose(bytes(3))
-    await clock.run(50 * PATIENCE_INTERVALS - 1)
+    await clock.run(50 * MAX_WAIT_INTERVALS - 1)
     expect(forwardAll()).toBe(0)
     await clock.run(2)
     expect(forwardAll()).toBe(1)

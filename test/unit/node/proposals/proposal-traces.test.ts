@@ -6,7 +6,7 @@ import { ProposalTraces } from '../../../../src/node/proposals/proposal-traces.j
 import { FakeRuntime } from '../../../support/fake-runtime.js'
 
 /** Builds a leader with two peers: 'b' acknowledges everything immediately, 'c' only up to `slowIndex`. */
-function stage() {
+function createTracedLeader() {
   let looks = 0
   const now = { index: 0, slowIndex: 0 }
   const open: string[] = []
@@ -51,7 +51,7 @@ function stage() {
 
 describe('ProposalTraces', () => {
   it('a raft.replicate span ends when its member acknowledges, even while newer spans are being opened', () => {
-    const { now, open, propose } = stage()
+    const { now, open, propose } = createTracedLeader()
     propose()
     propose()
     expect(open).toEqual(['raft.replicate 1', 'raft.replicate 2'])
@@ -61,7 +61,7 @@ describe('ProposalTraces', () => {
   })
 
   it('tracing a proposal costs no more when 1,000 traces are waiting for a member that is down', () => {
-    const { propose, looksAt } = stage()
+    const { propose, looksAt } = createTracedLeader()
     const first = looksAt(propose)
     for (let count = 0; count < 1_000; count++) propose()
     expect(looksAt(propose)).toBeLessThan(first + 10)

@@ -3,7 +3,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { ChunkBuffer } from '../../../../src/node/platform/peekable-stream.js'
 import { answersBytes, type SessionAnswer, type SessionRecord } from '../../../../src/node/replicated/session-record.js'
-import { behindSessions, takeSessions, withoutSessions } from '../../../../src/node/replicated/session-snapshot.js'
+import { prependSessions, takeSessions, withoutSessions } from '../../../../src/node/replicated/session-snapshot.js'
 
 const MAGIC = [...new TextEncoder().encode('HRSTSESS')]
 
@@ -54,7 +54,7 @@ describe('sessions in a snapshot', () => {
         record('b', { answers: [] }),
         ...Array.from({ length: 2_000 }, (_, at) => record(`${at}`)),
       ]
-      const bytes = await collect(behindSessions(records, chunksOf([1], [2, 3])))
+      const bytes = await collect(prependSessions(records, chunksOf([1], [2, 3])))
       expect(await readBack(bytes, pieceBytes)).toEqual({ records, state: [1, 2, 3] })
     },
   )
@@ -64,7 +64,7 @@ describe('sessions in a snapshot', () => {
     ['{}', 'a string'],
     [[Uint8Array.of(1)], 'an array'],
   ])('a snapshot() that returns %j instead of an async iterable fails with a descriptive error', (given, name) => {
-    expect(() => behindSessions([], given as never)).toThrow(`it gave ${name}: give an async iterable of Uint8Array`)
+    expect(() => prependSessions([], given as never)).toThrow(`it gave ${name}: give an async iterable of Uint8Array`)
   })
 
   it.each([
@@ -73,7 +73,7 @@ describe('sessions in a snapshot', () => {
     ['several chunks', [[1, 2, 3], [], [4]]],
     ['bytes similar to the magic', [[...MAGIC.slice(0, 7), 0, 1]]],
   ])("a snapshot without sessions contains exactly the state machine's bytes: %s", async (_, chunks) => {
-    const bytes = await collect(behindSessions([], chunksOf(...chunks)))
+    const bytes = await collect(prependSessions([], chunksOf(...chunks)))
     expect(bytes).toEqual(chunks.flat())
     expect(await readBack(bytes, 3)).toEqual({ records: [], state: bytes })
   })
@@ -81,7 +81,7 @@ describe('sessions in a snapshot', () => {
   it.each([[[MAGIC]], [[[...MAGIC, 1, 0, 0, 0, 0, 9]]], [[[0x48], MAGIC.slice(1)]], [[[], MAGIC]]])(
     'state machine bytes that begin with the session magic round-trip unchanged: %j',
     async (chunks) => {
-      const bytes = await collect(behindSessions([], chunksOf(...chunks)))
+      const bytes = await collect(prependSessions([], chunksOf(...chunks)))
       expect(await readBack(bytes, 5)).toEqual({ records: [], state: chunks.flat() })
     },
   )
@@ -92,7 +92,7 @@ describe('sessions in a snapshot', () => {
       next: async () => (calls.push('next'), { done: false, value: Uint8Array.of(1) }),
       return: async () => (calls.push('return'), { done: true, value: undefined }),
     }
-    const iterator = behindSessions([record('a')], { [Symbol.asyncIterator]: () => inner })[Symbol.asyncIterator]()
+    const iterator = prependSessions([record('a')], { [Symbol.asyncIterator]: () => inner })[Symbol.asyncIterator]()
     expect(calls).toEqual(['next'])
     await iterator.next()
     expect((await iterator.next()).value).toEqual(Uint8Array.of(1))
@@ -102,7 +102,7 @@ describe('sessions in a snapshot', () => {
   })
 
   it('a snapshot is rejected if its session section is truncated, corrupt or of a newer version', async () => {
-    const bytes = await collect(behindSessions([record('a')], chunksOf([1])))
+    const bytes = await collect(prependSessions([record('a')], chunksOf([1])))
     for (const length of [9, 14, 20, bytes.length - 2]) {
       await expect(readBack(bytes.slice(0, length), 64)).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })
     }
@@ -112,7 +112,7 @@ describe('sessions in a snapshot', () => {
   })
 
   it('withoutSessions strips the session section from a snapshot', async () => {
-    const bytes = await collect(behindSessions([record('a')], chunksOf([1], [2])))
+    const bytes = await collect(prependSessions([record('a')], chunksOf([1], [2])))
     const source = (async function* () {
       yield Uint8Array.from(bytes)
     })()

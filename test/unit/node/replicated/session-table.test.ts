@@ -28,7 +28,7 @@ class Log {
   command(sequence: number, { acknowledged = 0, id = 's', openedAt = 1, bytes = 1 } = {}) {
     const entry = this.#entry()
     const command = new Uint8Array(0)
-    const verdict = this.table.judge(entry, { type: 'command', id, openedAt, sequence, acknowledged, command })
+    const verdict = this.table.decide(entry, { type: 'command', id, openedAt, sequence, acknowledged, command })
     if (verdict.type !== 'run') return verdict
     this.ran.push(`${id}/${sequence}`)
     const answer: SessionAnswer = { sequence, index: entry.index, term: 1, type: 'value', data: new Uint8Array(bytes) }

@@ -4,17 +4,17 @@ import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
 import { bytes, errorOf, type Sent, type TestNode } from '../../../support/test-cluster.js'
-import { SessionStage } from './session-stage.js'
+import { SessionCluster } from './session-stage.js'
 
 const FORGETTING = { forgetAbandonedCalls: true }
 
-let cluster: SessionStage
+let cluster: SessionCluster
 let follower: TestNode
 let session: Session<Uint8Array, number>
 afterEach(async () => cluster?.stop())
 
 async function openOnFollower(options: object): Promise<void> {
-  cluster = await new SessionStage().start()
+  cluster = await new SessionCluster().start()
   follower = cluster.followers[0]!
   session = await cluster.open(follower, options)
 }
@@ -121,7 +121,7 @@ describe('a session with forgetAbandonedCalls', () => {
       if (decoded++ === 0) throw new Error('boom')
       return 0
     }
-    cluster = await new SessionStage({ options: { resultCodec: { encode: () => bytes(0), decode } } }).start()
+    cluster = await new SessionCluster({ options: { resultCodec: { encode: () => bytes(0), decode } } }).start()
     session = await cluster.open(cluster.leader, FORGETTING)
     expect(await refusalsOf(1)).toEqual(['RAFT_INVALID_OPTION'])
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])

@@ -1,17 +1,17 @@
 // Sessions at their limits: invalid sequence numbers, too many responses, slow disks, full queues and failing codecs.
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf } from '../../../support/test-cluster.js'
-import { single } from '../single-voter.js'
-import { SessionStage } from './session-stage.js'
+import { createSingleVoter } from '../single-voter.js'
+import { SessionCluster } from './session-stage.js'
 
-let cluster: SessionStage
+let cluster: SessionCluster
 afterEach(async () => cluster?.stop())
 
 async function started(): Promise<void> {
-  cluster = await new SessionStage().start()
+  cluster = await new SessionCluster().start()
 }
 
-const open: SessionStage['open'] = (node, options) => cluster.open(node, options)
+const open: SessionCluster['open'] = (node, options) => cluster.open(node, options)
 const expectTotal = (total: number): Promise<void> => cluster.expectTotal(total)
 
 describe('session limits', () => {
@@ -36,7 +36,7 @@ describe('session limits', () => {
   })
 
   it('a session retries automatically when its response cache is full, and rejects a batch that can never fit', async () => {
-    const { node, clock } = single({
+    const { node, clock } = createSingleVoter({
       codec: { encode: (value) => value, decode: (data) => data },
       resultCodec: { encode: () => new Uint8Array(20_000), decode: () => 1 },
     })
@@ -54,7 +54,7 @@ describe('session limits', () => {
   })
 
   it("H36: a batch interrupted by a full response cache has outcome 'unknown', as it may be partly applied", async () => {
-    const { node, clock, stateMachine } = single({
+    const { node, clock, stateMachine } = createSingleVoter({
       resultCodec: { encode: (total) => new Uint8Array(total === 1 ? 10 : 600 * 1024), decode: () => 1 },
     })
     await node.start()
@@ -94,7 +94,9 @@ describe('session limits', () => {
   })
 
   it("commands queued in a session count against the node's limits.uncommittedBytes", async () => {
-    cluster = await new SessionStage({ options: { limits: { commandBytes: 1_000, uncommittedBytes: 10_000 } } }).start()
+    cluster = await new SessionCluster({
+      options: { limits: { commandBytes: 1_000, uncommittedBytes: 10_000 } },
+    }).start()
     const [follower] = cluster.followers
     const session = await open(follower!)
     cluster.network.isolate(follower!.id)
@@ -117,7 +119,7 @@ describe('session limits', () => {
       if (isBroken) throw new Error('boom')
       return data[0] ?? 0
     }
-    const { node, clock } = single({ resultCodec: { encode: (value) => bytes(value), decode } })
+    const { node, clock } = createSingleVoter({ resultCodec: { encode: (value) => bytes(value), decode } })
     await node.start()
     await clock.run(2_000)
     const settled = async <T>(promise: Promise<T>): Promise<T> => {

@@ -3,7 +3,7 @@ import type { Session } from 'helios-raft'
 import { expect } from 'vitest'
 import { TestCluster, type TestNode } from '../../../support/test-cluster.js'
 
-export class SessionStage extends TestCluster {
+export class SessionCluster extends TestCluster {
   open(node: TestNode, options = {}): Promise<Session<Uint8Array, number>> {
     return this.settled(node.openSession(options))
   }

@@ -2,18 +2,18 @@
 import { bytesCodec, type Codec, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Adder, bytes, errorOf } from '../../../support/test-cluster.js'
-import { single } from '../single-voter.js'
-import { SessionStage } from './session-stage.js'
-import { SnapshotStage } from '../snapshot-stage.js'
+import { createSingleVoter } from '../single-voter.js'
+import { SessionCluster } from './session-stage.js'
+import { SingleNodeServer } from '../snapshot-stage.js'
 
-let cluster: SessionStage
+let cluster: SessionCluster
 afterEach(async () => cluster?.stop())
 
 async function started(): Promise<void> {
-  cluster = await new SessionStage().start()
+  cluster = await new SessionCluster().start()
 }
 
-const open: SessionStage['open'] = (node, options) => cluster.open(node, options)
+const open: SessionCluster['open'] = (node, options) => cluster.open(node, options)
 const expectTotal = (total: number): Promise<void> => cluster.expectTotal(total)
 
 describe('session.propose', () => {
@@ -312,7 +312,7 @@ describe('openSession', () => {
 
 describe('cached session responses', () => {
   it('a session releases responses as they arrive, so it can run any number of commands', async () => {
-    const { node, clock } = single()
+    const { node, clock } = createSingleVoter()
     await node.start()
     await clock.run(2_000)
     const opening = node.openSession()
@@ -325,16 +325,16 @@ describe('cached session responses', () => {
   })
 
   it('cached session responses survive a snapshot and a restart from it (H51)', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyEntries: 1_000, trailingEntries: 0 } }).start()
-    const session = await stage.settled(stage.node.openSession({ id: 's' }))
-    const first = await stage.settled(session.propose(bytes(7)))
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.restart()
-    const resumed = await stage.settled(stage.node.openSession({ id: 's' }))
+    const server = await new SingleNodeServer({ snapshot: { everyEntries: 1_000, trailingEntries: 0 } }).start()
+    const session = await server.settled(server.node.openSession({ id: 's' }))
+    const first = await server.settled(session.propose(bytes(7)))
+    await server.settled(server.node.takeSnapshot())
+    await server.restart()
+    const resumed = await server.settled(server.node.openSession({ id: 's' }))
     expect(resumed.lastSequence).toBe(1)
-    expect(await stage.settled(resumed.propose(bytes(7), { sequence: 1 }))).toEqual(first)
-    expect(stage.machine.values).toEqual([7])
-    await stage.node.stop()
+    expect(await server.settled(resumed.propose(bytes(7), { sequence: 1 }))).toEqual(first)
+    expect(server.machine.values).toEqual([7])
+    await server.node.stop()
   })
 
   it('a session converts any result to a plain value without failing, and returns the same value on a retry', async () => {
@@ -356,16 +356,16 @@ describe('cached session responses', () => {
       [() => 1, null],
     ]
     for (const resultCodec of [undefined, jsonCodec]) {
-      const stage = await begin(
+      const server = await begin(
         results.map(([given]) => given),
         { resultCodec },
       )
       for (const [at, [, kept]] of results.entries()) {
-        const first = await stage.settled(stage.session.propose(bytes(1)))
+        const first = await server.settled(server.session.propose(bytes(1)))
         expect(first.result).toStrictEqual(kept)
-        expect(await stage.settled(stage.session.propose(bytes(1), { sequence: at + 1 }))).toStrictEqual(first)
+        expect(await server.settled(server.session.propose(bytes(1), { sequence: at + 1 }))).toStrictEqual(first)
       }
-      await stage.node.stop()
+      await server.node.stop()
     }
   })
 
@@ -383,7 +383,7 @@ describe('cached session responses', () => {
 /** Opens a session on a node whose state machine returns `results` in order. */
 async function begin(results: unknown[], options: { resultCodec?: Codec<number> | undefined }) {
   const stateMachine = Object.assign(new Adder(), { apply: () => results.shift() as number }) as Adder
-  const { node, clock } = single({ stateMachine, ...options })
+  const { node, clock } = createSingleVoter({ stateMachine, ...options })
   await node.start()
   await clock.run(2_000)
   const settled = async <T>(promise: Promise<T>): Promise<T> => {

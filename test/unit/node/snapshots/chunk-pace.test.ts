@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { ChunkPace, LEAST_CHUNK_BYTES } from '../../../../src/node/snapshots/chunk-pace.js'
+import { ChunkPace, MIN_CHUNK_BYTES } from '../../../../src/node/snapshots/chunk-pace.js'
 
 const MIB = 1024 * 1024
 
@@ -24,12 +24,12 @@ describe('ChunkPace', () => {
     expect(settled(new ChunkPace(), () => 800)).toBeGreaterThan(MIB)
   })
 
-  it('ChunkPace never goes below LEAST_CHUNK_BYTES, and restarts from it after a loss', () => {
+  it('ChunkPace never goes below MIN_CHUNK_BYTES, and restarts from it after a loss', () => {
     const pace = new ChunkPace()
     settled(pace, () => 1)
-    expect(settled(pace, (sizeBytes) => sizeBytes)).toBe(LEAST_CHUNK_BYTES)
+    expect(settled(pace, (sizeBytes) => sizeBytes)).toBe(MIN_CHUNK_BYTES)
     settled(pace, () => 1)
-    pace.forget()
-    expect(pace.nextBytes).toBe(LEAST_CHUNK_BYTES)
+    pace.reset()
+    expect(pace.nextBytes).toBe(MIN_CHUNK_BYTES)
   })
 })

@@ -5,7 +5,7 @@ import { LogRetention, MAX_BYTES_KEPT_FOR_PEERS } from '../../../../src/node/sna
 
 const MIB = 1024 * 1024
 
-interface Life {
+interface Scenario {
   readonly policy?: SnapshotPolicy
   readonly entryCount: number
   readonly entryBytes: number
@@ -17,8 +17,14 @@ interface Life {
  * Returns how many entries are retained after a snapshot at the end of the scenario: always, and at most for lagging
  * peers.
  */
-function kept(life: Life): { trailing: number; forPeers: number } {
-  const { policy = {}, entryCount, entryBytes, snapshotBytes = 0, beginning = { snapshotIndex: 0, logBytes: 0 } } = life
+function kept(scenario: Scenario): { trailing: number; forPeers: number } {
+  const {
+    policy = {},
+    entryCount,
+    entryBytes,
+    snapshotBytes = 0,
+    beginning = { snapshotIndex: 0, logBytes: 0 },
+  } = scenario
   const runtime = { settings: { snapshot: resolveSnapshotPolicy(policy) }, rules: NODE_RULES }
   const retention = new LogRetention(runtime, beginning)
   const after = (count: number) => ({ appliedIndex: beginning.snapshotIndex + count, appliedBytes: count * entryBytes })
@@ -56,15 +62,15 @@ describe('LogRetention', () => {
   )
 
   test('LogRetention has no byte limit when trailingEntries exceeds the default, unless trailingBytes is set', () => {
-    const life = { entryCount: 3_000, entryBytes: 2 * MIB }
-    expect(kept({ ...life, policy: { trailingEntries: 10_001 } }).trailing).toBe(3_000)
-    expect(kept({ ...life, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
+    const scenario = { entryCount: 3_000, entryBytes: 2 * MIB }
+    expect(kept({ ...scenario, policy: { trailingEntries: 10_001 } }).trailing).toBe(3_000)
+    expect(kept({ ...scenario, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
   })
 
   test('LogRetention keeps as many log bytes as a large snapshot has, and twice that for peers', () => {
-    const life = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
-    expect(kept(life)).toEqual({ trailing: 30, forPeers: 60 })
-    expect(kept({ ...life, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
+    const scenario = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
+    expect(kept(scenario)).toEqual({ trailing: 30, forPeers: 60 })
+    expect(kept({ ...scenario, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
   })
 
   test('LogRetention stays just under the byte limit for peers when entries are much smaller than the limit', () => {
@@ -79,8 +85,8 @@ describe('LogRetention', () => {
   ])(
     'LogRetention counts the entries from before startup as one block of %d bytes, and keeps %d entries',
     (logBytes, trailing) => {
-      const life = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
-      expect(kept({ ...life, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)
+      const scenario = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
+      expect(kept({ ...scenario, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)
     },
   )
 })

@@ -5,7 +5,7 @@ import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { errorOf } from '../../../support/test-cluster.js'
 import { SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
-import { SnapshotStage } from '../snapshot-stage.js'
+import { SingleNodeServer } from '../snapshot-stage.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY }
 const ALL = { ...NEVER, trailingEntries: 0 }
@@ -27,7 +27,7 @@ async function put(store: MemorySnapshotStore, meta: SnapshotMeta, ...values: nu
 }
 
 /** A log store that records every write. */
-class NotedLogStore extends MemoryLogStore {
+class RecordingLogStore extends MemoryLogStore {
   readonly writes: LogWrite[] = []
 
   override async write(batch: LogWrite): Promise<void> {
@@ -56,93 +56,93 @@ class DamagedStore extends MemorySnapshotStore {
 
 describe('restarting from a snapshot', () => {
   it('a restart restores the snapshot, then applies only the entries after it', async () => {
-    const stage = await new SnapshotStage({ snapshot: ALL }).start()
-    await stage.propose(1, 2)
-    const meta = await stage.settled(stage.node.takeSnapshot())
-    await stage.propose(3)
-    await stage.restart()
-    expect(stage.machine.restored).toEqual([meta])
-    expect(stage.machine.values).toEqual([1, 2, 3])
-    expect(stage.node.status()).toMatchObject({ firstIndex: 4, snapshotIndex: 3, lastApplied: 5 })
-    await stage.propose(4)
-    expect(stage.machine.values).toEqual([1, 2, 3, 4])
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: ALL }).start()
+    await server.propose(1, 2)
+    const meta = await server.settled(server.node.takeSnapshot())
+    await server.propose(3)
+    await server.restart()
+    expect(server.machine.restored).toEqual([meta])
+    expect(server.machine.values).toEqual([1, 2, 3])
+    expect(server.node.status()).toMatchObject({ firstIndex: 4, snapshotIndex: 3, lastApplied: 5 })
+    await server.propose(4)
+    expect(server.machine.values).toEqual([1, 2, 3, 4])
+    await server.node.stop()
   })
 
   it('a restart does not reapply trailing entries that the snapshot already covers', async () => {
-    const stage = await new SnapshotStage({ snapshot: KEEP }).start()
-    await stage.propose(1, 2)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.restart()
-    expect(stage.machine.values).toEqual([1, 2])
-    expect(stage.node.status()).toMatchObject({ firstIndex: 1, snapshotIndex: 3 })
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: KEEP }).start()
+    await server.propose(1, 2)
+    await server.settled(server.node.takeSnapshot())
+    await server.restart()
+    expect(server.machine.values).toEqual([1, 2])
+    expect(server.node.status()).toMatchObject({ firstIndex: 1, snapshotIndex: 3 })
+    await server.node.stop()
   })
 
   it('a node restarts repeatedly from a snapshot with a fully compacted log', async () => {
-    const stage = await new SnapshotStage({ snapshot: ALL }).start()
-    await stage.propose(1, 2)
-    await stage.settled(stage.node.takeSnapshot())
-    for (let round = 0; round < 3; round++) await stage.restart()
-    expect(stage.machine.values).toEqual([1, 2])
-    await stage.propose(3)
-    const taken = await stage.settled(stage.node.takeSnapshot())
+    const server = await new SingleNodeServer({ snapshot: ALL }).start()
+    await server.propose(1, 2)
+    await server.settled(server.node.takeSnapshot())
+    for (let round = 0; round < 3; round++) await server.restart()
+    expect(server.machine.values).toEqual([1, 2])
+    await server.propose(3)
+    const taken = await server.settled(server.node.takeSnapshot())
     expect(taken.lastIncludedIndex).toBe(7)
-    await stage.restart()
-    expect(stage.machine.values).toEqual([1, 2, 3])
-    await stage.node.stop()
+    await server.restart()
+    expect(server.machine.values).toEqual([1, 2, 3])
+    await server.node.stop()
   })
 
   it('takeSnapshot returns the snapshot that the node started from if nothing was applied since', async () => {
-    const stage = new SnapshotStage({ snapshot: ALL, bootstrap: undefined })
-    await put(stage.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters() }, 1)
-    await stage.start()
-    expect(await stage.settled(stage.node.takeSnapshot())).toMatchObject({ lastIncludedIndex: 5 })
-    expect(stage.machine.snapshots).toEqual([])
-    await stage.node.stop()
+    const server = new SingleNodeServer({ snapshot: ALL, bootstrap: undefined })
+    await put(server.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters() }, 1)
+    await server.start()
+    expect(await server.settled(server.node.takeSnapshot())).toMatchObject({ lastIncludedIndex: 5 })
+    expect(server.machine.snapshots).toEqual([])
+    await server.node.stop()
   })
 
   it("log time resumes from the snapshot's timestamp, even if the wall clock is earlier (H127)", async () => {
-    const stage = new SnapshotStage({ snapshot: ALL })
-    await put(stage.snapshotStore, metaOf(5, 0), 1, 2)
-    await stage.start()
-    await stage.propose(3)
-    const [noop, entry] = await stage.logStore.read(6, 7, 100)
+    const server = new SingleNodeServer({ snapshot: ALL })
+    await put(server.snapshotStore, metaOf(5, 0), 1, 2)
+    await server.start()
+    await server.propose(3)
+    const [noop, entry] = await server.logStore.read(6, 7, 100)
     expect(noop?.timestamp).toBe(1_900_000_000_000)
     expect(entry?.timestamp).toBeGreaterThanOrEqual(1_900_000_000_000)
     expect(entry?.timestamp).toBeLessThan(1_900_000_001_000)
-    await stage.node.stop()
+    await server.node.stop()
   })
 
   it('a node takes its configuration from the snapshot, even without a bootstrap list', async () => {
-    const stage = new SnapshotStage({ snapshot: ALL, bootstrap: undefined })
-    await put(stage.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters(), configurationIndex: 3 }, 1)
+    const server = new SingleNodeServer({ snapshot: ALL, bootstrap: undefined })
+    await put(server.snapshotStore, { ...metaOf(5, 0), configuration: twoVoters(), configurationIndex: 3 }, 1)
     const heard: unknown[] = []
-    stage.node.on('configuration', (configuration, index) => heard.push([configuration, index]))
-    await stage.start()
+    server.node.on('configuration', (configuration, index) => heard.push([configuration, index]))
+    await server.start()
     expect(heard).toEqual([[twoVoters(), 3]])
-    expect(stage.node.status().configuration).toEqual(twoVoters())
-    await stage.node.stop()
+    expect(server.node.status().configuration).toEqual(twoVoters())
+    await server.node.stop()
   })
 })
 
 describe('reconciling log and snapshot at startup', () => {
   it('startup resets a log that ends before the snapshot, in the same write that increments the boot count', async () => {
-    const logStore = new NotedLogStore()
-    const stage = await new SnapshotStage({ snapshot: KEEP }, { logStore }).start()
-    await stage.propose(1, 2)
-    await stage.node.stop()
-    await put(stage.snapshotStore, metaOf(9, 1), 7, 8, 9)
+    const logStore = new RecordingLogStore()
+    const server = await new SingleNodeServer({ snapshot: KEEP }, { logStore }).start()
+    await server.propose(1, 2)
+    await server.node.stop()
+    await put(server.snapshotStore, metaOf(9, 1), 7, 8, 9)
     logStore.writes.length = 0
-    stage.make()
-    await stage.node.start()
+    server.createNode()
+    await server.node.start()
     expect(logStore.writes).toMatchObject([{ resetTo: { index: 9, term: 1 }, identity: { bootCount: 2 } }])
-    expect(stage.machine.values).toEqual([7, 8, 9])
-    expect(stage.node.status()).toMatchObject({ firstIndex: 10, lastIndex: 9, commitIndex: 9, lastApplied: 9 })
-    await stage.clock.run(10)
-    await stage.propose(10)
-    expect(stage.machine.values).toEqual([7, 8, 9, 10])
-    await stage.node.stop()
+    expect(server.machine.values).toEqual([7, 8, 9])
+    expect(server.node.status()).toMatchObject({ firstIndex: 10, lastIndex: 9, commitIndex: 9, lastApplied: 9 })
+    await server.clock.run(10)
+    await server.propose(10)
+    expect(server.machine.values).toEqual([7, 8, 9, 10])
+    await server.node.stop()
   })
 
   it("startup resets a log that has a conflicting entry at the snapshot's last index", async () => {
@@ -152,39 +152,39 @@ describe('reconciling log and snapshot at startup', () => {
     const entries = [1, 2, 3].map((index) => ({ index, term: 1, type: 'command' as const, timestamp: 1, data }))
     await logStore.write({ hardState: { currentTerm: 2, votedFor: null }, entries })
     await logStore.close()
-    const stage = new SnapshotStage({ snapshot: KEEP }, { logStore })
-    await put(stage.snapshotStore, metaOf(2, 2), 7)
-    await stage.start()
-    expect(stage.machine.values).toEqual([7])
-    expect(stage.node.status()).toMatchObject({ firstIndex: 3, lastIndex: 3, currentTerm: 3 })
-    await stage.node.stop()
+    const server = new SingleNodeServer({ snapshot: KEEP }, { logStore })
+    await put(server.snapshotStore, metaOf(2, 2), 7)
+    await server.start()
+    expect(server.machine.values).toEqual([7])
+    expect(server.node.status()).toMatchObject({ firstIndex: 3, lastIndex: 3, currentTerm: 3 })
+    await server.node.stop()
   })
 
   it("startup keeps a log that contains the snapshot's last entry, including the entries after it", async () => {
-    const logStore = new NotedLogStore()
-    const stage = await new SnapshotStage({ snapshot: KEEP }, { logStore }).start()
-    await stage.propose(1, 2, 3)
-    await stage.node.stop()
-    await put(stage.snapshotStore, metaOf(3, 1), 7)
+    const logStore = new RecordingLogStore()
+    const server = await new SingleNodeServer({ snapshot: KEEP }, { logStore }).start()
+    await server.propose(1, 2, 3)
+    await server.node.stop()
+    await put(server.snapshotStore, metaOf(3, 1), 7)
     logStore.writes.length = 0
-    stage.make()
-    await stage.node.start()
+    server.createNode()
+    await server.node.start()
     expect(logStore.writes.some(({ resetTo }) => resetTo !== undefined)).toBe(false)
-    await stage.clock.run(10)
-    expect(stage.machine.values).toEqual([7, 3])
-    await stage.node.stop()
+    await server.clock.run(10)
+    expect(server.machine.values).toEqual([7, 3])
+    await server.node.stop()
   })
 
   it.each(['none', 'an older one'])(
     'startup fails with RAFT_CORRUPTION on a gap between the snapshot (%s) and the log',
     async (which) => {
-      const stage = await new SnapshotStage({ snapshot: ALL }).start()
-      await stage.propose(1, 2)
-      await stage.settled(stage.node.takeSnapshot())
-      await stage.node.stop()
+      const server = await new SingleNodeServer({ snapshot: ALL }).start()
+      await server.propose(1, 2)
+      await server.settled(server.node.takeSnapshot())
+      await server.node.stop()
       const snapshotStore = new MemorySnapshotStore()
       if (which !== 'none') await put(snapshotStore, metaOf(2, 1), 1)
-      const again = new SnapshotStage({}, { logStore: stage.logStore, snapshotStore })
+      const again = new SingleNodeServer({}, { logStore: server.logStore, snapshotStore })
       const error = await errorOf(again.node.start())
       expect(error).toMatchObject({ code: 'RAFT_CORRUPTION' })
       expect(error.message).toContain('the log begins at index 4')
@@ -196,12 +196,12 @@ describe('reconciling log and snapshot at startup', () => {
   )
 
   it("startup fails with RAFT_CORRUPTION if the snapshot's term is higher than the stored currentTerm", async () => {
-    const stage = await new SnapshotStage().start()
-    await stage.propose(1)
-    await stage.node.stop()
-    await put(stage.snapshotStore, metaOf(9, 4), 1)
-    stage.make()
-    expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
+    const server = await new SingleNodeServer().start()
+    await server.propose(1)
+    await server.node.stop()
+    await put(server.snapshotStore, metaOf(9, 4), 1)
+    server.createNode()
+    expect(await errorOf(server.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
   })
 })
 
@@ -210,14 +210,14 @@ describe('a corrupt snapshot at startup', () => {
     'a corrupt snapshot (%s) fails the start if the log was compacted',
     async (damage) => {
       const snapshotStore = new DamagedStore()
-      const stage = await new SnapshotStage({ snapshot: ALL }, { snapshotStore }).start()
-      await stage.propose(1, 2)
-      await stage.settled(stage.node.takeSnapshot())
-      await stage.node.stop()
+      const server = await new SingleNodeServer({ snapshot: ALL }, { snapshotStore }).start()
+      await server.propose(1, 2)
+      await server.settled(server.node.takeSnapshot())
+      await server.node.stop()
       snapshotStore.damage = damage
-      stage.make()
-      expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
-      expect(stage.machine.values).toEqual([])
+      server.createNode()
+      expect(await errorOf(server.node.start())).toMatchObject({ code: 'RAFT_CORRUPTION' })
+      expect(server.machine.values).toEqual([])
     },
   )
 
@@ -225,17 +225,17 @@ describe('a corrupt snapshot at startup', () => {
     'a node with a corrupt snapshot (%s) replays the whole log if it is still complete',
     async (damage) => {
       const snapshotStore = new DamagedStore()
-      const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
-      await stage.propose(1, 2)
-      await stage.settled(stage.node.takeSnapshot())
+      const server = await new SingleNodeServer({ snapshot: KEEP }, { snapshotStore }).start()
+      await server.propose(1, 2)
+      await server.settled(server.node.takeSnapshot())
       snapshotStore.damage = damage
-      await stage.restart()
-      expect(stage.machine.values).toEqual([1, 2])
-      expect(stage.said('Snapshot damaged, replaying the whole log')).toHaveLength(1)
+      await server.restart()
+      expect(server.machine.values).toEqual([1, 2])
+      expect(server.logged('Snapshot damaged, replaying the whole log')).toHaveLength(1)
       snapshotStore.damage = 'none'
-      const meta = await stage.settled(stage.node.takeSnapshot())
+      const meta = await server.settled(server.node.takeSnapshot())
       expect(meta.lastIncludedIndex).toBe(4)
-      await stage.node.stop()
+      await server.node.stop()
     },
   )
 
@@ -244,12 +244,12 @@ describe('a corrupt snapshot at startup', () => {
     async (damage) => {
       const snapshotStore = new DamagedStore()
       const logStore = new MemoryLogStore()
-      const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore, logStore }).start()
-      await stage.propose(1, 2, 3, 4, 5, 6)
-      const damaged = await stage.settled(stage.node.takeSnapshot())
-      await stage.node.stop()
+      const server = await new SingleNodeServer({ snapshot: KEEP }, { snapshotStore, logStore }).start()
+      await server.propose(1, 2, 3, 4, 5, 6)
+      const damaged = await server.settled(server.node.takeSnapshot())
+      await server.node.stop()
       snapshotStore.damage = damage
-      const eager = new SnapshotStage(
+      const eager = new SingleNodeServer(
         { snapshot: { everyEntries: 2, trailingEntries: 0 } },
         { snapshotStore, logStore },
       )
@@ -258,7 +258,7 @@ describe('a corrupt snapshot at startup', () => {
       await eager.start()
       expect(eager.machine.values).toEqual([1, 2, 3, 4, 5, 6])
       expect(eager.machine.snapshots[0]?.index).toBeLessThan(damaged.lastIncludedIndex)
-      expect(eager.said('Snapshot failed').length).toBeGreaterThan(0)
+      expect(eager.logged('Snapshot failed').length).toBeGreaterThan(0)
       expect(eager.node.status()).toMatchObject({ firstIndex: 1, snapshotIndex: 0 })
       await eager.clock.run(SNAPSHOT_RETRY_MS)
       snapshotStore.damage = 'none'
@@ -272,30 +272,30 @@ describe('a corrupt snapshot at startup', () => {
   )
 
   it('a failing restore() is reported as RAFT_STATE_MACHINE, not as a corrupt snapshot', async () => {
-    const stage = await new SnapshotStage({ snapshot: KEEP }).start()
-    await stage.propose(1)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.node.stop()
-    stage.make()
-    stage.machine.restore = () => Promise.reject(new Error('too old'))
-    const error = await errorOf(stage.node.start())
+    const server = await new SingleNodeServer({ snapshot: KEEP }).start()
+    await server.propose(1)
+    await server.settled(server.node.takeSnapshot())
+    await server.node.stop()
+    server.createNode()
+    server.machine.restore = () => Promise.reject(new Error('too old'))
+    const error = await errorOf(server.node.start())
     expect(error).toMatchObject({ code: 'RAFT_STATE_MACHINE' })
     expect(error.message).toContain('too old')
-    stage.make()
-    await stage.start()
-    expect(stage.machine.values).toEqual([1])
-    await stage.node.stop()
+    server.createNode()
+    await server.start()
+    expect(server.machine.values).toEqual([1])
+    await server.node.stop()
   })
 
   it('startup fails on a corrupt snapshot even if restore() swallows the read error', async () => {
     const snapshotStore = new DamagedStore()
-    const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
-    await stage.propose(1)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: KEEP }, { snapshotStore }).start()
+    await server.propose(1)
+    await server.settled(server.node.takeSnapshot())
+    await server.node.stop()
     snapshotStore.damage = 'content'
-    stage.make()
-    const { machine } = stage
+    server.createNode()
+    const { machine } = server
     machine.restore = async (chunks) => {
       try {
         for await (const chunk of chunks) machine.values.push(...chunk)
@@ -303,25 +303,25 @@ describe('a corrupt snapshot at startup', () => {
         // Treat the error as the end of the stream.
       }
     }
-    expect(await errorOf(stage.node.start())).toMatchObject({ code: 'RAFT_STATE_MACHINE' })
+    expect(await errorOf(server.node.start())).toMatchObject({ code: 'RAFT_STATE_MACHINE' })
   })
 
   it('startup fails on a corrupt snapshot even if restore() does not read to the end', async () => {
     const snapshotStore = new DamagedStore()
-    const stage = await new SnapshotStage({ snapshot: KEEP }, { snapshotStore }).start()
-    await stage.propose(1)
-    await stage.settled(stage.node.takeSnapshot())
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: KEEP }, { snapshotStore }).start()
+    await server.propose(1)
+    await server.settled(server.node.takeSnapshot())
+    await server.node.stop()
     snapshotStore.damage = 'content'
     const startReading = async (breaksOff: boolean) => {
-      stage.make()
-      const { machine } = stage
+      server.createNode()
+      const { machine } = server
       machine.restore = async (chunks) => {
         const iterator = chunks[Symbol.asyncIterator]()
         machine.values.push(...((await iterator.next()).value as Uint8Array))
         if (breaksOff) await iterator.return?.()
       }
-      return errorOf(stage.node.start())
+      return errorOf(server.node.start())
     }
     for (const breaksOff of [true, false]) {
       const error = await startReading(breaksOff)
@@ -329,9 +329,9 @@ describe('a corrupt snapshot at startup', () => {
       expect(error.message).toContain('did not read to the end, and the snapshot is damaged')
     }
     snapshotStore.damage = 'none'
-    await stage.restart()
-    expect(stage.machine.values).toEqual([1])
-    await stage.node.stop()
+    await server.restart()
+    expect(server.machine.values).toEqual([1])
+    await server.node.stop()
   })
 })
 

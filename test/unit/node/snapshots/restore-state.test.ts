@@ -2,13 +2,13 @@
 import { expect, it } from 'vitest'
 import type { StoredSnapshot } from '../../../../src/interfaces/snapshot-store.js'
 import { restore } from '../../../../src/node/snapshots/restore-state.js'
-import { ManualClock, settle } from '../../../support/test-cluster.js'
+import { TestClock, settle } from '../../../support/test-cluster.js'
 
 const meta = { lastIncludedIndex: 7, lastIncludedTerm: 1, lastIncludedTimestamp: 0, configurationIndex: 1 }
 const snapshot = { meta, sizeBytes: 0, async *read() {} } as unknown as StoredSnapshot
 
 it('a slow restore is logged after 20 s, then at doubling intervals until it finishes', async () => {
-  const clock = new ManualClock()
+  const clock = new TestClock()
   const lines: unknown[] = []
   const nothing = () => undefined
   const logger = { debug: nothing, info: nothing, error: nothing, warn: (fields: object) => void lines.push(fields) }

@@ -1,8 +1,8 @@
 // A state machine whose snapshot hangs or is merely slow: when the node abandons it, and that the log is still
 // compacted later.
 import { describe, expect, it } from 'vitest'
-import { CHUNK_PATIENCE_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
-import { SnapshotStage } from '../snapshot-stage.js'
+import { CHUNK_TIMEOUT_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
+import { SingleNodeServer } from '../snapshot-stage.js'
 
 const POLICY = { everyEntries: 3, everyBytes: Number.POSITIVE_INFINITY, trailingEntries: 0 }
 
@@ -10,67 +10,67 @@ describe('a snapshot that hangs', () => {
   const hang = (): Promise<void> => new Promise(() => undefined)
 
   it('a snapshot is abandoned when no chunk arrives in time, and a retry compacts the log', async () => {
-    const stage = await new SnapshotStage({ snapshot: POLICY }).start()
-    stage.machine.onChunk = (at) => (at === 1 ? hang() : undefined)
-    await stage.propose(1, 2)
-    const { signal } = stage.machine.snapshots[0]!
-    await stage.clock.run(CHUNK_PATIENCE_MS - 500)
-    expect([signal.aborted, stage.said('Snapshot failed').length]).toEqual([false, 0])
-    await stage.clock.run(1_000)
-    expect([signal.aborted, stage.machine.returnCount]).toEqual([true, 1])
+    const server = await new SingleNodeServer({ snapshot: POLICY }).start()
+    server.machine.onChunk = (at) => (at === 1 ? hang() : undefined)
+    await server.propose(1, 2)
+    const { signal } = server.machine.snapshots[0]!
+    await server.clock.run(CHUNK_TIMEOUT_MS - 500)
+    expect([signal.aborted, server.logged('Snapshot failed').length]).toEqual([false, 0])
+    await server.clock.run(1_000)
+    expect([signal.aborted, server.machine.returnCount]).toEqual([true, 1])
     const fields = {
       code: 'RAFT_STATE_MACHINE',
       reason: expect.stringMatching(/gave no chunk of its snapshot for 20\d\d\d ms/),
     }
-    expect(stage.said('Snapshot failed')).toMatchObject([{ level: 'warn', fields }])
-    stage.machine.onChunk = () => undefined
-    await stage.clock.run(SNAPSHOT_RETRY_MS)
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 3, firstIndex: 4 })
-    await stage.node.stop()
+    expect(server.logged('Snapshot failed')).toMatchObject([{ level: 'warn', fields }])
+    server.machine.onChunk = () => undefined
+    await server.clock.run(SNAPSHOT_RETRY_MS)
+    expect(server.node.status()).toMatchObject({ snapshotIndex: 3, firstIndex: 4 })
+    await server.node.stop()
   })
 
   it('applying resumes once a snapshot that hangs before its first chunk is abandoned', async () => {
-    const stage = await new SnapshotStage({ snapshot: POLICY }).start()
-    stage.machine.onSnapshot = () => new Promise(() => undefined)
-    await stage.propose(1, 2)
-    const waits = stage.node.propose(Uint8Array.of(3), { timeoutMs: 60_000 })
-    await stage.clock.run(CHUNK_PATIENCE_MS - 500)
-    expect(stage.machine.values).toEqual([1, 2])
-    expect(stage.node.status().explanation).toMatch(/^The state machine has been preparing a snapshot for 1\d{4} ms/)
-    await stage.clock.run(1_000)
+    const server = await new SingleNodeServer({ snapshot: POLICY }).start()
+    server.machine.onSnapshot = () => new Promise(() => undefined)
+    await server.propose(1, 2)
+    const waits = server.node.propose(Uint8Array.of(3), { timeoutMs: 60_000 })
+    await server.clock.run(CHUNK_TIMEOUT_MS - 500)
+    expect(server.machine.values).toEqual([1, 2])
+    expect(server.node.status().explanation).toMatch(/^The state machine has been preparing a snapshot for 1\d{4} ms/)
+    await server.clock.run(1_000)
     await waits
-    expect(stage.machine.values).toEqual([1, 2, 3])
-    await stage.node.stop()
+    expect(server.machine.values).toEqual([1, 2, 3])
+    await server.node.stop()
   })
 
   it('a slow snapshot succeeds, because the timeout is per chunk and doubles after each expiry', async () => {
-    const stage = await new SnapshotStage({ snapshot: POLICY }).start()
-    const { clock, machine } = stage
-    let chunkMs = CHUNK_PATIENCE_MS - 500
+    const server = await new SingleNodeServer({ snapshot: POLICY }).start()
+    const { clock, machine } = server
+    let chunkMs = CHUNK_TIMEOUT_MS - 500
     machine.onChunk = () => new Promise((resolve) => void clock.schedule(clock.now() + chunkMs, resolve))
-    await stage.propose(1, 2)
-    await clock.run(3 * CHUNK_PATIENCE_MS)
-    expect([machine.snapshots.length, stage.node.status().snapshotIndex]).toEqual([1, 3])
-    chunkMs = 3 * CHUNK_PATIENCE_MS
-    await stage.propose(3, 4, 5)
-    await clock.run(40 * CHUNK_PATIENCE_MS)
-    expect([machine.snapshots.length, stage.node.status().snapshotIndex]).toEqual([3, 6])
-    await stage.node.stop()
+    await server.propose(1, 2)
+    await clock.run(3 * CHUNK_TIMEOUT_MS)
+    expect([machine.snapshots.length, server.node.status().snapshotIndex]).toEqual([1, 3])
+    chunkMs = 3 * CHUNK_TIMEOUT_MS
+    await server.propose(3, 4, 5)
+    await clock.run(40 * CHUNK_TIMEOUT_MS)
+    expect([machine.snapshots.length, server.node.status().snapshotIndex]).toEqual([3, 6])
+    await server.node.stop()
   })
 
   it('a process pause is not mistaken for a hung snapshot (H105)', async () => {
-    const stage = await new SnapshotStage({ snapshot: POLICY }).start()
+    const server = await new SingleNodeServer({ snapshot: POLICY }).start()
     let open = (): void => undefined
     const opened = new Promise<void>((resolve) => {
       open = resolve
     })
-    stage.machine.onChunk = () => opened
-    await stage.propose(1, 2)
-    stage.clock.jump(10 * CHUNK_PATIENCE_MS)
-    await stage.clock.run(1_000)
+    server.machine.onChunk = () => opened
+    await server.propose(1, 2)
+    server.clock.jump(10 * CHUNK_TIMEOUT_MS)
+    await server.clock.run(1_000)
     open()
-    await stage.clock.run(100)
-    expect(stage.node.status().snapshotIndex).toBe(3)
-    await stage.node.stop()
+    await server.clock.run(100)
+    expect(server.node.status().snapshotIndex).toBe(3)
+    await server.node.stop()
   })
 })

@@ -5,7 +5,7 @@ import { SnapshotPace } from '../../../../src/node/snapshots/snapshot-pace.js'
 const PIECE = 512 * 1024
 
 /** Returns the pause after each chunk, on a disk that takes `tookMs` per chunk while entries are being applied. */
-function rests(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): number[] {
+function pausesOf(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): number[] {
   const applied = { appliedIndex: 1_000, appliedBytes: 1_000_000 }
   let now = 5
   const pace = new SnapshotPace(applied, now)
@@ -22,25 +22,25 @@ function rests(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): numb
 
 describe('SnapshotPace', () => {
   it('SnapshotPace pauses longer than it writes while entries are being applied', () => {
-    expect(new Set(rests(10))).toEqual(new Set([8]))
+    expect(new Set(pausesOf(10))).toEqual(new Set([8]))
   })
 
   it('SnapshotPace does not pause on an idle node', () => {
-    expect(new Set(rests(0))).toEqual(new Set([0]))
+    expect(new Set(pausesOf(0))).toEqual(new Set([0]))
   })
 
   it('SnapshotPace does not pause while the log grows at least half as fast as the snapshot', () => {
     const entries = PIECE / 2 / (100 + 256)
-    expect(new Set(rests(Math.ceil(entries)))).toEqual(new Set([0]))
-    expect(new Set(rests(Math.floor(entries)))).toEqual(new Set([8]))
+    expect(new Set(pausesOf(Math.ceil(entries)))).toEqual(new Set([0]))
+    expect(new Set(pausesOf(Math.floor(entries)))).toEqual(new Set([8]))
   })
 
   it('SnapshotPace caps the pause after a stalled write', () => {
-    expect(rests(1, { pieces: 1, tookMs: 10_000 })).toEqual([20])
+    expect(pausesOf(1, { pieces: 1, tookMs: 10_000 })).toEqual([20])
   })
 
   it('SnapshotPace does not pause after a chunk that was written almost instantly', () => {
-    expect(rests(1, { tookMs: 0.01, pieces: 50 })).toEqual(new Array(50).fill(0))
+    expect(pausesOf(1, { tookMs: 0.01, pieces: 50 })).toEqual(new Array(50).fill(0))
   })
 
   it('SnapshotPace returns to full speed once the node has been idle for a while', () => {

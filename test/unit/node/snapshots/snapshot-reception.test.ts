@@ -32,7 +32,7 @@ function chunk(index: 5 | 9, transfer: number, offset: number): ReceivedChunk {
   return { from: 'b', message }
 }
 
-class Stage {
+class Receiver {
   readonly store = new MemorySnapshotStore()
   readonly #runtime = new FakeRuntime({ snapshotStore: this.store })
   readonly pushed = this.#runtime.pushed
@@ -62,59 +62,59 @@ class Stage {
 
 describe('SnapshotReception', () => {
   it('SnapshotReception ignores a late chunk from an earlier transfer by the same leader (H56)', async () => {
-    const stage = new Stage()
-    await stage.take(chunk(9, 2, 0), chunk(5, 1, 0), chunk(9, 2, 1))
-    expect(stage.offsets).toEqual([1, 2])
+    const receiver = new Receiver()
+    await receiver.take(chunk(9, 2, 0), chunk(5, 1, 0), chunk(9, 2, 1))
+    expect(receiver.offsets).toEqual([1, 2])
   })
 
   it('a newer transfer resumes a partial snapshot if it is the same snapshot, and restarts otherwise', async () => {
-    const stage = new Stage()
-    await stage.take(chunk(5, 1, 0), chunk(5, 2, 1), chunk(9, 3, 0))
-    expect(stage.offsets).toEqual([1, 2, 1])
+    const receiver = new Receiver()
+    await receiver.take(chunk(5, 1, 0), chunk(5, 2, 1), chunk(9, 3, 0))
+    expect(receiver.offsets).toEqual([1, 2, 1])
   })
 
   it('SnapshotReception installs or discards a complete snapshot as the core decides', async () => {
     for (const decision of ['install', 'discard'] as const) {
-      const stage = new Stage()
-      await stage.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
-      expect(stage.pushed.at(-1)).toMatchObject({ type: 'snapshotReceived', meta: { lastIncludedIndex: 9 } })
-      expect(await stage.store.latest()).toBeNull()
-      stage.reception.decide(decision)
-      await stage.take()
-      expect((await stage.store.latest())?.meta.lastIncludedIndex).toBe(decision === 'install' ? 9 : undefined)
-      const installed = stage.pushed.filter(({ type }) => type === 'snapshotInstalled')
+      const receiver = new Receiver()
+      await receiver.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
+      expect(receiver.pushed.at(-1)).toMatchObject({ type: 'snapshotReceived', meta: { lastIncludedIndex: 9 } })
+      expect(await receiver.store.latest()).toBeNull()
+      receiver.reception.decide(decision)
+      await receiver.take()
+      expect((await receiver.store.latest())?.meta.lastIncludedIndex).toBe(decision === 'install' ? 9 : undefined)
+      const installed = receiver.pushed.filter(({ type }) => type === 'snapshotInstalled')
       expect(installed).toHaveLength(decision === 'install' ? 1 : 0)
     }
   })
 
   it("SnapshotReception keeps a complete snapshot on 'keep', and asks the core again at the next chunk", async () => {
-    const stage = new Stage()
-    await stage.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
-    stage.reception.decide('keep')
-    await stage.take(chunk(9, 2, 2))
-    const asked = stage.pushed.filter(({ type }) => type === 'snapshotReceived')
+    const receiver = new Receiver()
+    await receiver.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
+    receiver.reception.decide('keep')
+    await receiver.take(chunk(9, 2, 2))
+    const asked = receiver.pushed.filter(({ type }) => type === 'snapshotReceived')
     expect(asked).toMatchObject([{ source: { transfer: 1 } }, { source: { transfer: 2 } }])
   })
 
   it.each([-1, 0, 1])(
     'SnapshotReception queues up to MAX_WAITING_CHUNKS chunks and drops the rest (limit offset %i)',
     async (beyond) => {
-      const stage = new Stage()
+      const receiver = new Receiver()
       // Processing of the first chunk starts immediately.
-      await stage.take(chunk(5, 1, 3), ...Array.from({ length: MAX_WAITING_CHUNKS + beyond }, () => chunk(5, 1, 3)))
-      expect(stage.offsets.length).toBe(Math.min(MAX_WAITING_CHUNKS, 1 + MAX_WAITING_CHUNKS + beyond))
+      await receiver.take(chunk(5, 1, 3), ...Array.from({ length: MAX_WAITING_CHUNKS + beyond }, () => chunk(5, 1, 3)))
+      expect(receiver.offsets.length).toBe(Math.min(MAX_WAITING_CHUNKS, 1 + MAX_WAITING_CHUNKS + beyond))
     },
   )
 
   it('SnapshotReception accepts no chunks after close(), and leaves the partial snapshot in the store', async () => {
-    const stage = new Stage()
-    await stage.take(chunk(5, 1, 0))
-    stage.reception.close()
-    await stage.take(chunk(5, 1, 1))
-    await stage.reception.idle()
-    expect(stage.offsets).toEqual([1])
-    await stage.store.close()
+    const receiver = new Receiver()
+    await receiver.take(chunk(5, 1, 0))
+    receiver.reception.close()
+    await receiver.take(chunk(5, 1, 1))
+    await receiver.reception.idle()
+    expect(receiver.offsets).toEqual([1])
+    await receiver.store.close()
     const { meta, digest, sizeBytes } = chunk(5, 1, 0).message
-    expect((await stage.store.create(meta, { digest, sizeBytes })).writtenBytes).toBe(1)
+    expect((await receiver.store.create(meta, { digest, sizeBytes })).writtenBytes).toBe(1)
   })
 })

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { MAX_SNAPSHOT_CALLS } from '../../../../src/node/snapshots/snapshot-calls.js'
 import { MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
 import { errorOf } from '../../../support/test-cluster.js'
-import { ByteList, SnapshotStage } from '../snapshot-stage.js'
+import { ByteList, SingleNodeServer } from '../snapshot-stage.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY, trailingEntries: 0 }
 
@@ -46,134 +46,134 @@ class FailingStore extends MemorySnapshotStore {
 
 describe('takeSnapshot', () => {
   it('takeSnapshot accepts an async iterable whose next() returns plain results, as an array iterator does', async () => {
-    const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyEntries: 3 } }).start()
+    const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyEntries: 3 } }).start()
     const list = [Uint8Array.of(7), Uint8Array.of(8)]
     const chunks = { [Symbol.asyncIterator]: () => list[Symbol.iterator]() } as unknown as AsyncIterable<Uint8Array>
-    stage.machine.onSnapshot = () => chunks
-    await stage.propose(1, 2, 3)
-    await stage.settled(stage.node.takeSnapshot())
-    expect(await stage.content()).toEqual([7, 8])
-    await stage.node.stop()
+    server.machine.onSnapshot = () => chunks
+    await server.propose(1, 2, 3)
+    await server.settled(server.node.takeSnapshot())
+    expect(await server.snapshotContent()).toEqual([7, 8])
+    await server.node.stop()
   })
 
   it("takeSnapshot resolves with the snapshot's metadata once it is durable", async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
-    await stage.propose(1, 2, 3)
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
+    await server.propose(1, 2, 3)
     const events: unknown[] = []
-    stage.node.on('snapshot', (meta, origin) => events.push([meta, origin]))
-    const taken = stage.node.takeSnapshot()
-    const statusWhenTaken = taken.then(() => stage.node.status())
-    const meta = await stage.settled(taken)
+    server.node.on('snapshot', (meta, origin) => events.push([meta, origin]))
+    const taken = server.node.takeSnapshot()
+    const statusWhenTaken = taken.then(() => server.node.status())
+    const meta = await server.settled(taken)
     expect(await statusWhenTaken).toMatchObject({ snapshotIndex: 4, firstIndex: 5, lastIndex: 4 })
-    const stored = await stage.snapshotStore.latest()
+    const stored = await server.snapshotStore.latest()
     expect(stored?.meta).toEqual(meta)
-    expect(await stage.content()).toEqual([1, 2, 3])
+    expect(await server.snapshotContent()).toEqual([1, 2, 3])
     expect(meta).toMatchObject({ lastIncludedIndex: 4, lastIncludedTerm: 1, configurationIndex: 0 })
     expect(meta.configuration.members.map((member) => member.id)).toEqual(['a'])
-    const [last] = await stage.logStore.read(4, 4, 1)
+    const [last] = await server.logStore.read(4, 4, 1)
     expect([last, meta.lastIncludedTimestamp > 0]).toEqual([undefined, true])
     expect(events).toEqual([[meta, 'local']])
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 5, lastIndex: 4 })
-    await stage.node.stop()
+    expect(server.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 5, lastIndex: 4 })
+    await server.node.stop()
   })
 
   it('takeSnapshot returns the existing snapshot if nothing was applied since', async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
-    await stage.propose(1)
-    const first = await stage.settled(stage.node.takeSnapshot())
-    expect(await stage.settled(stage.node.takeSnapshot())).toEqual(first)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
+    await server.propose(1)
+    const first = await server.settled(server.node.takeSnapshot())
+    expect(await server.settled(server.node.takeSnapshot())).toEqual(first)
+    expect(server.machine.snapshots).toHaveLength(1)
+    await server.node.stop()
   })
 
   it('takeSnapshot joins a snapshot in progress, or takes another if entries were applied since it began', async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
-    await stage.propose(1)
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
+    await server.propose(1)
     const { opened, open } = gate()
-    stage.machine.onChunk = () => opened
-    const first = stage.node.takeSnapshot()
-    const same = stage.node.takeSnapshot()
-    await stage.clock.run(1)
-    await stage.propose(2)
-    const later = stage.node.takeSnapshot()
+    server.machine.onChunk = () => opened
+    const first = server.node.takeSnapshot()
+    const same = server.node.takeSnapshot()
+    await server.clock.run(1)
+    await server.propose(2)
+    const later = server.node.takeSnapshot()
     open()
-    await stage.clock.run(5)
+    await server.clock.run(5)
     expect((await first).lastIncludedIndex).toBe(2)
     expect((await same).lastIncludedIndex).toBe(2)
     expect((await later).lastIncludedIndex).toBe(3)
-    expect(stage.machine.snapshots).toHaveLength(2)
-    await stage.node.stop()
+    expect(server.machine.snapshots).toHaveLength(2)
+    await server.node.stop()
   })
 
   it('takeSnapshot waits for a first applied entry, until its timeout or stop()', async () => {
-    const stage = new SnapshotStage({ snapshot: NEVER, bootstrap: undefined })
-    await stage.start()
-    const call = errorOf(stage.node.takeSnapshot({ timeoutMs: 50 }))
-    await stage.clock.run(100)
+    const server = new SingleNodeServer({ snapshot: NEVER, bootstrap: undefined })
+    await server.start()
+    const call = errorOf(server.node.takeSnapshot({ timeoutMs: 50 }))
+    await server.clock.run(100)
     expect(await call).toMatchObject({ code: 'RAFT_TIMEOUT' })
-    const pending = errorOf(stage.node.takeSnapshot())
-    await stage.node.stop({ transferMs: 0 })
+    const pending = errorOf(server.node.takeSnapshot())
+    await server.node.stop({ transferMs: 0 })
     expect(await pending).toMatchObject({ code: 'RAFT_STOPPED' })
-    expect(await errorOf(stage.node.takeSnapshot())).toMatchObject({ code: 'RAFT_STOPPED' })
+    expect(await errorOf(server.node.takeSnapshot())).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
   it('takeSnapshot fails with RAFT_OVERLOADED beyond MAX_SNAPSHOT_CALLS pending calls', async () => {
-    const stage = new SnapshotStage({ snapshot: NEVER, bootstrap: undefined })
-    await stage.start()
-    const calls = Array.from({ length: MAX_SNAPSHOT_CALLS }, () => errorOf(stage.node.takeSnapshot()))
-    expect(await errorOf(stage.node.takeSnapshot())).toMatchObject({ code: 'RAFT_OVERLOADED' })
-    await stage.node.stop({ transferMs: 0 })
+    const server = new SingleNodeServer({ snapshot: NEVER, bootstrap: undefined })
+    await server.start()
+    const calls = Array.from({ length: MAX_SNAPSHOT_CALLS }, () => errorOf(server.node.takeSnapshot()))
+    expect(await errorOf(server.node.takeSnapshot())).toMatchObject({ code: 'RAFT_OVERLOADED' })
+    await server.node.stop({ transferMs: 0 })
     for (const error of await Promise.all(calls)) expect(error).toMatchObject({ code: 'RAFT_STOPPED' })
   })
 
   it('takeSnapshot rejects unknown options and an already aborted signal', async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     const wrong = { deadline: 1 } as object
-    expect(await errorOf(stage.node.takeSnapshot(wrong))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
-    const aborted = stage.node.takeSnapshot({ signal: AbortSignal.abort() })
+    expect(await errorOf(server.node.takeSnapshot(wrong))).toMatchObject({ code: 'RAFT_INVALID_OPTION' })
+    const aborted = server.node.takeSnapshot({ signal: AbortSignal.abort() })
     expect(await errorOf(aborted)).toMatchObject({ code: 'RAFT_ABORTED' })
-    await stage.node.stop()
+    await server.node.stop()
   })
 })
 
 describe('a snapshot in progress', () => {
   it('a snapshot has the state as of its first pull, and applying continues while its chunks are read (H52)', async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
-    await stage.propose(1, 2)
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
+    await server.propose(1, 2)
     const { opened, open } = gate()
-    stage.machine.onChunk = (at) => (at === 1 ? opened : undefined)
-    const taken = stage.node.takeSnapshot()
-    await stage.clock.run(1)
-    await stage.propose(3)
-    expect(stage.machine.values).toEqual([1, 2, 3])
+    server.machine.onChunk = (at) => (at === 1 ? opened : undefined)
+    const taken = server.node.takeSnapshot()
+    await server.clock.run(1)
+    await server.propose(3)
+    expect(server.machine.values).toEqual([1, 2, 3])
     open()
-    await stage.settled(taken)
-    expect(await stage.content()).toEqual([1, 2])
-    expect(stage.machine.snapshots).toHaveLength(1)
-    await stage.node.stop()
+    await server.settled(taken)
+    expect(await server.snapshotContent()).toEqual([1, 2])
+    expect(server.machine.snapshots).toHaveLength(1)
+    await server.node.stop()
   })
 
   it('an async snapshot() blocks the next apply until it resolves, and its first chunk is pulled in that turn', async () => {
-    const stage = await new SnapshotStage({ snapshot: NEVER }).start()
-    await stage.propose(1)
+    const server = await new SingleNodeServer({ snapshot: NEVER }).start()
+    await server.propose(1)
     const { opened, open } = gate()
-    stage.machine.onSnapshot = async (own) => {
+    server.machine.onSnapshot = async (own) => {
       await opened
       return own()
     }
-    const taken = stage.node.takeSnapshot()
-    await stage.clock.run(5)
-    const proposed = stage.node.propose(Uint8Array.of(2))
-    await stage.clock.run(20)
-    expect(stage.machine.values).toEqual([1])
-    const read = await stage.settled(stage.node.read(() => stage.machine.values.length, { consistency: 'local' }))
+    const taken = server.node.takeSnapshot()
+    await server.clock.run(5)
+    const proposed = server.node.propose(Uint8Array.of(2))
+    await server.clock.run(20)
+    expect(server.machine.values).toEqual([1])
+    const read = await server.settled(server.node.read(() => server.machine.values.length, { consistency: 'local' }))
     expect(read.value).toBe(1)
     open()
-    await stage.clock.run(5)
+    await server.clock.run(5)
     expect((await proposed).result).toBe(2)
     expect((await taken).lastIncludedIndex).toBe(2)
-    expect(await stage.content()).toEqual([1])
-    await stage.node.stop()
+    expect(await server.snapshotContent()).toEqual([1])
+    await server.node.stop()
   })
 
   it('a snapshot does not begin while an entry is being applied', async () => {
@@ -188,102 +188,102 @@ describe('a snapshot in progress', () => {
       }
     }
     const machine = new SlowList()
-    const stage = await new SnapshotStage({ snapshot: NEVER, stateMachine: machine }).start()
-    void stage.node.propose(Uint8Array.of(7))
-    await stage.clock.run(5)
-    const taken = stage.node.takeSnapshot()
-    await stage.clock.run(5)
+    const server = await new SingleNodeServer({ snapshot: NEVER, stateMachine: machine }).start()
+    void server.node.propose(Uint8Array.of(7))
+    await server.clock.run(5)
+    const taken = server.node.takeSnapshot()
+    await server.clock.run(5)
     expect(machine.snapshots).toEqual([])
     machine.gate.open()
-    await stage.clock.run(5)
+    await server.clock.run(5)
     await taken
-    expect(await stage.content()).toEqual([7])
-    await stage.node.stop()
+    expect(await server.snapshotContent()).toEqual([7])
+    await server.node.stop()
   })
 
   it('stop() abandons a snapshot in progress, closing its iterator and sink without waiting for the state machine', async () => {
     const store = new FailingStore()
-    const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
-    await stage.propose(1)
-    stage.machine.onChunk = () => new Promise(() => undefined)
-    const taken = errorOf(stage.node.takeSnapshot())
-    await stage.clock.run(5)
-    await stage.node.stop({ transferMs: 0 })
+    const server = await new SingleNodeServer({ snapshot: NEVER }, { snapshotStore: store }).start()
+    await server.propose(1)
+    server.machine.onChunk = () => new Promise(() => undefined)
+    const taken = errorOf(server.node.takeSnapshot())
+    await server.clock.run(5)
+    await server.node.stop({ transferMs: 0 })
     expect(await taken).toMatchObject({ code: 'RAFT_STOPPED' })
-    expect(stage.machine.returnCount).toBe(1)
-    expect(stage.machine.snapshots[0]?.signal.aborted).toBe(true)
+    expect(server.machine.returnCount).toBe(1)
+    expect(server.machine.snapshots[0]?.signal.aborted).toBe(true)
     expect(store.abortCount).toBe(1)
     expect(await store.latest()).toBeNull()
-    expect(stage.clock.timerCount).toBe(0)
+    expect(server.clock.timerCount).toBe(0)
   })
 })
 
 describe('the snapshot policy', () => {
   it('snapshot.everyEntries triggers a snapshot, and trailingEntries entries stay in the log', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyEntries: 4, trailingEntries: 2 } }).start()
-    await stage.propose(1, 2)
-    expect(stage.node.status().snapshotIndex).toBe(0)
-    await stage.propose(3)
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 3 })
-    expect((await stage.logStore.read(3, 9, 1_000)).map(({ index }) => index)).toEqual([3, 4])
-    expect(await stage.logStore.read(2, 9, 1_000)).toEqual([])
-    await stage.propose(4, 5, 6)
-    expect(stage.node.status().snapshotIndex).toBe(4)
-    await stage.propose(7)
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 8, firstIndex: 7 })
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: { everyEntries: 4, trailingEntries: 2 } }).start()
+    await server.propose(1, 2)
+    expect(server.node.status().snapshotIndex).toBe(0)
+    await server.propose(3)
+    expect(server.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 3 })
+    expect((await server.logStore.read(3, 9, 1_000)).map(({ index }) => index)).toEqual([3, 4])
+    expect(await server.logStore.read(2, 9, 1_000)).toEqual([])
+    await server.propose(4, 5, 6)
+    expect(server.node.status().snapshotIndex).toBe(4)
+    await server.propose(7)
+    expect(server.node.status()).toMatchObject({ snapshotIndex: 8, firstIndex: 7 })
+    await server.node.stop()
   })
 
   it('snapshot.everyBytes triggers a snapshot after that many payload bytes', async () => {
-    const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyBytes: 3 } }).start()
-    await stage.propose(1, 2)
-    expect(stage.node.status().snapshotIndex).toBe(0)
-    await stage.propose(3)
-    expect(stage.node.status().snapshotIndex).toBe(4)
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyBytes: 3 } }).start()
+    await server.propose(1, 2)
+    expect(server.node.status().snapshotIndex).toBe(0)
+    await server.propose(3)
+    expect(server.node.status().snapshotIndex).toBe(4)
+    await server.node.stop()
   })
 
   it('the default everyBytes triggers a snapshot when everyEntries is off, and it is retried without new writes', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
-    stage.machine.onSnapshot = () => raise('broken')
+    const server = await new SingleNodeServer({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
+    server.machine.onSnapshot = () => raise('broken')
     const megabytes = Array.from({ length: 5 }, () => new Uint8Array(1024 * 1024))
-    for (let round = 0; round < 13; round++) await stage.settled(stage.node.proposeMany(megabytes))
-    await stage.clock.run(5)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    stage.machine.onSnapshot = null
-    await stage.clock.run(SNAPSHOT_RETRY_MS + 100)
-    expect(stage.node.status().snapshotIndex).toBe(66)
-    await stage.node.stop()
+    for (let round = 0; round < 13; round++) await server.settled(server.node.proposeMany(megabytes))
+    await server.clock.run(5)
+    expect(server.machine.snapshots).toHaveLength(1)
+    server.machine.onSnapshot = null
+    await server.clock.run(SNAPSHOT_RETRY_MS + 100)
+    expect(server.node.status().snapshotIndex).toBe(66)
+    await server.node.stop()
   })
 
   it('snapshot.everyMs triggers snapshots at jittered intervals, but only if entries were applied', async () => {
-    const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyMs: 1_000 } }).start()
+    const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyMs: 1_000 } }).start()
     const takenAt: number[] = []
-    stage.node.on('snapshot', () => takenAt.push(stage.clock.now()))
+    server.node.on('snapshot', () => takenAt.push(server.clock.now()))
     for (let round = 0; round < 8; round++) {
-      await stage.propose(round)
-      await stage.clock.run(1_250)
+      await server.propose(round)
+      await server.clock.run(1_250)
     }
     const gaps = takenAt.slice(1).map((at, place) => at - (takenAt[place] ?? 0))
     expect(takenAt.length).toBeGreaterThanOrEqual(7)
     for (const gap of gaps) expect(gap).toBeGreaterThanOrEqual(750)
     expect(new Set(gaps).size).toBeGreaterThan(3)
     const count = takenAt.length
-    await stage.clock.run(10_000)
+    await server.clock.run(10_000)
     expect(takenAt.length).toBeLessThanOrEqual(count + 1)
-    await stage.node.stop()
+    await server.node.stop()
   })
 
   it('trailingEntries: Infinity keeps the whole log', async () => {
-    const stage = await new SnapshotStage({ snapshot: { everyEntries: 2, trailingEntries: Infinity } }).start()
-    await stage.propose(1, 2, 3)
-    expect(stage.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 1 })
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: { everyEntries: 2, trailingEntries: Infinity } }).start()
+    await server.propose(1, 2, 3)
+    expect(server.node.status()).toMatchObject({ snapshotIndex: 4, firstIndex: 1 })
+    await server.node.stop()
   })
 })
 
 describe('a snapshot that fails', () => {
-  const cases: [string, (stage: SnapshotStage, store: FailingStore) => void, string][] = [
+  const cases: [string, (server: SingleNodeServer, store: FailingStore) => void, string][] = [
     ['snapshot() throws', ({ machine }) => (machine.onSnapshot = () => raise('broken')), 'RAFT_STATE_MACHINE'],
     [
       'snapshot() rejects',
@@ -306,62 +306,62 @@ describe('a snapshot that fails', () => {
     'when %s, the snapshot fails with a warning, the log is kept and the node keeps running',
     async (_, breakIt, code) => {
       const store = new FailingStore()
-      const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
-      await stage.propose(1, 2)
-      breakIt(stage, store)
-      const failed = errorOf(stage.node.takeSnapshot())
-      await stage.clock.run(5)
+      const server = await new SingleNodeServer({ snapshot: NEVER }, { snapshotStore: store }).start()
+      await server.propose(1, 2)
+      breakIt(server, store)
+      const failed = errorOf(server.node.takeSnapshot())
+      await server.clock.run(5)
       expect(await failed).toMatchObject({ code, outcome: 'rejected' })
-      expect(stage.said('Snapshot failed')).toMatchObject([
+      expect(server.logged('Snapshot failed')).toMatchObject([
         { level: 'warn', fields: { code, retryMs: SNAPSHOT_RETRY_MS } },
       ])
-      expect(stage.node.status()).toMatchObject({ snapshotIndex: 0, firstIndex: 1, role: 'leader' })
-      await stage.propose(3)
-      stage.machine.onSnapshot = null
-      stage.machine.onChunk = () => undefined
+      expect(server.node.status()).toMatchObject({ snapshotIndex: 0, firstIndex: 1, role: 'leader' })
+      await server.propose(3)
+      server.machine.onSnapshot = null
+      server.machine.onChunk = () => undefined
       store.failsAt = null
-      const again = stage.node.takeSnapshot()
-      await stage.clock.run(5)
+      const again = server.node.takeSnapshot()
+      await server.clock.run(5)
       expect((await again).lastIncludedIndex).toBe(4)
-      expect(await stage.content()).toEqual([1, 2, 3])
-      await stage.node.stop()
+      expect(await server.snapshotContent()).toEqual([1, 2, 3])
+      await server.node.stop()
     },
   )
 
   it('a failed automatic snapshot is retried with exponential backoff, up to MAX_SNAPSHOT_RETRY_MS', async () => {
-    const stage = await new SnapshotStage({ snapshot: { ...NEVER, everyEntries: 2 } }).start()
-    stage.machine.onSnapshot = () => raise('broken')
-    await stage.propose(1)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    await stage.propose(2, 3)
-    await stage.clock.run(SNAPSHOT_RETRY_MS - 100)
-    expect(stage.machine.snapshots).toHaveLength(1)
-    await stage.clock.run(200)
-    expect(stage.machine.snapshots).toHaveLength(2)
-    await stage.clock.run(2 * SNAPSHOT_RETRY_MS - 300)
-    expect(stage.machine.snapshots).toHaveLength(2)
-    await stage.clock.run(400)
-    expect(stage.machine.snapshots).toHaveLength(3)
-    await stage.clock.run(20 * MAX_SNAPSHOT_RETRY_MS)
-    const { length } = stage.machine.snapshots
-    await stage.clock.run(MAX_SNAPSHOT_RETRY_MS)
-    expect(stage.machine.snapshots.length - length).toBe(1)
-    stage.machine.onSnapshot = null
-    await stage.clock.run(MAX_SNAPSHOT_RETRY_MS)
-    expect(stage.node.status().snapshotIndex).toBe(4)
-    await stage.node.stop()
+    const server = await new SingleNodeServer({ snapshot: { ...NEVER, everyEntries: 2 } }).start()
+    server.machine.onSnapshot = () => raise('broken')
+    await server.propose(1)
+    expect(server.machine.snapshots).toHaveLength(1)
+    await server.propose(2, 3)
+    await server.clock.run(SNAPSHOT_RETRY_MS - 100)
+    expect(server.machine.snapshots).toHaveLength(1)
+    await server.clock.run(200)
+    expect(server.machine.snapshots).toHaveLength(2)
+    await server.clock.run(2 * SNAPSHOT_RETRY_MS - 300)
+    expect(server.machine.snapshots).toHaveLength(2)
+    await server.clock.run(400)
+    expect(server.machine.snapshots).toHaveLength(3)
+    await server.clock.run(20 * MAX_SNAPSHOT_RETRY_MS)
+    const { length } = server.machine.snapshots
+    await server.clock.run(MAX_SNAPSHOT_RETRY_MS)
+    expect(server.machine.snapshots.length - length).toBe(1)
+    server.machine.onSnapshot = null
+    await server.clock.run(MAX_SNAPSHOT_RETRY_MS)
+    expect(server.node.status().snapshotIndex).toBe(4)
+    await server.node.stop()
   })
 
   it("a failed snapshot calls return() on the state machine's iterator and aborts the sink", async () => {
     const store = new FailingStore()
-    const stage = await new SnapshotStage({ snapshot: NEVER }, { snapshotStore: store }).start()
-    await stage.propose(1, 2)
+    const server = await new SingleNodeServer({ snapshot: NEVER }, { snapshotStore: store }).start()
+    await server.propose(1, 2)
     store.failsAt = 'write'
-    const failed = errorOf(stage.node.takeSnapshot())
-    await stage.clock.run(5)
+    const failed = errorOf(server.node.takeSnapshot())
+    await server.clock.run(5)
     await failed
-    expect([stage.machine.returnCount, store.abortCount]).toEqual([1, 1])
-    await stage.node.stop()
+    expect([server.machine.returnCount, store.abortCount]).toEqual([1, 1])
+    await server.node.stop()
   })
 })
 

@@ -13,7 +13,7 @@ import { ChainMachine } from '../../../tools/src/swarm/chain-machine.js'
 import { MachineHost } from '../../../../src/testing/world/machine-host.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
-import { StallWatch } from '../../../../src/testing/checkers/stall-watch.js'
+import { StallChecker } from '../../../../src/testing/checkers/stall-watch.js'
 import { runTurns, Timeline } from '../../../../src/testing/world/timeline.js'
 import { VirtualClock } from '../../../../src/testing/world/virtual-clock.js'
 import { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
@@ -123,11 +123,11 @@ describe('seeded driver bugs', () => {
   })
 })
 
-describe('StallWatch', () => {
+describe('StallChecker', () => {
   const tick = (now: number): CoreEvent => ({ type: 'tick', now })
   const reset = (now: number): CoreEvent => ({ type: 'peerStatus', now, peer: 'b', status: 'reset' })
 
-  function lab() {
+  function setUp() {
     const restored = { hardState: { currentTerm: 1, votedFor: null }, firstIndex: 1, lastIndex: 0, previousTerm: 0 }
     const state = initialState(
       { ...CORE_OPTIONS, id: 'a' },
@@ -135,13 +135,13 @@ describe('StallWatch', () => {
       0,
     )
     state.quorum = { incoming: ['a', 'b', 'c'], outgoing: [] }
-    const watch = new StallWatch(100)
+    const watch = new StallChecker(100)
     expect(watch.observe(state, null)).toBeNull()
     return { state, watch }
   }
 
-  it('StallWatch flags a campaign right after a stall, but allows it one election timeout later', () => {
-    const { state, watch } = lab()
+  it('StallChecker flags a campaign right after a stall, but allows it one election timeout later', () => {
+    const { state, watch } = setUp()
     expect(watch.observe(state, tick(50))).toBeNull()
     state.preVoteRound = 1
     expect(watch.observe(state, tick(500))).toMatch(/campaigned 0 ms after/)
@@ -151,12 +151,12 @@ describe('StallWatch', () => {
     expect(watch.observe(state, tick(600))).toBeNull()
   })
 
-  it('StallWatch flags a leader that steps down on a late timer, but not on other events', () => {
+  it('StallChecker flags a leader that steps down on a late timer, but not on other events', () => {
     for (const [event, problem] of [
       [tick(550), /gave its leadership up 50 ms after/],
       [{ type: 'applied', now: 550, index: 0 }, null],
     ] as const) {
-      const { state, watch } = lab()
+      const { state, watch } = setUp()
       state.role = 'leader'
       expect(watch.observe(state, tick(50))).toBeNull()
       expect(watch.observe(state, tick(500))).toBeNull()
@@ -167,12 +167,12 @@ describe('StallWatch', () => {
     }
   })
 
-  it('StallWatch allows an immediate campaign after a connection reset, or by a sole voter', () => {
-    const one = lab()
+  it('StallChecker allows an immediate campaign after a connection reset, or by a sole voter', () => {
+    const one = setUp()
     expect(one.watch.observe(one.state, reset(500))).toBeNull()
     one.state.preVoteRound = 1
     expect(one.watch.observe(one.state, tick(510))).toBeNull()
-    const other = lab()
+    const other = setUp()
     other.state.quorum = { incoming: ['a'], outgoing: [] }
     other.state.preVoteRound = 1
     expect(other.watch.observe(other.state, tick(500))).toBeNull()
@@ -190,7 +190,7 @@ describe('ChainMachine', () => {
     const result = slow.apply(Uint8Array.of(9), at(1))
     expect(slow.state).not.toEqual(before)
     expect(slow.state).not.toEqual(due)
-    const torn = slow.stateForAWhile()
+    const torn = slow.slowRead()
     await runTurns(() => timeline.step(Number.POSITIVE_INFINITY))
     expect(await result).toEqual(due)
     expect(await torn).toMatchObject({ count: -1 })

@@ -26,7 +26,7 @@ const tampering = Object.entries({ ...READ_BUGS, ...FORWARD_BUGS }).filter(([nam
 })
 
 /** Returns the message that the inner core sees when the buggy wrapper receives `message`. */
-function told(bug: string, message: Message, prepare: (state: CoreState) => void): Message | null {
+function messageSeenByCore(bug: string, message: Message, prepare: (state: CoreState) => void): Message | null {
   const restored = { hardState: { currentTerm: 5, votedFor: null }, firstIndex: 1, lastIndex: 0, previousTerm: 0 }
   const options = { ...CORE_OPTIONS, boot: 2 }
   const state = initialState(options, { ...restored, termRuns: [], logTime: 0, configuration: null }, 0)
@@ -57,13 +57,13 @@ describe('seeded read and forwarding bugs', () => {
 
   it('read-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
     const answer: Message = { type: 'readIndexResponse', term: 5, boot: 1, number: 7, readIndex: 3 }
-    expect(told('read-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
+    expect(messageSeenByCore('read-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
   it('forward-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
     const place = { refusal: null, firstIndex: 3, entryTerm: 5 } as const
     const answer: Message = { type: 'proposeResponse', term: 5, boot: 1, number: 7, ...place }
-    expect(told('forward-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
+    expect(messageSeenByCore('forward-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
   it('forward-taken-in-later-term makes only a leader accept a proposal forwarded in an earlier term', () => {
@@ -71,9 +71,9 @@ describe('seeded read and forwarding bugs', () => {
     const lead = (state: CoreState): void => {
       state.role = 'leader'
     }
-    expect(told('forward-taken-in-later-term', forward, lead)).toEqual({ ...forward, term: 5 })
-    expect(told('forward-taken-in-later-term', forward, () => {})).toBe(forward)
+    expect(messageSeenByCore('forward-taken-in-later-term', forward, lead)).toEqual({ ...forward, term: 5 })
+    expect(messageSeenByCore('forward-taken-in-later-term', forward, () => {})).toBe(forward)
     const later = { ...forward, term: 6 }
-    expect(told('forward-taken-in-later-term', later, lead)).toBe(later)
+    expect(messageSeenByCore('forward-taken-in-later-term', later, lead)).toBe(later)
   })
 })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { bugNames } from '../../../../src/testing/bugs/index.js'
-import { RETURN_BUGS } from '../../../../src/testing/bugs/returns.js'
+import { RESTART_BUGS } from '../../../../src/testing/bugs/returns.js'
 
 const page = readFileSync(new URL('../../../../docs/internals/seeded-bugs.md', import.meta.url), 'utf8')
 const [, section = ''] = /^## What a restart or a snapshot must bring back\n([^]*?)^## /m.exec(page) ?? []
@@ -13,7 +13,7 @@ describe('state restored by a restart or a snapshot', () => {
     expect(named.filter((name) => !bugNames().includes(name ?? ''))).toEqual([])
   })
 
-  it('the section of seeded-bugs.md on restored state names every bug in RETURN_BUGS', () => {
-    expect(Object.keys(RETURN_BUGS).filter((name) => !named.includes(name))).toEqual([])
+  it('the section of seeded-bugs.md on restored state names every bug in RESTART_BUGS', () => {
+    expect(Object.keys(RESTART_BUGS).filter((name) => !named.includes(name))).toEqual([])
   })
 })

@@ -13,7 +13,7 @@ const entry = (index: number, term = 1, sizeBytes = 1): LogEntry => {
 }
 
 /** One node's virtual disk, with a new buggy log store on top for each incarnation. */
-class Bench {
+class BuggyStoreDisk {
   readonly timeline = new Timeline()
   readonly misuses: string[] = []
   readonly disk: VirtualDisk
@@ -57,45 +57,45 @@ class Bench {
 
 describe('seeded log store bugs', () => {
   it('failed-write-repeated retries a failed write, which the disk reports as misuse', async () => {
-    const bench = new Bench('failed-write-repeated')
-    bench.disk.failNextWrite()
-    await bench.write(bench.store(), { entries: [entry(1)] })
-    expect(bench.misuses).toEqual([expect.stringMatching(/after a write had failed/)])
+    const fixture = new BuggyStoreDisk('failed-write-repeated')
+    fixture.disk.failNextWrite()
+    await fixture.write(fixture.store(), { entries: [entry(1)] })
+    expect(fixture.misuses).toEqual([expect.stringMatching(/after a write had failed/)])
   })
 
   it('failed-write-ignored resolves a write even though the disk failed', async () => {
-    const bench = new Bench('failed-write-ignored')
-    bench.disk.failNextWrite()
-    await expect(bench.settle(bench.store().write({ entries: [entry(1)] }))).resolves.toBeUndefined()
+    const fixture = new BuggyStoreDisk('failed-write-ignored')
+    fixture.disk.failNextWrite()
+    await expect(fixture.settle(fixture.store().write({ entries: [entry(1)] }))).resolves.toBeUndefined()
   })
 
   it('write-not-synced resolves before the data is durable, without overlapping disk writes', async () => {
-    const bench = new Bench('write-not-synced')
-    const store = bench.store()
+    const fixture = new BuggyStoreDisk('write-not-synced')
+    const store = fixture.store()
     await store.write({ entries: [entry(1)] })
     await store.write({ entries: [entry(2)] })
-    expect(bench.disk.lastIndex).toBe(0)
-    await bench.settle(store.close())
-    expect(bench.disk.lastIndex).toBe(2)
-    expect(bench.misuses).toEqual([])
+    expect(fixture.disk.lastIndex).toBe(0)
+    await fixture.settle(store.close())
+    expect(fixture.disk.lastIndex).toBe(2)
+    expect(fixture.misuses).toEqual([])
   })
 
   it('batch-cut-short drops the last entry of a multi-entry batch', async () => {
-    const bench = new Bench('batch-cut-short')
-    const store = bench.store()
-    await bench.write(store, { entries: [entry(1)] })
-    expect(bench.disk.lastIndex).toBe(1)
-    await bench.write(store, { entries: [entry(2), entry(3)] })
-    expect(bench.disk.lastIndex).toBe(2)
+    const fixture = new BuggyStoreDisk('batch-cut-short')
+    const store = fixture.store()
+    await fixture.write(store, { entries: [entry(1)] })
+    expect(fixture.disk.lastIndex).toBe(1)
+    await fixture.write(store, { entries: [entry(2), entry(3)] })
+    expect(fixture.disk.lastIndex).toBe(2)
   })
 
   it('entries-before-hard-state splits one write in two, entries first', async () => {
-    const bench = new Bench('entries-before-hard-state')
-    const writing = bench.store().write({ entries: [entry(1, 7)], hardState: { currentTerm: 7, votedFor: null } })
+    const fixture = new BuggyStoreDisk('entries-before-hard-state')
+    const writing = fixture.store().write({ entries: [entry(1, 7)], hardState: { currentTerm: 7, votedFor: null } })
     const seen: number[][] = []
     await runTurns(() => {
-      seen.push([bench.disk.lastIndex, bench.disk.hardState.currentTerm])
-      return bench.timeline.step(Number.POSITIVE_INFINITY)
+      seen.push([fixture.disk.lastIndex, fixture.disk.hardState.currentTerm])
+      return fixture.timeline.step(Number.POSITIVE_INFINITY)
     })
     await writing
     expect(seen).toContainEqual([1, 0])
@@ -103,11 +103,11 @@ describe('seeded log store bugs', () => {
   })
 
   it('truncated-suffix-stays keeps the old suffix when a shorter one replaces it', async () => {
-    const bench = new Bench('truncated-suffix-stays')
-    const store = bench.store()
-    await bench.write(store, { entries: [entry(1), entry(2), entry(3)] })
-    await bench.write(store, { entries: [entry(2, 2)] })
-    expect(bench.disk.entries.map(({ index, term }) => [index, term])).toEqual([
+    const fixture = new BuggyStoreDisk('truncated-suffix-stays')
+    const store = fixture.store()
+    await fixture.write(store, { entries: [entry(1), entry(2), entry(3)] })
+    await fixture.write(store, { entries: [entry(2, 2)] })
+    expect(fixture.disk.entries.map(({ index, term }) => [index, term])).toEqual([
       [1, 1],
       [2, 2],
       [3, 1],
@@ -115,37 +115,40 @@ describe('seeded log store bugs', () => {
   })
 
   it('read-error-is-empty-log returns an empty log after some restarts', async () => {
-    const bench = new Bench('read-error-is-empty-log')
-    await bench.write(bench.store(), { entries: [entry(1)] })
+    const fixture = new BuggyStoreDisk('read-error-is-empty-log')
+    await fixture.write(fixture.store(), { entries: [entry(1)] })
     const lasts = new Set<number>()
-    for (let seed = 1n; seed <= 20n; seed++) lasts.add((await bench.settle(bench.store(seed).open())).lastIndex)
+    for (let seed = 1n; seed <= 20n; seed++) lasts.add((await fixture.settle(fixture.store(seed).open())).lastIndex)
     expect(lasts).toEqual(new Set([0, 1]))
   })
 
   it('last-batch-lost reopens without the last batch', async () => {
-    const bench = new Bench('last-batch-lost')
-    const store = bench.store()
-    await bench.write(store, { entries: [entry(1), entry(2)] })
-    await bench.write(store, { entries: [entry(3, 2), entry(4, 2)] })
-    expect(await bench.settle(bench.store().open())).toMatchObject({ lastIndex: 2, termRuns: [{ first: 1, term: 1 }] })
+    const fixture = new BuggyStoreDisk('last-batch-lost')
+    const store = fixture.store()
+    await fixture.write(store, { entries: [entry(1), entry(2)] })
+    await fixture.write(store, { entries: [entry(3, 2), entry(4, 2)] })
+    expect(await fixture.settle(fixture.store().open())).toMatchObject({
+      lastIndex: 2,
+      termRuns: [{ first: 1, term: 1 }],
+    })
   })
 
   it("boot-count-not-stored persists everything except the node's identity", async () => {
-    const bench = new Bench('boot-count-not-stored')
+    const fixture = new BuggyStoreDisk('boot-count-not-stored')
     const identity = { clusterId: 'c', nonce: '', storeId: 's', bootCount: 1, leasePromiseMs: 0 }
-    const store = bench.store()
-    await bench.write(store, { identity })
-    await bench.write(store, { entries: [entry(1)] })
-    expect(bench.disk.identity).toBeNull()
-    expect(bench.disk.lastIndex).toBe(1)
+    const store = fixture.store()
+    await fixture.write(store, { identity })
+    await fixture.write(store, { entries: [entry(1)] })
+    expect(fixture.disk.identity).toBeNull()
+    expect(fixture.disk.lastIndex).toBe(1)
   })
 
   it('large-entry-not-read returns nothing if the first entry alone exceeds maxBytes', async () => {
-    const bench = new Bench('large-entry-not-read')
-    const store = bench.store()
-    await bench.write(store, { entries: [entry(1, 1, 50), entry(2, 1, 50)] })
-    expect(await bench.settle(store.read(1, 2, 10))).toEqual([])
-    expect(await bench.settle(store.read(1, 2, 60))).toHaveLength(1)
-    expect(await bench.settle(store.read(2, 2, 10))).toHaveLength(1)
+    const fixture = new BuggyStoreDisk('large-entry-not-read')
+    const store = fixture.store()
+    await fixture.write(store, { entries: [entry(1, 1, 50), entry(2, 1, 50)] })
+    expect(await fixture.settle(store.read(1, 2, 10))).toEqual([])
+    expect(await fixture.settle(store.read(1, 2, 60))).toHaveLength(1)
+    expect(await fixture.settle(store.read(2, 2, 10))).toHaveLength(1)
   })
 })

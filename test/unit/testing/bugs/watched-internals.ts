@@ -95,7 +95,7 @@ function watchedCores(
           return result
         } catch (error) {
           // The core threw. The bug caused that if it altered the core's input.
-          if (inner.wasToldOtherwise) reached.end()
+          if (inner.hadAlteredInput) reached.end()
           throw error
         }
       },
@@ -109,8 +109,8 @@ class InnerCore implements SteppedCore {
   readonly #core: SteppedCore
   #event: CoreEvent | null = null
   #stateBefore: Buffer = Buffer.alloc(0)
-  #said: { readonly state: Buffer; readonly output: Buffer }[] = []
-  wasToldOtherwise = false
+  #results: { readonly state: Buffer; readonly output: Buffer }[] = []
+  hadAlteredInput = false
 
   constructor(core: SteppedCore) {
     this.#core = core
@@ -120,13 +120,13 @@ class InnerCore implements SteppedCore {
   begin(event: CoreEvent): void {
     this.#event = event
     this.#stateBefore = copyOf(this.state)
-    this.#said = []
-    this.wasToldOtherwise = false
+    this.#results = []
+    this.hadAlteredInput = false
   }
 
   isUntouched(output: Output): boolean {
-    const [said] = this.#said
-    if (said === undefined || this.#said.length > 1 || this.wasToldOtherwise) return false
+    const [said] = this.#results
+    if (said === undefined || this.#results.length > 1 || this.hadAlteredInput) return false
     return isSame(said.state, copyOf(this.state)) && isSame(said.output, contentOf(output))
   }
 
@@ -136,9 +136,9 @@ class InnerCore implements SteppedCore {
 
   step(event: CoreEvent, output?: Output): Output {
     const isSameEvent = isDeepStrictEqual(event, this.#event)
-    if (!isSameEvent || !isSame(this.#stateBefore, copyOf(this.state))) this.wasToldOtherwise = true
+    if (!isSameEvent || !isSame(this.#stateBefore, copyOf(this.state))) this.hadAlteredInput = true
     const result = this.#core.step(event, output)
-    this.#said.push({ state: copyOf(this.state), output: contentOf(result) })
+    this.#results.push({ state: copyOf(this.state), output: contentOf(result) })
     return result
   }
 }

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest'
 import { newProgress } from '../../../../src/core/progress.js'
 import { initialState } from '../../../../src/core/initial-state.js'
-import { CompactionWatch } from '../../../../src/testing/checkers/compaction-watch.js'
+import { CompactionChecker } from '../../../../src/testing/checkers/compaction-watch.js'
 import { CORE_OPTIONS } from '../../../support/test-cluster.js'
 
 /**
  * Returns the violation, if any, for a leader since 0 ms that compacts up to index 5 at 1,000 ms. Its peer `b` holds 3
  * entries and last responded at `contactAt`.
  */
-function accusation(contactAt: number, quorumCheckSince = 0): string | null {
+function violationOf(contactAt: number, quorumCheckSince = 0): string | null {
   const log = {
     hardState: { currentTerm: 1, votedFor: null },
     firstIndex: 1,
@@ -19,7 +19,7 @@ function accusation(contactAt: number, quorumCheckSince = 0): string | null {
   const state = initialState(CORE_OPTIONS, { ...log, logTime: 0, configuration: null }, 0)
   state.role = 'leader'
   state.progress.set('b', { ...newProgress(9, 0), matchIndex: 3, contactAt })
-  const watch = new CompactionWatch(100)
+  const watch = new CompactionChecker(100)
   state.quorumCheckSince = 0
   expect(watch.observe(state, null)).toBe(null)
   state.now = 1_000
@@ -28,13 +28,13 @@ function accusation(contactAt: number, quorumCheckSince = 0): string | null {
   return watch.observe(state, null)
 }
 
-describe('CompactionWatch', () => {
-  it('CompactionWatch flags a leader that compacts entries needed by a peer active within an election timeout', () => {
-    expect(accusation(901)).toMatch(/forgot up to 5, and hears b, which holds 3/)
-    expect(accusation(900)).toBe(null)
+describe('CompactionChecker', () => {
+  it('CompactionChecker flags a leader that compacts entries needed by a peer active within an election timeout', () => {
+    expect(violationOf(901)).toMatch(/forgot up to 5, and hears b, which holds 3/)
+    expect(violationOf(900)).toBe(null)
   })
 
-  it("CompactionWatch uses the peer's silence before the step, even if the step appends a configuration", () => {
-    expect(accusation(700, 1_000)).toBe(null)
+  it("CompactionChecker uses the peer's silence before the step, even if the step appends a configuration", () => {
+    expect(violationOf(700, 1_000)).toBe(null)
   })
 })

@@ -4,13 +4,13 @@ import type { CoreState } from '../../../../src/core/index.js'
 import { describe as textOf, isQuorumOf } from '../../../../src/testing/checkers/configuration-checker.js'
 import type { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { commitAll, configuration, heldAt } from '../configurations.js'
-import { Lab } from '../lab.js'
+import { CheckedDisks } from '../lab.js'
 
 const FIRST = { before: null, term: 1 }
 
 /** Returns an invariant checker that has seen these configurations committed in term 1. */
-function judged(...texts: (string | null)[]): Invariants {
-  const { invariants } = new Lab('a', 'b', 'c')
+function checkerWith(...texts: (string | null)[]): Invariants {
+  const { invariants } = new CheckedDisks('a', 'b', 'c')
   commitAll(invariants, texts)
   return invariants
 }
@@ -18,11 +18,11 @@ function judged(...texts: (string | null)[]): Invariants {
 describe('appending a configuration', () => {
   it('ConfigurationChecker accepts a single-node bootstrap, joint consensus and single-server changes', () => {
     const log = ['a', 'a b c / a', 'a b c', 'a b c d?', 'a b c d', 'b c d']
-    const { invariants } = new Lab('a')
+    const { invariants } = new CheckedDisks('a')
     invariants.configurations.appended('a', heldAt(1, log[0]!), FIRST)
     expect(invariants.violation).toBeNull()
     for (let at = 1; at < log.length; at++) {
-      const all = new Lab('a').invariants
+      const all = new CheckedDisks('a').invariants
       commitAll(all, log.slice(0, at))
       const before = heldAt(at, log[at - 1]!)
       all.configurations.appended('a', heldAt(at + 1, log[at]!), { before, term: 1 })
@@ -39,21 +39,21 @@ describe('appending a configuration', () => {
     ['a b c / a', 'a b', /does not leave the joint one/],
     ['a b c / a', 'a b c d / a', /does not leave the joint one/],
   ])('ConfigurationChecker rejects a change from [%s] to [%s]', (before, next, problem) => {
-    const invariants = judged(before)
+    const invariants = checkerWith(before)
     invariants.configurations.appended('n', heldAt(2, next), { before: heldAt(1, before), term: 1 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(problem)
   })
 
   it('ConfigurationChecker rejects a configuration appended before the previous one is committed (H40, H42)', () => {
-    const invariants = judged('a b c')
+    const invariants = checkerWith('a b c')
     invariants.configurations.appended('n', heldAt(3, 'a b c'), { before: heldAt(2, 'a b c d'), term: 1 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(/at 3 was appended before the one at 2 was committed/)
   })
 
   it('ConfigurationChecker rejects a configuration appended before an entry of its term is committed (H39)', () => {
-    const invariants = judged('a b c')
+    const invariants = checkerWith('a b c')
     invariants.configurations.appended('n', heldAt(2, 'a b'), { before: heldAt(1, 'a b c'), term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(/before an entry of its term 2 was committed/)
@@ -62,7 +62,7 @@ describe('appending a configuration', () => {
 
 describe('the first configuration of a log', () => {
   it('the bootstrapping node may append the first configuration again while nothing is committed', () => {
-    const { invariants } = new Lab('a', 'b')
+    const { invariants } = new CheckedDisks('a', 'b')
     for (const term of [1, 2]) invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term })
     expect(invariants.violation).toBeNull()
   })
@@ -72,7 +72,7 @@ describe('the first configuration of a log', () => {
     ['by another node', 1, 'b', /with the voters b, founded by a/],
     ['after other entries', 2, 'a', /begins at 2/],
   ])('ConfigurationChecker rejects a second bootstrap %s', (_, index, text, problem) => {
-    const { invariants } = new Lab('a', 'b')
+    const { invariants } = new CheckedDisks('a', 'b')
     invariants.configurations.appended('a', heldAt(1, 'a'), FIRST)
     invariants.configurations.appended('b', heldAt(index, text), FIRST)
     expect(invariants.violatedCheck).toBe('legal-configuration')
@@ -80,7 +80,7 @@ describe('the first configuration of a log', () => {
   })
 
   it('ConfigurationChecker rejects a bootstrap in another term once the first is committed', () => {
-    const invariants = judged('a')
+    const invariants = checkerWith('a')
     invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term: 2 })
     expect(invariants.violatedCheck).toBe('legal-configuration')
     expect(invariants.violation).toMatch(/begins at 1 in term 2, the committed one in term 1/)
@@ -96,22 +96,22 @@ describe('the configuration in force', () => {
   }
 
   it('ConfigurationChecker accepts a node that uses the newest configuration in its log, or none if it has none', () => {
-    const { invariants } = new Lab('a')
-    invariants.configurations.inForce('a', stateOf(4, 'c b', 'a b'), heldAt(4, 'b c / a b'))
-    invariants.configurations.inForce('a', stateOf(null, ''), null)
+    const { invariants } = new CheckedDisks('a')
+    invariants.configurations.checkEffective('a', stateOf(4, 'c b', 'a b'), heldAt(4, 'b c / a b'))
+    invariants.configurations.checkEffective('a', stateOf(null, ''), null)
     expect(invariants.violation).toBeNull()
   })
 
   it('ConfigurationChecker flags a node that still uses an older configuration (H43)', () => {
-    const { invariants } = new Lab('a')
-    invariants.configurations.inForce('a', stateOf(1, 'a b c'), heldAt(4, 'a b'))
+    const { invariants } = new CheckedDisks('a')
+    invariants.configurations.checkEffective('a', stateOf(1, 'a b c'), heldAt(4, 'a b'))
     expect(invariants.violatedCheck).toBe('configuration-in-force')
     expect(invariants.violation).toMatch(/holds the configuration of 1 in force, the newest is that of 4/)
   })
 
   it('ConfigurationChecker flags a node that uses only one half of a joint configuration (H41)', () => {
-    const { invariants } = new Lab('a')
-    invariants.configurations.inForce('a', stateOf(4, 'b c'), heldAt(4, 'b c / a b'))
+    const { invariants } = new CheckedDisks('a')
+    invariants.configurations.checkEffective('a', stateOf(4, 'b c'), heldAt(4, 'b c / a b'))
     expect(invariants.violatedCheck).toBe('configuration-in-force')
     expect(invariants.violation).toMatch(/counts b,c and , the configuration of 4 has b,c and a,b/)
   })
@@ -119,13 +119,13 @@ describe('the configuration in force', () => {
 
 describe('ConfigurationChecker queries', () => {
   it('committedAt returns the configuration in force at an index, and changed() increments the version', () => {
-    const { configurations } = judged('a', null, 'a b')
+    const { configurations } = checkerWith('a', null, 'a b')
     expect([1, 2, 3].map((index) => configurations.committedAt(index)?.index)).toEqual([1, 1, 3])
     expect(configurations.newest?.index).toBe(3)
     const { version } = configurations
     configurations.changed()
     expect(configurations.version).toBe(version + 1)
-    expect(new Lab('a').invariants.configurations.newest).toBeNull()
+    expect(new CheckedDisks('a').invariants.configurations.newest).toBeNull()
   })
 
   it.each([

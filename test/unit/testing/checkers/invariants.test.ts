@@ -1,25 +1,25 @@
 import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/types.js'
 import { RaftError } from '../../../../src/errors.js'
-import { CommittedLog, type JudgedEntry } from '../../../../src/testing/checkers/committed-log.js'
-import { entry, Lab, logOf } from '../lab.js'
+import { CommittedLog, type ChainedEntry } from '../../../../src/testing/checkers/committed-log.js'
+import { entry, CheckedDisks, logOf } from '../lab.js'
 
 describe('CommittedLog', () => {
   it('CommittedLog rejects a different entry at a committed index', () => {
     const log = new CommittedLog()
     const at = { currentTerm: 2, nowMs: 0 }
-    const [first, second] = logOf(entry(1, 1), entry(2, 1)) as [JudgedEntry, JudgedEntry]
+    const [first, second] = logOf(entry(1, 1), entry(2, 1)) as [ChainedEntry, ChainedEntry]
     expect(log.committed(first, at)).toEqual({ isNew: true })
     expect(log.committed(second, at)).toEqual({ isNew: true })
     expect(log.committed(second, at)).toEqual({ isNew: false })
-    const [, other] = logOf(entry(1, 1), entry(2, 2)) as [JudgedEntry, JudgedEntry]
+    const [, other] = logOf(entry(1, 1), entry(2, 2)) as [ChainedEntry, ChainedEntry]
     expect(log.committed(other, at)).toMatchObject({ problem: expect.stringMatching(/committed twice/) })
   })
 
   it('CommittedLog detects two logs that differ before a shared entry (log matching)', () => {
     const log = new CommittedLog()
-    const [, one] = logOf(entry(1, 1, 7), entry(2, 2)) as [JudgedEntry, JudgedEntry]
-    const [, other] = logOf(entry(1, 1, 8), entry(2, 2)) as [JudgedEntry, JudgedEntry]
+    const [, one] = logOf(entry(1, 1, 7), entry(2, 2)) as [ChainedEntry, ChainedEntry]
+    const [, other] = logOf(entry(1, 1, 8), entry(2, 2)) as [ChainedEntry, ChainedEntry]
     expect(log.appended(one)).toBeNull()
     expect(log.appended(one)).toBeNull()
     expect(log.appended(other)).toMatch(/entry 2 of term 2/)
@@ -37,14 +37,14 @@ describe('CommittedLog', () => {
 
 describe('Invariants', () => {
   it('Invariants flags a node that becomes leader twice in the same term (H118)', () => {
-    const { invariants } = new Lab('a', 'b', 'c')
+    const { invariants } = new CheckedDisks('a', 'b', 'c')
     invariants.leads('a', 1)
     invariants.leads('a', 1)
     expect(invariants.violation).toMatch(/a leads term 1 for the second time/)
   })
 
   it('Invariants allows only one leader per term, in whatever order terms are reported', () => {
-    const { invariants } = new Lab('a', 'b', 'c')
+    const { invariants } = new CheckedDisks('a', 'b', 'c')
     invariants.leads('b', 2)
     invariants.leads('a', 1)
     expect(invariants.violation).toBeNull()
@@ -54,56 +54,56 @@ describe('Invariants', () => {
   })
 
   it("Invariants requires a leader's votes to be durable on a quorum, directly or through a later term (H4)", async () => {
-    const lab = new Lab('a', 'b', 'c')
+    const fixture = new CheckedDisks('a', 'b', 'c')
     const members = ['a', 'b', 'c'].map((id) => ({ id, address: id, suffrage: 'voter' as const }))
     const configuration: Configuration = { members, votersOutgoing: [] }
-    await lab.write('a')
-    lab.invariants.votes('b', 1, 'a')
-    lab.invariants.isElected('a', 1, configuration)
-    expect(lab.invariants.violation).toMatch(/leads term 1 with the votes of a, no quorum/)
+    await fixture.write('a')
+    fixture.invariants.votes('b', 1, 'a')
+    fixture.invariants.checkElection('a', 1, configuration)
+    expect(fixture.invariants.violation).toMatch(/leads term 1 with the votes of a, no quorum/)
 
     // A single write covered both the vote in term 1 and a later vote in term 2.
-    const other = new Lab('a', 'b', 'c')
+    const other = new CheckedDisks('a', 'b', 'c')
     await other.write('a')
     await other.vote('b', { currentTerm: 2, votedFor: 'c' })
-    other.invariants.isElected('a', 1, configuration)
+    other.invariants.checkElection('a', 1, configuration)
     expect(other.invariants.violation).toMatch(/no quorum/)
-    const third = new Lab('a', 'b', 'c')
+    const third = new CheckedDisks('a', 'b', 'c')
     await third.write('a')
     await third.vote('b', { currentTerm: 2, votedFor: 'c' })
     third.invariants.votes('b', 1, 'a')
-    third.invariants.isElected('a', 1, configuration)
+    third.invariants.checkElection('a', 1, configuration)
     expect(third.invariants.violation).toBeNull()
   })
 
   it('Invariants requires an entry to be durable on a quorum when it is first seen as committed (H27)', async () => {
-    const lab = new Lab('a', 'b', 'c')
-    await lab.write('a', entry(1, 1))
-    await lab.write('b', entry(1, 1))
-    lab.commit(...logOf(entry(1, 1)))
-    expect(lab.invariants.violation).toBeNull()
-    lab.commit(...logOf(entry(1, 1), entry(2, 1)).slice(1))
-    expect(lab.invariants.violation).toMatch(/entry 2 of term 1 is committed, but durable on 0 of 3/)
+    const fixture = new CheckedDisks('a', 'b', 'c')
+    await fixture.write('a', entry(1, 1))
+    await fixture.write('b', entry(1, 1))
+    fixture.commit(...logOf(entry(1, 1)))
+    expect(fixture.invariants.violation).toBeNull()
+    fixture.commit(...logOf(entry(1, 1), entry(2, 1)).slice(1))
+    expect(fixture.invariants.violation).toMatch(/entry 2 of term 1 is committed, but durable on 0 of 3/)
   })
 
   it('Invariants requires an entry to be durable on a node before that node applies it', async () => {
-    const lab = new Lab('a', 'b', 'c')
-    await lab.write('a', entry(1, 1))
-    await lab.write('b', entry(1, 1))
-    lab.commit(...logOf(entry(1, 1)))
-    lab.invariants.applies('a', 0, { index: 1, term: 1, timestamp: 0 })
-    expect(lab.invariants.violation).toBeNull()
-    lab.invariants.applies('c', 0, { index: 1, term: 1, timestamp: 0 })
-    expect(lab.invariants.violation).toMatch(/c: applied entry 1 of term 1 before it was durable there/)
+    const fixture = new CheckedDisks('a', 'b', 'c')
+    await fixture.write('a', entry(1, 1))
+    await fixture.write('b', entry(1, 1))
+    fixture.commit(...logOf(entry(1, 1)))
+    fixture.invariants.applies('a', 0, { index: 1, term: 1, timestamp: 0 })
+    expect(fixture.invariants.violation).toBeNull()
+    fixture.invariants.applies('c', 0, { index: 1, term: 1, timestamp: 0 })
+    expect(fixture.invariants.violation).toMatch(/c: applied entry 1 of term 1 before it was durable there/)
   })
 
   it('Invariants requires committed commands to be applied exactly once, in order, with equal results', async () => {
     const apply = async (steps: readonly [last: number, index: number, term: number][]): Promise<string | null> => {
-      const lab = new Lab('a')
-      await lab.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
-      lab.commit(...logOf(entry(1, 1), entry(2, 1), entry(3, 1)))
-      for (const [last, index, term] of steps) lab.invariants.applies('a', last, { index, term, timestamp: 0 })
-      return lab.invariants.violation
+      const fixture = new CheckedDisks('a')
+      await fixture.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
+      fixture.commit(...logOf(entry(1, 1), entry(2, 1), entry(3, 1)))
+      for (const [last, index, term] of steps) fixture.invariants.applies('a', last, { index, term, timestamp: 0 })
+      return fixture.invariants.violation
     }
     expect(
       await apply([
@@ -121,7 +121,7 @@ describe('Invariants', () => {
     expect(await apply([[1, 3, 1]])).toMatch(/did not apply the command at 2/)
     expect(await apply([[0, 1, 2]])).toMatch(/entry 1 of term 2, which is not committed/)
     expect(await apply([[3, 4, 1]])).toMatch(/entry 4 of term 1, which is not committed/)
-    const { invariants } = new Lab('a')
+    const { invariants } = new CheckedDisks('a')
     invariants.applied('a', 1, { sum: 1 })
     invariants.applied('b', 1, { sum: 1 })
     expect(invariants.violation).toBeNull()
@@ -130,7 +130,7 @@ describe('Invariants', () => {
   })
 
   it('Invariants keeps only the first violation', () => {
-    const { invariants } = new Lab('a')
+    const { invariants } = new CheckedDisks('a')
     invariants.fail('liveness', 'one')
     invariants.fail('stop', 'two')
     expect(invariants.violation).toBe('one')
@@ -141,90 +141,95 @@ describe('Invariants', () => {
 describe('History', () => {
   const one = Uint8Array.of(1)
   const two = Uint8Array.of(2)
-  const committed = async (): Promise<Lab> => {
-    const lab = new Lab('a')
-    await lab.write('a', entry(1, 1), entry(2, 1))
-    lab.commit(...logOf(entry(1, 1), entry(2, 1)))
-    return lab
+  const committed = async (): Promise<CheckedDisks> => {
+    const fixture = new CheckedDisks('a')
+    await fixture.write('a', entry(1, 1), entry(2, 1))
+    fixture.commit(...logOf(entry(1, 1), entry(2, 1)))
+    return fixture
   }
   const placed = (index: number, result = index, term = 1): { index: number; term: number; result: number } => {
     return { index, term, result }
   }
 
   it('History accepts calls whose outcomes match the log', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(one), [placed(1)], 1)
-    lab.history.failed(lab.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
-    lab.history.failed(lab.call(Uint8Array.of(3)), new RaftError('RAFT_NO_LEADER', 'none'), 3)
-    lab.history.checkOutcomes()
-    expect(lab.invariants.violation).toBeNull()
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(one), [placed(1)], 1)
+    fixture.history.failed(fixture.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
+    fixture.history.failed(fixture.call(Uint8Array.of(3)), new RaftError('RAFT_NO_LEADER', 'none'), 3)
+    fixture.history.checkOutcomes()
+    expect(fixture.invariants.violation).toBeNull()
   })
 
   it('History flags a rejected command that is in the log (H36)', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(one), [placed(1)], 1)
-    lab.history.failed(lab.call(two), new RaftError('RAFT_NO_LEADER', 'none'), 2)
-    lab.history.checkOutcomes()
-    expect(lab.invariants.violation).toMatch(/1 times in the committed log, where its calls allow 0 to 0/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(one), [placed(1)], 1)
+    fixture.history.failed(fixture.call(two), new RaftError('RAFT_NO_LEADER', 'none'), 2)
+    fixture.history.checkOutcomes()
+    expect(fixture.invariants.violation).toMatch(/1 times in the committed log, where its calls allow 0 to 0/)
   })
 
   it('History flags a command that appears twice in the log (H37)', async () => {
-    const lab = new Lab('a')
-    await lab.write('a', entry(1, 1, 5), entry(2, 1, 5))
-    lab.commit(...logOf(entry(1, 1, 5), entry(2, 1, 5)))
-    lab.history.failed(lab.call(Uint8Array.of(5)), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 1)
-    lab.history.checkOutcomes()
-    expect(lab.invariants.violation).toMatch(/2 times in the committed log, where its calls allow 0 to 1/)
+    const fixture = new CheckedDisks('a')
+    await fixture.write('a', entry(1, 1, 5), entry(2, 1, 5))
+    fixture.commit(...logOf(entry(1, 1, 5), entry(2, 1, 5)))
+    fixture.history.failed(
+      fixture.call(Uint8Array.of(5)),
+      new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }),
+      1,
+    )
+    fixture.history.checkOutcomes()
+    expect(fixture.invariants.violation).toMatch(/2 times in the committed log, where its calls allow 0 to 1/)
   })
 
   it('History flags a committed command that was never proposed', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(one), [placed(1)], 1)
-    lab.history.checkOutcomes()
-    expect(lab.invariants.violation).toMatch(/nobody proposed it/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(one), [placed(1)], 1)
+    fixture.history.checkOutcomes()
+    expect(fixture.invariants.violation).toMatch(/nobody proposed it/)
   })
 
   it('History flags a proposal that resolved with the index of a different entry (H35)', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(one), [placed(2)], 1)
-    lab.history.failed(lab.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
-    lab.history.checkOutcomes()
-    expect(lab.invariants.violation).toMatch(/resolved at 2 of term 1, where the log holds something else/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(one), [placed(2)], 1)
+    fixture.history.failed(fixture.call(two), new RaftError('RAFT_TIMEOUT', 'late', { outcome: 'unknown' }), 2)
+    fixture.history.checkOutcomes()
+    expect(fixture.invariants.violation).toMatch(/resolved at 2 of term 1, where the log holds something else/)
   })
 
   it('History flags a result that the state machines did not produce', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(one), [placed(1, 99)], 1)
-    expect(lab.invariants.violation).toMatch(/its result at 1/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(one), [placed(1, 99)], 1)
+    expect(fixture.invariants.violation).toMatch(/its result at 1/)
   })
 
   it('History flags a proposal ordered before an entry that was already acknowledged when it began', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(two), [placed(2)], 1)
-    lab.history.proposed(lab.call(one), [placed(1)], 2)
-    expect(lab.invariants.violation).toMatch(/stands at 1, but 2 was known before it began/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(two), [placed(2)], 1)
+    fixture.history.proposed(fixture.call(one), [placed(1)], 2)
+    expect(fixture.invariants.violation).toMatch(/stands at 1, but 2 was known before it began/)
   })
 
   it('History flags a stale linearizable read, but not a stale local read', async () => {
-    const lab = await committed()
-    lab.history.proposed(lab.call(two), [placed(2)], 1)
-    lab.history.read(lab.call(), { index: 1, value: 0, isLinearizable: false }, 2)
-    lab.history.read(lab.call(), { index: 2, value: 0, isLinearizable: true }, 2)
-    expect(lab.invariants.violation).toBeNull()
-    lab.history.read(lab.call(), { index: 1, value: 0, isLinearizable: true }, 3)
-    expect(lab.invariants.violation).toMatch(/stale: it read 1, but 2 was known/)
+    const fixture = await committed()
+    fixture.history.proposed(fixture.call(two), [placed(2)], 1)
+    fixture.history.read(fixture.call(), { index: 1, value: 0, isLinearizable: false }, 2)
+    fixture.history.read(fixture.call(), { index: 2, value: 0, isLinearizable: true }, 2)
+    expect(fixture.invariants.violation).toBeNull()
+    fixture.history.read(fixture.call(), { index: 1, value: 0, isLinearizable: true }, 3)
+    expect(fixture.invariants.violation).toMatch(/stale: it read 1, but 2 was known/)
   })
 
   it('History flags calls on one node that take effect out of order, unless a call failed between them', async () => {
     const inOrder = async (failsBetween: boolean): Promise<string | null> => {
-      const lab = await committed()
-      const first = lab.call(two)
-      if (failsBetween) lab.history.failed(lab.call(Uint8Array.of(9)), new RaftError('RAFT_NO_LEADER', 'none'), 1)
-      const second = lab.call(one)
-      lab.history.proposed(first, [placed(2)], 1)
-      lab.history.proposed(second, [placed(1)], 1)
-      lab.history.checkOutcomes()
-      return lab.invariants.violation
+      const fixture = await committed()
+      const first = fixture.call(two)
+      if (failsBetween)
+        fixture.history.failed(fixture.call(Uint8Array.of(9)), new RaftError('RAFT_NO_LEADER', 'none'), 1)
+      const second = fixture.call(one)
+      fixture.history.proposed(first, [placed(2)], 1)
+      fixture.history.proposed(second, [placed(1)], 1)
+      fixture.history.checkOutcomes()
+      return fixture.invariants.violation
     }
     expect(await inOrder(true)).toBeNull()
     expect(await inOrder(false)).toMatch(/stands at 1, before an earlier call of its node at 2/)
@@ -244,11 +249,11 @@ describe('History', () => {
   })
 
   it('History permanently marks the pending calls of a crashed process as unknown', async () => {
-    const lab = await committed()
-    const record = lab.call(one)
-    lab.history.abandon('a', 1, 5)
-    lab.history.proposed(record, [placed(1)], 6)
+    const fixture = await committed()
+    const record = fixture.call(one)
+    fixture.history.abandon('a', 1, 5)
+    fixture.history.proposed(record, [placed(1)], 6)
     expect(record.outcome).toBe('unknown')
-    expect(lab.history.openOf('a', 1)).toEqual([])
+    expect(fixture.history.openOf('a', 1)).toEqual([])
   })
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import type { StateMachine } from '../../../../src/interfaces/state-machine.js'
 import { Invariants } from '../../../../src/testing/checkers/invariants.js'
-import { JudgedMachine } from '../../../../src/testing/checkers/judged-machine.js'
+import { CheckedStateMachine } from '../../../../src/testing/checkers/judged-machine.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
 
@@ -14,18 +14,18 @@ const inner: StateMachine<string, string> = {
 function applyOne(isDead: boolean): string | null {
   const timeline = new Timeline()
   const [invariants, gate] = [new Invariants(timeline, new Map()), new ProcessGate(timeline)]
-  const machine = new JudgedMachine({ id: 'a', inner, invariants, gate, onApplied: () => {} })
+  const machine = new CheckedStateMachine({ id: 'a', inner, invariants, gate, onApplied: () => {} })
   if (isDead) gate.kill()
   void machine.apply('one', { index: 1, term: 1, timestamp: 0 })
   return invariants.violation
 }
 
-describe('JudgedMachine', () => {
-  it('JudgedMachine reports each applied entry to the invariant checker', () => {
+describe('CheckedStateMachine', () => {
+  it('CheckedStateMachine reports each applied entry to the invariant checker', () => {
     expect(applyOne(false)).toMatch(/applied entry 1 of term 1, which is not committed/)
   })
 
-  it('JudgedMachine ignores entries applied in the event loop turn in which the process died', () => {
+  it('CheckedStateMachine ignores entries applied in the event loop turn in which the process died', () => {
     expect(applyOne(true)).toBeNull()
   })
 })

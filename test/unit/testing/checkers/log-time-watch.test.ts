@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import type { CoreEvent, CoreView, Output } from '../../../../src/core/index.js'
-import { LogTimeWatch } from '../../../../src/testing/checkers/log-time-watch.js'
+import { LogTimeChecker } from '../../../../src/testing/checkers/log-time-watch.js'
 
 const HOUR = 3_600_000
 
 /** Feeds entries given as [leader's clock, timestamp], all in one term after its no-op. Returns the last violation. */
 function verdictOn(...entries: readonly (readonly [now: number, timestamp: number])[]): string | null {
-  const watch = new LogTimeWatch()
+  const watch = new LogTimeChecker()
   const state = { role: 'leader', currentTerm: 3 } as CoreView
   let verdict: string | null = null
   ;[[0, 0] as const, ...entries].forEach(([now, timestamp], at) => {
@@ -17,17 +17,17 @@ function verdictOn(...entries: readonly (readonly [now: number, timestamp: numbe
   return verdict
 }
 
-describe('LogTimeWatch', () => {
-  it('LogTimeWatch accepts log time that advances within 10 % of the clock', () => {
+describe('LogTimeChecker', () => {
+  it('LogTimeChecker accepts log time that advances within 10 % of the clock', () => {
     expect(verdictOn([10, HOUR], [1_010, HOUR + 1_000], [2_010, HOUR + 2_100], [12_010, HOUR + 11_000])).toBeNull()
   })
 
-  it('LogTimeWatch flags log time that jumps or stalls', () => {
+  it('LogTimeChecker flags log time that jumps or stalls', () => {
     expect(verdictOn([10, 0], [20, HOUR])).toMatch(/in 10 ms of its clock log time went on by 3600000 ms/)
     expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of its clock log time went on by 0 ms/)
   })
 
-  it('LogTimeWatch lets a leader jump to its wall clock after five minutes in office', () => {
+  it('LogTimeChecker lets a leader jump to its wall clock after five minutes in office', () => {
     expect(verdictOn([10, 0], [299_999, HOUR])).not.toBeNull()
     expect(verdictOn([10, 0], [300_000, HOUR])).toBeNull()
   })

@@ -3,18 +3,18 @@ import { describe, expect, it } from 'vitest'
 import type { CoreState, SnapshotMeta } from '../../../../src/core/index.js'
 import type { Invariants } from '../../../../src/testing/checkers/invariants.js'
 import { commitAll, configuration } from '../configurations.js'
-import { entry, Lab, logOf } from '../lab.js'
+import { entry, CheckedDisks, logOf } from '../lab.js'
 
 /** Returns a checker that has seen a configuration, a no-op and a configuration change committed. */
-function judged(): Invariants {
-  const { invariants } = new Lab('a')
+function checkerWithConfigurations(): Invariants {
+  const { invariants } = new CheckedDisks('a')
   commitAll(invariants, ['a', null, 'a b'])
   return invariants
 }
 
 /** Returns a checker that has seen three commands committed in term 1. */
 function ofCommands(): Invariants {
-  const { invariants } = new Lab('a')
+  const { invariants } = new CheckedDisks('a')
   const at = { currentTerm: 1, nowMs: 0 }
   for (const one of logOf(entry(1, 1), entry(2, 1), entry(3, 1))) invariants.committed.committed(one, at)
   return invariants
@@ -39,13 +39,13 @@ const store = (invariants: Invariants, meta: Partial<SnapshotMeta> = {}, content
   })
 
 const ask = (invariants: Invariants, lastApplied: number, index: number, term = 1) =>
-  invariants.snapshots.asks('a', lastApplied, { index, term, signal: new AbortController().signal })
+  invariants.snapshots.checkRequest('a', lastApplied, { index, term, signal: new AbortController().signal })
 
 describe('snapshot requests', () => {
   it('SnapshotChecker accepts a snapshot request at lastApplied, or past entries that are not commands', () => {
     const commands = ofCommands()
     ask(commands, 2, 2)
-    const others = judged()
+    const others = checkerWithConfigurations()
     ask(others, 0, 3)
     expect([commands.violation, others.violation]).toEqual([null, null])
   })
@@ -65,9 +65,9 @@ describe('snapshot requests', () => {
 
 describe('durable snapshots', () => {
   it('SnapshotChecker accepts snapshots that match the log and have the same content on every node', () => {
-    const invariants = judged()
+    const invariants = checkerWithConfigurations()
     for (const id of ['a', 'b']) store(invariants, {}, 1, id)
-    for (const id of ['a', 'c']) invariants.snapshots.isState(id, 2, new Uint8Array(32).fill(1))
+    for (const id of ['a', 'c']) invariants.snapshots.checkStateDigest(id, 2, new Uint8Array(32).fill(1))
     store(invariants, {
       lastIncludedIndex: 3,
       lastIncludedTimestamp: 30,
@@ -84,19 +84,19 @@ describe('durable snapshots', () => {
     ['has a later configuration', { configurationIndex: 3 }, /has the configuration of 3, in force was that of 1/],
     ['has the wrong members', { configuration: configuration('a b') }, /another configuration than the entry at 1/],
   ])('SnapshotChecker flags a stored snapshot that %s', (_, meta, problem) => {
-    const invariants = judged()
+    const invariants = checkerWithConfigurations()
     store(invariants, meta)
     expect(invariants.violatedCheck).toBe('snapshot-place')
     expect(invariants.violation).toMatch(problem)
   })
 
   it('SnapshotChecker flags different content for one index, whether stored, produced or restored', () => {
-    const twice = judged()
+    const twice = checkerWithConfigurations()
     store(twice)
     store(twice, {}, 2, 'b')
-    const restored = judged()
-    restored.snapshots.isState('a', 2, new Uint8Array(32).fill(1))
-    restored.snapshots.isState('b', 2, new Uint8Array(32).fill(2))
+    const restored = checkerWithConfigurations()
+    restored.snapshots.checkStateDigest('a', 2, new Uint8Array(32).fill(1))
+    restored.snapshots.checkStateDigest('b', 2, new Uint8Array(32).fill(2))
     for (const invariants of [twice, restored]) {
       expect(invariants.violatedCheck).toBe('same-states')
       expect(invariants.violation).toMatch(/^b: the snapshot of 2 has other content than that of a/)
@@ -106,8 +106,8 @@ describe('durable snapshots', () => {
 
 describe('log compaction', () => {
   const forget = (index: number, snapshotIndex: number, trailingEntries: number) => {
-    const { invariants } = new Lab('a')
-    invariants.snapshots.forgets('a', index, { snapshotIndex, trailingEntries })
+    const { invariants } = new CheckedDisks('a')
+    invariants.snapshots.checkCompaction('a', index, { snapshotIndex, trailingEntries })
     return { check: invariants.violatedCheck, problem: invariants.violation }
   }
 
@@ -130,7 +130,7 @@ describe('log compaction', () => {
     (role, baseIndex, check) => {
       const invariants = ofCommands()
       const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }
-      invariants.snapshots.keeps('a', state as CoreState, 2 * entry(1, 1).data.length)
+      invariants.snapshots.checkTrailingBytes('a', state as CoreState, 2 * entry(1, 1).data.length)
       expect(invariants.violatedCheck).toBe(check)
     },
   )
@@ -146,7 +146,7 @@ describe('index order in the core state', () => {
   const observe = (places: readonly number[], durable: number) => {
     const [baseIndex, snapshotIndex, lastApplied, commitIndex, lastIndex] = places
     const state = { log: { baseIndex, lastIndex }, snapshotIndex, lastApplied, commitIndex } as unknown as CoreState
-    const { invariants } = new Lab('a')
+    const { invariants } = new CheckedDisks('a')
     invariants.snapshots.observe('a', state, durable)
     return invariants.violatedCheck
   }

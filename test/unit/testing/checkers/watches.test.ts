@@ -1,15 +1,15 @@
 // The small checkers that NodeObserver uses, each with cases that it must flag and cases that it must accept.
 import { describe, expect, it } from 'vitest'
 import type { CoreView, Message, ProposeResponse } from 'helios-raft/core'
-import { ForwardWatch } from '../../../../src/testing/checkers/forward-watch.js'
-import { SessionWatch } from '../../../../src/testing/checkers/session-watch.js'
+import { ForwardChecker } from '../../../../src/testing/checkers/forward-watch.js'
+import { StaleResponseChecker } from '../../../../src/testing/checkers/session-watch.js'
 import { LeaderClaims } from '../../../../src/testing/checkers/leader-claims.js'
 import { appendResponse, heartbeat, requestVote } from '../../../support/solo-core.js'
 
 const from = (id: string, message: Message) =>
   ({ type: 'receive', now: 0, wallTime: 0, budgetBytes: 0, from: id, message }) as const
 
-describe('ForwardWatch', () => {
+describe('ForwardChecker', () => {
   const accepted: ProposeResponse = {
     type: 'proposeResponse',
     term: 1,
@@ -21,8 +21,8 @@ describe('ForwardWatch', () => {
   }
   const refused: ProposeResponse = { ...accepted, refusal: 'notLeader' }
 
-  it('ForwardWatch flags a rejection only if the same forwarded proposal was accepted before', () => {
-    const watch = new ForwardWatch()
+  it('ForwardChecker flags a rejection only if the same forwarded proposal was accepted before', () => {
+    const watch = new ForwardChecker()
     expect([watch.onSend('b', accepted), watch.onSend('b', accepted), watch.onSend('c', refused)]).toEqual([
       null,
       null,
@@ -33,7 +33,7 @@ describe('ForwardWatch', () => {
   })
 })
 
-describe('SessionWatch', () => {
+describe('StaleResponseChecker', () => {
   const leader = (matchIndex: number) =>
     ({ role: 'leader', currentTerm: 3, progress: new Map([['b', { session: 7, matchIndex }]]) }) as unknown as CoreView
 
@@ -42,9 +42,9 @@ describe('SessionWatch', () => {
     { term: 2, addedAt: 7, problem: 'an appendEntriesResponse of term 2 counted in term 3' },
     { term: 3, addedAt: 0, problem: 'an appendEntriesResponse of session 0, and b is in session 7 counted' },
   ])(
-    'SessionWatch reports $problem when a response of term $term and session $addedAt is counted',
+    'StaleResponseChecker reports $problem when a response of term $term and session $addedAt is counted',
     ({ problem, ...answer }) => {
-      const watch = new SessionWatch()
+      const watch = new StaleResponseChecker()
       watch.observe(leader(0), null)
       expect(watch.observe(leader(5), from('b', appendResponse({ index: 5, ...answer })))).toBe(problem)
     },

@@ -5,14 +5,14 @@ import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { runTurns } from '../../../../src/testing/world/timeline.js'
 import type { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 import { NodeObserver } from '../../../../src/testing/checkers/node-observer.js'
-import { coreState, entry, Lab } from '../lab.js'
+import { coreState, entry, CheckedDisks } from '../lab.js'
 
 describe('NodeObserver', () => {
   const sent = async (message: Parameters<NodeObserver['onSend']>[1], to = 'b'): Promise<string | null> => {
-    const lab = new Lab('a', 'b', 'c')
-    await lab.write('a', entry(1, 1))
-    new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk).onSend(to, message)
-    return lab.invariants.violation
+    const fixture = new CheckedDisks('a', 'b', 'c')
+    await fixture.write('a', entry(1, 1))
+    new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk).onSend(to, message)
+    return fixture.invariants.violation
   }
   const answer = { type: 'appendEntriesResponse', addedAt: 0, outcome: 'success', hintIndex: 0, hintTerm: 0 } as const
 
@@ -36,33 +36,35 @@ describe('NodeObserver', () => {
   })
 
   it('NodeObserver flags an acknowledgement if the durable entry at that index is from an earlier term (H26)', async () => {
-    const lab = new Lab('a', 'b', 'c')
-    const disk = lab.disks.get('a') as VirtualDisk
-    await lab.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
+    const fixture = new CheckedDisks('a', 'b', 'c')
+    const disk = fixture.disks.get('a') as VirtualDisk
+    await fixture.write('a', entry(1, 1), entry(2, 1), entry(3, 1))
     const hardState = { currentTerm: 2, votedFor: null }
-    void disk.attach(new ProcessGate(lab.timeline)).write({ hardState })
-    await runTurns(() => lab.timeline.step(Number.POSITIVE_INFINITY))
-    const witness = new NodeObserver('a', lab.invariants, disk)
-    witness.observe(coreState({ lastIndex: 3, terms: [1] }), null, null)
-    witness.onSend('b', { ...answer, term: 2, index: 3 })
+    void disk.attach(new ProcessGate(fixture.timeline)).write({ hardState })
+    await runTurns(() => fixture.timeline.step(Number.POSITIVE_INFINITY))
+    const observer = new NodeObserver('a', fixture.invariants, disk)
+    observer.observe(coreState({ lastIndex: 3, terms: [1] }), null, null)
+    observer.onSend('b', { ...answer, term: 2, index: 3 })
     const output = { append: { entries: [entry(2, 2)] } } as unknown as Output
-    witness.observe(coreState({ lastIndex: 2, terms: [1, 2] }), {} as CoreEvent, output)
-    witness.onSend('b', { ...answer, term: 2, index: 1 })
-    expect(lab.invariants.violation).toBeNull()
-    witness.onSend('b', { ...answer, term: 2, index: 2 })
-    expect(lab.invariants.violation).toBe('a: it acknowledged entry 2 of term 2, where one of term 1 is durable (H26)')
+    observer.observe(coreState({ lastIndex: 2, terms: [1, 2] }), {} as CoreEvent, output)
+    observer.onSend('b', { ...answer, term: 2, index: 1 })
+    expect(fixture.invariants.violation).toBeNull()
+    observer.onSend('b', { ...answer, term: 2, index: 2 })
+    expect(fixture.invariants.violation).toBe(
+      'a: it acknowledged entry 2 of term 2, where one of term 1 is durable (H26)',
+    )
   })
 
   it('NodeObserver flags a leader that overwrites an entry of its own log', async () => {
     const replaced = async (role: string, currentTerm = 2): Promise<string | null> => {
-      const lab = new Lab('a')
-      await lab.vote('a', { currentTerm: 2, votedFor: 'a' }, [entry(1, 1), entry(2, 2)])
-      const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+      const fixture = new CheckedDisks('a')
+      await fixture.vote('a', { currentTerm: 2, votedFor: 'a' }, [entry(1, 1), entry(2, 2)])
+      const observer = new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk)
       const state = { ...coreState({ lastIndex: 2, terms: [1, 2] }), role, votedFor: 'a' } as CoreState
-      witness.observe(state, null, null)
+      observer.observe(state, null, null)
       const output = { append: { entries: [entry(2, 2, 7)] }, messages: [] } as unknown as Output
-      witness.observe({ ...state, currentTerm }, {} as CoreEvent, output)
-      return lab.invariants.violation
+      observer.observe({ ...state, currentTerm }, {} as CoreEvent, output)
+      return fixture.invariants.violation
     }
     expect(await replaced('leader')).toBe('a: it leads term 2 and replaced its own entry 2')
     expect(await replaced('follower')).not.toMatch(/own entry/)
@@ -71,11 +73,11 @@ describe('NodeObserver', () => {
 
   it('NodeObserver flags a persistedIndex whose entry is missing on disk or has another term (H26)', async () => {
     const taken = async (persistedIndex: number, byCore: LogEntry): Promise<string | null> => {
-      const lab = new Lab('a')
-      await lab.write('a', entry(1, 1))
-      const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+      const fixture = new CheckedDisks('a')
+      await fixture.write('a', entry(1, 1))
+      const observer = new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk)
       const voted = { currentTerm: 1, votedFor: 'a' }
-      witness.observe({ ...coreState({ lastIndex: 1, terms: [1] }), ...voted }, null, null)
+      observer.observe({ ...coreState({ lastIndex: 1, terms: [1] }), ...voted }, null, null)
       const output = { append: { entries: [byCore] } } as unknown as Output
       const state = {
         ...coreState({ lastIndex: byCore.index, terms: [1] }),
@@ -83,8 +85,8 @@ describe('NodeObserver', () => {
         persistedIndex,
         installing: null,
       }
-      witness.observe(state, {} as CoreEvent, output)
-      return lab.invariants.violation
+      observer.observe(state, {} as CoreEvent, output)
+      return fixture.invariants.violation
     }
     expect(await taken(1, entry(2, 2))).toBeNull()
     expect(await taken(2, entry(2, 2))).toMatch(/takes for durable entry 2 of term 2, where one of term none is/)
@@ -93,13 +95,13 @@ describe('NodeObserver', () => {
 
   it('Invariants flags a matchIndex that is not durable on the peer, unless the peer has a later term (H24)', async () => {
     const counted = async (peerTerm: number, matchIndex: number): Promise<string | null> => {
-      const lab = new Lab('a', 'b')
-      await lab.write('a', entry(1, 1), entry(2, 1))
-      const peer = (lab.disks.get('b') as VirtualDisk).attach(new ProcessGate(lab.timeline))
+      const fixture = new CheckedDisks('a', 'b')
+      await fixture.write('a', entry(1, 1), entry(2, 1))
+      const peer = (fixture.disks.get('b') as VirtualDisk).attach(new ProcessGate(fixture.timeline))
       void peer.write({ hardState: { currentTerm: peerTerm, votedFor: null }, entries: [entry(1, 1)] })
-      await runTurns(() => lab.timeline.step(Number.POSITIVE_INFINITY))
-      lab.invariants.counts({ by: 'a', currentTerm: 1, peer: 'b', index: matchIndex, term: 1 })
-      return lab.invariants.violation
+      await runTurns(() => fixture.timeline.step(Number.POSITIVE_INFINITY))
+      fixture.invariants.counts({ by: 'a', currentTerm: 1, peer: 'b', index: matchIndex, term: 1 })
+      return fixture.invariants.violation
     }
     expect(await counted(1, 1)).toBeNull()
     expect(await counted(1, 2)).toBe('a counts b for entry 2 of term 1, where one of term none is durable (H24)')
@@ -107,22 +109,22 @@ describe('NodeObserver', () => {
   })
 
   it("NodeObserver flags a commitIndex beyond the end of the node's log", async () => {
-    const lab = new Lab('a')
-    await lab.write('a', entry(1, 1))
-    const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
+    const fixture = new CheckedDisks('a')
+    await fixture.write('a', entry(1, 1))
+    const observer = new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk)
     const started = { ...coreState({ lastIndex: 1, terms: [1] }), currentTerm: 1, votedFor: 'a' }
-    witness.observe(started, null, null)
-    witness.observe({ ...started, commitIndex: 2 }, {} as CoreEvent, null)
-    expect(lab.invariants.violation).toBe('a: it holds 2 committed, but its log ends at 1')
+    observer.observe(started, null, null)
+    observer.observe({ ...started, commitIndex: 2 }, {} as CoreEvent, null)
+    expect(fixture.invariants.violation).toBe('a: it holds 2 committed, but its log ends at 1')
   })
 
   it('NodeObserver flags a RequestVote that claims non-durable entries, unless a leader replaced the log (H1)', async () => {
     const asked = async (lastTerm: number): Promise<string | null> => {
-      const lab = new Lab('a', 'b', 'c')
-      const disk = lab.disks.get('a') as VirtualDisk
+      const fixture = new CheckedDisks('a', 'b', 'c')
+      const disk = fixture.disks.get('a') as VirtualDisk
       const hardState = { currentTerm: 2, votedFor: 'a' }
-      void disk.attach(new ProcessGate(lab.timeline)).write({ hardState, entries: [entry(1, lastTerm)] })
-      await runTurns(() => lab.timeline.step(Number.POSITIVE_INFINITY))
+      void disk.attach(new ProcessGate(fixture.timeline)).write({ hardState, entries: [entry(1, lastTerm)] })
+      await runTurns(() => fixture.timeline.step(Number.POSITIVE_INFINITY))
       const message = {
         type: 'requestVote',
         term: 2,
@@ -130,15 +132,15 @@ describe('NodeObserver', () => {
         lastLogTerm: 1,
         leadershipTransfer: false,
       } as const
-      new NodeObserver('a', lab.invariants, disk).onSend('b', message)
-      return lab.invariants.violation
+      new NodeObserver('a', fixture.invariants, disk).onSend('b', message)
+      return fixture.invariants.violation
     }
     expect(await asked(1)).toMatch(/asked for votes with entry 2, but only 1 is durable/)
     expect(await asked(2)).toBeNull()
   })
 
   it('Invariants allows each node only one vote per term, even across crashes (H2)', () => {
-    const { invariants } = new Lab('a')
+    const { invariants } = new CheckedDisks('a')
     invariants.votes('a', 3, 'b')
     invariants.votes('a', 3, 'b')
     invariants.votes('a', 4, 'c')
@@ -148,15 +150,15 @@ describe('NodeObserver', () => {
   })
 
   it('NodeObserver flags any message sent after the event in which the disk failed', () => {
-    const lab = new Lab('a')
-    const witness = new NodeObserver('a', lab.invariants, lab.disks.get('a') as VirtualDisk)
-    lab.invariants.eventNumber = 7
-    witness.diskFailed(7)
+    const fixture = new CheckedDisks('a')
+    const observer = new NodeObserver('a', fixture.invariants, fixture.disks.get('a') as VirtualDisk)
+    fixture.invariants.eventNumber = 7
+    observer.diskFailed(7)
     const message = { type: 'preVote', term: 1, round: 1, lastLogIndex: 0, lastLogTerm: 0 } as const
-    witness.onSend('b', message)
-    expect(lab.invariants.violation).toBeNull()
-    lab.invariants.eventNumber = 8
-    witness.onSend('b', message)
-    expect(lab.invariants.violation).toMatch(/after its disk had failed/)
+    observer.onSend('b', message)
+    expect(fixture.invariants.violation).toBeNull()
+    fixture.invariants.eventNumber = 8
+    observer.onSend('b', message)
+    expect(fixture.invariants.violation).toMatch(/after its disk had failed/)
   })
 })

@@ -10,7 +10,7 @@ import type { SimulatedProcess } from '../../../../src/testing/cluster/simulated
 import { runTurns } from '../../../../src/testing/world/timeline.js'
 import { commitAll, configuration } from '../configurations.js'
 import { type Counter } from '../../../support/counter.js'
-import { Lab } from '../lab.js'
+import { CheckedDisks } from '../lab.js'
 
 const ELECTION_TIMEOUT_MS = 100
 
@@ -20,8 +20,8 @@ interface Asked {
 }
 
 /** A fake process whose membership calls settle when the test says so. */
-class Stage {
-  readonly lab = new Lab('a')
+class FakeMembershipNode {
+  readonly checkers = new CheckedDisks('a')
   readonly coverage = new Coverage()
   readonly changes: MembershipChanges
   readonly asked: Asked[] = []
@@ -34,7 +34,7 @@ class Stage {
   }
 
   constructor(...committed: string[]) {
-    const { timeline, invariants } = this.lab
+    const { timeline, invariants } = this.checkers
     commitAll(invariants, committed)
     const world = { timeline, invariants, coverage: this.coverage }
     const wasWiped = (id: string): boolean => id === 'wiped'
@@ -42,7 +42,7 @@ class Stage {
   }
 
   ask(fault: ChangeFault): void {
-    this.changes.ask(this.process as unknown as SimulatedProcess<number, number, Counter>, fault)
+    this.changes.request(this.process as unknown as SimulatedProcess<number, number, Counter>, fault)
   }
 
   async answer(with_: Configuration | Error): Promise<void> {
@@ -51,12 +51,12 @@ class Stage {
 
   /** Advances virtual time without any other event. */
   async pass(ms: number): Promise<void> {
-    this.lab.timeline.after(ms, () => undefined)
-    await runTurns(() => this.lab.timeline.step(Number.POSITIVE_INFINITY))
+    this.checkers.timeline.after(ms, () => undefined)
+    await runTurns(() => this.checkers.timeline.step(Number.POSITIVE_INFINITY))
   }
 
   get verdict(): string | null {
-    return this.lab.invariants.violatedCheck
+    return this.checkers.invariants.violatedCheck
   }
 
   #node() {
@@ -83,14 +83,14 @@ describe('a membership change that resolves', () => {
     [{ type: 'remove', node: 'b' }, 'a'],
     [{ type: 'members', voters: ['a', 'd'], learners: ['b'] }, 'a b? d'],
   ])('MembershipChanges accepts a result that is committed and matches the request %j', async (fault, result) => {
-    const stage = new Stage('a b', result)
-    expect(stage.changes.wereAsked).toBe(false)
-    stage.ask(fault)
-    await stage.answer(configuration(result))
-    stage.changes.checkSettled()
-    expect(stage.verdict).toBeNull()
-    expect(stage.changes.wereAsked).toBe(true)
-    expect(stage.coverage.toRecord()).toEqual({ [`change.${fault.type}.resolved`]: 1 })
+    const fixture = new FakeMembershipNode('a b', result)
+    expect(fixture.changes.wereRequested).toBe(false)
+    fixture.ask(fault)
+    await fixture.answer(configuration(result))
+    fixture.changes.checkSettled()
+    expect(fixture.verdict).toBeNull()
+    expect(fixture.changes.wereRequested).toBe(true)
+    expect(fixture.coverage.toRecord()).toEqual({ [`change.${fault.type}.resolved`]: 1 })
   })
 
   it.each<[string, ChangeFault, string, RegExp]>([
@@ -102,30 +102,30 @@ describe('a membership change that resolves', () => {
     ['still has the demoted node as a voter', { type: 'demote', node: 'b' }, 'a b', /is not what was asked for/],
     ['has an extra member', { type: 'members', voters: ['a'] }, 'a b', /is not what was asked for/],
   ])('MembershipChanges flags a resulting configuration that %s', async (_, fault, result, problem) => {
-    const stage = new Stage('a b', 'a b d / a b', 'a b?')
-    stage.ask(fault)
-    await stage.answer(configuration(result))
-    expect(stage.verdict).toBe('change-result')
-    expect(stage.lab.invariants.violation).toMatch(problem)
+    const fixture = new FakeMembershipNode('a b', 'a b d / a b', 'a b?')
+    fixture.ask(fault)
+    await fixture.answer(configuration(result))
+    expect(fixture.verdict).toBe('change-result')
+    expect(fixture.checkers.invariants.violation).toMatch(problem)
   })
 })
 
 describe('a membership change that rejects', () => {
   it('MembershipChanges accepts a rejection with RAFT_INVALID_CONFIGURATION', async () => {
-    const stage = new Stage('a b')
-    stage.ask({ type: 'remove', node: 'b' })
-    await stage.answer(new RaftError('RAFT_INVALID_CONFIGURATION', 'no'))
-    expect(stage.verdict).toBeNull()
-    expect(stage.coverage.toRecord()).toEqual({ 'change.remove.RAFT_INVALID_CONFIGURATION': 1 })
+    const fixture = new FakeMembershipNode('a b')
+    fixture.ask({ type: 'remove', node: 'b' })
+    await fixture.answer(new RaftError('RAFT_INVALID_CONFIGURATION', 'no'))
+    expect(fixture.verdict).toBeNull()
+    expect(fixture.coverage.toRecord()).toEqual({ 'change.remove.RAFT_INVALID_CONFIGURATION': 1 })
   })
 
   it.each([new RaftError('RAFT_INVARIANT', 'broken'), new TypeError('undefined is not a function')])(
     'MembershipChanges flags a rejection that indicates an internal error: %s',
     async (error) => {
-      const stage = new Stage('a b')
-      stage.ask({ type: 'remove', node: 'b' })
-      await stage.answer(error)
-      expect(stage.verdict).toBe('call-error')
+      const fixture = new FakeMembershipNode('a b')
+      fixture.ask({ type: 'remove', node: 'b' })
+      await fixture.answer(error)
+      expect(fixture.verdict).toBe('call-error')
     },
   )
 })
@@ -136,50 +136,50 @@ describe('a slow membership change', () => {
       { deadline: {}, passes: 2_000 },
       { deadline: { timeoutMs: 300 }, passes: 300 },
     ]) {
-      const [inTime, late] = [new Stage('a b'), new Stage('a b')]
-      for (const stage of [inTime, late]) stage.ask({ type: 'demote', node: 'b', ...deadline })
+      const [inTime, late] = [new FakeMembershipNode('a b'), new FakeMembershipNode('a b')]
+      for (const fixture of [inTime, late]) fixture.ask({ type: 'demote', node: 'b', ...deadline })
       await inTime.pass(passes)
       await late.pass(passes + 51)
-      for (const stage of [inTime, late]) await stage.answer(new RaftError('RAFT_TIMEOUT', 'late'))
+      for (const fixture of [inTime, late]) await fixture.answer(new RaftError('RAFT_TIMEOUT', 'late'))
       expect([inTime.verdict, late.verdict]).toEqual([null, 'call-deadline'])
     }
   })
 
   it('a membership change may settle late if its process failed, was paused or restarted', async () => {
-    const harms: ((stage: Stage) => void)[] = [
+    const faults: ((fixture: FakeMembershipNode) => void)[] = [
       ({ process }) => (process.state = 'failed'),
       ({ process }) => (process.current = null),
       ({ process }) => (process.current!.pauseCount += 1),
     ]
-    for (const harm of harms) {
-      const stage = new Stage('a b')
-      stage.ask({ type: 'demote', node: 'b' })
-      harm(stage)
-      await stage.pass(5_000)
-      stage.changes.checkSettled()
-      await stage.answer(new RaftError('RAFT_TIMEOUT', 'late'))
-      expect(stage.verdict).toBeNull()
+    for (const injectFault of faults) {
+      const fixture = new FakeMembershipNode('a b')
+      fixture.ask({ type: 'demote', node: 'b' })
+      injectFault(fixture)
+      await fixture.pass(5_000)
+      fixture.changes.checkSettled()
+      await fixture.answer(new RaftError('RAFT_TIMEOUT', 'late'))
+      expect(fixture.verdict).toBeNull()
     }
   })
 
   it('a pending membership change is aborted at the end of the run, and must then settle', async () => {
-    const stage = new Stage('a b')
-    stage.ask({ type: 'demote', node: 'b' })
-    const { signal } = stage.asked[0]!
+    const fixture = new FakeMembershipNode('a b')
+    fixture.ask({ type: 'demote', node: 'b' })
+    const { signal } = fixture.asked[0]!
     expect(signal.aborted).toBe(false)
-    stage.changes.end()
+    fixture.changes.end()
     expect(signal.aborted).toBe(true)
-    stage.changes.checkSettled()
-    expect(stage.verdict).toBe('call-settles')
+    fixture.changes.checkSettled()
+    expect(fixture.verdict).toBe('call-settles')
   })
 })
 
 it('MembershipChanges sends no request to a process that is down or paused', () => {
-  const stage = new Stage('a b')
-  const { process } = stage
+  const fixture = new FakeMembershipNode('a b')
+  const { process } = fixture
   Object.assign(process, { isPaused: true })
-  stage.ask({ type: 'demote', node: 'b' })
+  fixture.ask({ type: 'demote', node: 'b' })
   Object.assign(process, { isPaused: false, isUp: false })
-  stage.ask({ type: 'demote', node: 'b' })
-  expect([stage.asked.length, stage.changes.wereAsked]).toEqual([0, false])
+  fixture.ask({ type: 'demote', node: 'b' })
+  expect([fixture.asked.length, fixture.changes.wereRequested]).toEqual([0, false])
 })

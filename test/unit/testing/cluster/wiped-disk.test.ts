@@ -7,9 +7,9 @@ import { Coverage } from '../../../../src/testing/checkers/coverage.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { runTurns } from '../../../../src/testing/world/timeline.js'
 import type { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
-import { hasLostStore, judgeHello } from '../../../../src/testing/cluster/wiped-disk.js'
+import { hasLostStore, checkHelloOutcome } from '../../../../src/testing/cluster/wiped-disk.js'
 import { configuration } from '../configurations.js'
-import { Lab } from '../lab.js'
+import { CheckedDisks } from '../lab.js'
 
 /** Returns a configuration that records `storeId` as the store of `b`. */
 function knowing(storeId: string): Configuration {
@@ -17,20 +17,20 @@ function knowing(storeId: string): Configuration {
   return { members: members.map((member) => (member.id === 'b' ? { ...member, storeId } : member)), votersOutgoing }
 }
 
-async function use(lab: Lab, storeId: string): Promise<VirtualDisk> {
-  const disk = lab.disks.get('b')!
+async function use(fixture: CheckedDisks, storeId: string): Promise<VirtualDisk> {
+  const disk = fixture.disks.get('b')!
   const identity = { clusterId: 'c', nonce: 'n', storeId, bootCount: 1, leasePromiseMs: 0 }
-  const store = disk.attach(new ProcessGate(lab.timeline))
-  await Promise.all([store.write({ identity }), runTurns(() => lab.timeline.step(Number.POSITIVE_INFINITY))])
+  const store = disk.attach(new ProcessGate(fixture.timeline))
+  await Promise.all([store.write({ identity }), runTurns(() => fixture.timeline.step(Number.POSITIVE_INFINITY))])
   return disk
 }
 
 /** Returns a disk that held the store `old`, was wiped, and now holds the store `new`. */
 async function wiped(): Promise<VirtualDisk> {
-  const lab = new Lab('b')
-  const disk = await use(lab, 'old')
+  const fixture = new CheckedDisks('b')
+  const disk = await use(fixture, 'old')
   disk.wipe()
-  return use(lab, 'new')
+  return use(fixture, 'new')
 }
 
 describe('hasLostStore', () => {
@@ -45,13 +45,16 @@ describe('hasLostStore', () => {
   })
 
   it('hasLostStore is false for a disk that was never wiped', async () => {
-    expect(hasLostStore(knowing('other'), 'b', await use(new Lab('b'), 'old'))).toBe(false)
+    expect(hasLostStore(knowing('other'), 'b', await use(new CheckedDisks('b'), 'old'))).toBe(false)
   })
 })
 
-describe('judgeHello', () => {
+describe('checkHelloOutcome', () => {
   const coverage = new Coverage()
-  const judge = async (inForce: Configuration, { nonce = '', error = null }: { nonce?: string; error?: unknown }) => {
+  const checkHello = async (
+    inForce: Configuration,
+    { nonce = '', error = null }: { nonce?: string; error?: unknown },
+  ) => {
     const disk = await wiped()
     const processes = {
       a: { current: { witness: { configuration: { index: 1, configuration: inForce } } } },
@@ -70,29 +73,31 @@ describe('judgeHello', () => {
       maxMessageBytes: 1_000,
     }
     const ends = { by: { id: 'a', local: null }, other: { id: 'b', local: { hello: encodeHello(hello) } }, error }
-    return judgeHello(
-      cluster as unknown as Parameters<typeof judgeHello>[0],
-      ends as unknown as Parameters<typeof judgeHello>[1],
+    return checkHelloOutcome(
+      cluster as unknown as Parameters<typeof checkHelloOutcome>[0],
+      ends as unknown as Parameters<typeof checkHelloOutcome>[1],
     )
   }
   const refusal = new RaftError('RAFT_IDENTITY', 'another store')
 
-  it('judgeHello accepts, and counts, the refusal of a wiped node by a peer that knows its old store', async () => {
-    expect(await judge(knowing('old'), { error: refusal })).toBeNull()
+  it('checkHelloOutcome accepts, and counts, the refusal of a wiped node by a peer that knows its old store', async () => {
+    expect(await checkHello(knowing('old'), { error: refusal })).toBeNull()
     expect(coverage.toRecord()).toEqual({ 'point.wipedRefused': 1 })
   })
 
-  it('judgeHello lets a wiped node connect if the peer knows its new store or a leader re-added it', async () => {
-    expect(await judge(knowing('new'), {})).toBeNull()
-    expect(await judge(knowing('old'), { nonce: 'n' })).toBeNull()
+  it('checkHelloOutcome lets a wiped node connect if the peer knows its new store or a leader re-added it', async () => {
+    expect(await checkHello(knowing('new'), {})).toBeNull()
+    expect(await checkHello(knowing('old'), { nonce: 'n' })).toBeNull()
   })
 
-  it('judgeHello flags a peer that admits a wiped node (H112)', async () => {
-    expect(await judge(knowing('old'), {})).toMatch(/a let b in, whose disk was wiped/)
+  it('checkHelloOutcome flags a peer that admits a wiped node (H112)', async () => {
+    expect(await checkHello(knowing('old'), {})).toMatch(/a let b in, whose disk was wiped/)
   })
 
-  it('judgeHello flags an unjustified refusal, and a refusal with the wrong error', async () => {
-    expect(await judge(knowing('new'), { error: refusal })).toMatch(/a refused the hello of b/)
-    expect(await judge(knowing('old'), { error: new Error('odd') })).toMatch(/a refused the hello of b: Error: odd/)
+  it('checkHelloOutcome flags an unjustified refusal, and a refusal with the wrong error', async () => {
+    expect(await checkHello(knowing('new'), { error: refusal })).toMatch(/a refused the hello of b/)
+    expect(await checkHello(knowing('old'), { error: new Error('odd') })).toMatch(
+      /a refused the hello of b: Error: odd/,
+    )
   })
 })

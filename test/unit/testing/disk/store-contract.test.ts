@@ -1,12 +1,12 @@
-// ContractedStore reports calls that violate the log store contract, and passes everything else through unchanged.
+// ContractCheckingStore reports calls that violate the log store contract, and passes everything else through unchanged.
 import { MemoryLogStore } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { ContractedStore } from '../../../../src/testing/disk/store-contract.js'
+import { ContractCheckingStore } from '../../../../src/testing/disk/store-contract.js'
 
 const hardState = { currentTerm: 1, votedFor: null }
 
 function contracted(): {
-  store: ContractedStore
+  store: ContractCheckingStore
   inner: MemoryLogStore
   problems: string[]
   world: { isWriting: boolean }
@@ -19,11 +19,11 @@ function contracted(): {
     sizeBytes: () => 0,
     onMisuse: (problem: string) => void problems.push(problem),
   }
-  return { store: new ContractedStore(inner, contract), inner, problems, world }
+  return { store: new ContractCheckingStore(inner, contract), inner, problems, world }
 }
 
-describe('ContractedStore', () => {
-  it("ContractedStore reports nothing for correct use, and returns the inner store's results", async () => {
+describe('ContractCheckingStore', () => {
+  it("ContractCheckingStore reports nothing for correct use, and returns the inner store's results", async () => {
     const { store, problems } = contracted()
     await store.open()
     await store.write({ hardState })
@@ -33,7 +33,7 @@ describe('ContractedStore', () => {
     expect(problems).toEqual([])
   })
 
-  it('ContractedStore reports a write after a failed write (H78), and rethrows the error', async () => {
+  it('ContractCheckingStore reports a write after a failed write (H78), and rethrows the error', async () => {
     const { store, inner, problems } = contracted()
     await store.open()
     inner.write = () => Promise.reject(new Error('EIO'))
@@ -43,7 +43,7 @@ describe('ContractedStore', () => {
     expect(problems).toEqual(['write was called after a write had failed (H78)'])
   })
 
-  it('ContractedStore reports calls after close, and a close during a write', async () => {
+  it('ContractCheckingStore reports calls after close, and a close during a write', async () => {
     const { store, problems, world } = contracted()
     await store.open()
     world.isWriting = true

@@ -10,7 +10,7 @@ const entry = (index: number, term: number): LogEntry => {
   return { index, term, type: 'command', timestamp: 0, data: Uint8Array.of(index) }
 }
 
-class Lab {
+class LogDisk {
   readonly timeline = new Timeline()
   readonly misuses: string[] = []
   readonly disk: VirtualDisk
@@ -48,13 +48,13 @@ class Lab {
 
 describe('VirtualDisk', () => {
   it('VirtualDisk restores the hard state, entries and term runs after a crash', async () => {
-    const lab = new Lab()
-    await lab.settle(
-      lab.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: [entry(1, 1), entry(2, 2)] }),
+    const fixture = new LogDisk()
+    await fixture.settle(
+      fixture.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: [entry(1, 1), entry(2, 2)] }),
     )
-    await lab.settle(lab.store.write({ entries: [entry(3, 2)] }))
-    lab.crash()
-    expect(await lab.settle(lab.store.open())).toEqual({
+    await fixture.settle(fixture.store.write({ entries: [entry(3, 2)] }))
+    fixture.crash()
+    expect(await fixture.settle(fixture.store.open())).toEqual({
       hardState: { currentTerm: 2, votedFor: 'a' },
       firstIndex: 1,
       lastIndex: 3,
@@ -69,91 +69,91 @@ describe('VirtualDisk', () => {
   })
 
   it('VirtualDisk truncates the stored suffix in the write that replaces it', async () => {
-    const lab = new Lab()
-    await lab.settle(lab.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
-    await lab.settle(lab.store.write({ entries: [entry(2, 2)] }))
-    expect((await lab.settle(lab.store.open())).lastIndex).toBe(2)
-    expect(await lab.settle(lab.store.read(1, 9, 100))).toEqual([entry(1, 1), entry(2, 2)])
+    const fixture = new LogDisk()
+    await fixture.settle(fixture.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
+    await fixture.settle(fixture.store.write({ entries: [entry(2, 2)] }))
+    expect((await fixture.settle(fixture.store.open())).lastIndex).toBe(2)
+    expect(await fixture.settle(fixture.store.read(1, 9, 100))).toEqual([entry(1, 1), entry(2, 2)])
   })
 
   it('a VirtualDisk write becomes visible only when it completes', async () => {
-    const lab = new Lab()
+    const fixture = new LogDisk()
     const seen: string[] = []
-    void lab.store.write({ entries: [entry(1, 1)] }).then(() => seen.push('written'))
-    expect(lab.disk.lastIndex).toBe(0)
-    await lab.run()
+    void fixture.store.write({ entries: [entry(1, 1)] }).then(() => seen.push('written'))
+    expect(fixture.disk.lastIndex).toBe(0)
+    await fixture.run()
     expect(seen).toEqual(['written'])
-    expect(lab.disk.lastIndex).toBe(1)
+    expect(fixture.disk.lastIndex).toBe(1)
   })
 
   it('a crash loses an in-flight write or keeps it whole, and its promise never settles', async () => {
     const outcomes = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
-      const lab = new Lab(seed)
+      const fixture = new LogDisk(seed)
       const seen: string[] = []
-      void lab.store.write({ entries: [entry(1, 1), entry(2, 1)] }).then(
+      void fixture.store.write({ entries: [entry(1, 1), entry(2, 1)] }).then(
         () => seen.push('resolved'),
         () => seen.push('rejected'),
       )
-      lab.crash()
-      await lab.run()
+      fixture.crash()
+      await fixture.run()
       expect(seen).toEqual([])
-      outcomes.add(lab.disk.lastIndex)
+      outcomes.add(fixture.disk.lastIndex)
     }
     expect([...outcomes].sort()).toEqual([0, 2])
   })
 
   it("VirtualDisk does not complete a crashed process's write after the restart", async () => {
-    const lab = new Lab(2n)
-    void lab.store.write({ entries: [entry(1, 1)] })
-    lab.crash()
-    const kept = lab.disk.lastIndex
-    await lab.settle(lab.store.write({ hardState: { currentTerm: 5, votedFor: null } }))
-    expect(lab.disk.lastIndex).toBe(kept)
-    expect(lab.misuses).toEqual([])
+    const fixture = new LogDisk(2n)
+    void fixture.store.write({ entries: [entry(1, 1)] })
+    fixture.crash()
+    const kept = fixture.disk.lastIndex
+    await fixture.settle(fixture.store.write({ hardState: { currentTerm: 5, votedFor: null } }))
+    expect(fixture.disk.lastIndex).toBe(kept)
+    expect(fixture.misuses).toEqual([])
   })
 
   it('a failed fsync rejects with RAFT_STORAGE, and a further write is reported as misuse (H78)', async () => {
-    const lab = new Lab()
-    lab.disk.failNextWrite()
-    await expect(lab.settle(lab.store.write({ entries: [entry(1, 1)] }))).rejects.toMatchObject({
+    const fixture = new LogDisk()
+    fixture.disk.failNextWrite()
+    await expect(fixture.settle(fixture.store.write({ entries: [entry(1, 1)] }))).rejects.toMatchObject({
       code: 'RAFT_STORAGE',
     })
-    await lab.settle(lab.store.write({ entries: [entry(1, 1)] }))
-    expect(lab.misuses).toEqual(['write was called after a write had failed (H78)'])
+    await fixture.settle(fixture.store.write({ entries: [entry(1, 1)] }))
+    expect(fixture.misuses).toEqual(['write was called after a write had failed (H78)'])
   })
 
   it('a hung VirtualDisk completes no write, and works again after a crash (H87)', async () => {
-    const lab = new Lab()
+    const fixture = new LogDisk()
     const seen: string[] = []
-    lab.disk.hang()
-    void lab.store.write({ entries: [entry(1, 1)] }).then(() => seen.push('written'))
-    await lab.run()
+    fixture.disk.hang()
+    void fixture.store.write({ entries: [entry(1, 1)] }).then(() => seen.push('written'))
+    await fixture.run()
     expect(seen).toEqual([])
-    lab.crash()
-    await lab.settle(lab.store.write({ hardState: { currentTerm: 1, votedFor: null } }))
-    expect(lab.disk.hardState.currentTerm).toBe(1)
+    fixture.crash()
+    await fixture.settle(fixture.store.write({ hardState: { currentTerm: 1, votedFor: null } }))
+    expect(fixture.disk.hardState.currentTerm).toBe(1)
   })
 
   it('VirtualDisk copies entry data on write and on read (H96)', async () => {
-    const lab = new Lab()
+    const fixture = new LogDisk()
     const given = entry(1, 1)
-    const written = lab.store.write({ entries: [given] })
+    const written = fixture.store.write({ entries: [given] })
     given.data.fill(99)
-    await lab.settle(written)
-    const [first] = await lab.settle(lab.store.read(1, 1, 100))
+    await fixture.settle(written)
+    const [first] = await fixture.settle(fixture.store.read(1, 1, 100))
     expect(first?.data).toEqual(Uint8Array.of(1))
     first?.data.fill(77)
-    expect(lab.disk.entryAt(1)?.data).toEqual(Uint8Array.of(1))
+    expect(fixture.disk.entryAt(1)?.data).toEqual(Uint8Array.of(1))
   })
 
   it('VirtualDisk reads at least one entry, stops at maxBytes, and returns nothing past the end', async () => {
-    const lab = new Lab()
-    await lab.settle(lab.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
-    expect(await lab.settle(lab.store.read(1, 3, 0))).toHaveLength(1)
-    expect(await lab.settle(lab.store.read(1, 3, 2))).toHaveLength(2)
-    expect(await lab.settle(lab.store.read(1, 3, 3))).toHaveLength(3)
-    expect(await lab.settle(lab.store.read(4, 5, 3))).toEqual([])
+    const fixture = new LogDisk()
+    await fixture.settle(fixture.store.write({ entries: [entry(1, 1), entry(2, 1), entry(3, 1)] }))
+    expect(await fixture.settle(fixture.store.read(1, 3, 0))).toHaveLength(1)
+    expect(await fixture.settle(fixture.store.read(1, 3, 2))).toHaveLength(2)
+    expect(await fixture.settle(fixture.store.read(1, 3, 3))).toHaveLength(3)
+    expect(await fixture.settle(fixture.store.read(4, 5, 3))).toEqual([])
   })
 
   it.each([
@@ -166,20 +166,20 @@ describe('VirtualDisk', () => {
     ['a gap', { entries: [entry(3, 3)] }, /entry 3 leaves a gap behind 1/],
     ['entries that are not contiguous', { entries: [entry(2, 3), entry(4, 3)] }, /not contiguous/],
   ])('VirtualDisk reports %s as misuse', async (_name, batch, problem) => {
-    const lab = new Lab()
-    await lab.settle(lab.store.write({ hardState: { currentTerm: 3, votedFor: 'a' }, entries: [entry(1, 3)] }))
-    await lab.settle(lab.store.write(batch))
-    expect(lab.misuses).toHaveLength(1)
-    expect(lab.misuses[0]).toMatch(problem)
+    const fixture = new LogDisk()
+    await fixture.settle(fixture.store.write({ hardState: { currentTerm: 3, votedFor: 'a' }, entries: [entry(1, 3)] }))
+    await fixture.settle(fixture.store.write(batch))
+    expect(fixture.misuses).toHaveLength(1)
+    expect(fixture.misuses[0]).toMatch(problem)
   })
 
   it('VirtualDisk reports concurrent writes and calls after close as misuse', async () => {
-    const lab = new Lab()
-    void lab.store.write({ entries: [entry(1, 1)] })
-    void lab.store.write({ hardState: { currentTerm: 1, votedFor: null } })
-    await lab.settle(lab.store.close())
-    void lab.store.read(1, 1, 1)
-    expect(lab.misuses).toEqual([
+    const fixture = new LogDisk()
+    void fixture.store.write({ entries: [entry(1, 1)] })
+    void fixture.store.write({ hardState: { currentTerm: 1, votedFor: null } })
+    await fixture.settle(fixture.store.close())
+    void fixture.store.read(1, 1, 1)
+    expect(fixture.misuses).toEqual([
       'a write began while another was under way',
       'close was called during a write',
       'read was called after close',
@@ -187,9 +187,9 @@ describe('VirtualDisk', () => {
   })
 
   it('VirtualDisk remembers every vote that was ever durable', async () => {
-    const lab = new Lab()
-    await lab.settle(lab.store.write({ hardState: { currentTerm: 1, votedFor: 'a' } }))
-    await lab.settle(lab.store.write({ hardState: { currentTerm: 2, votedFor: null } }))
-    expect([lab.disk.held.voteIn(1), lab.disk.held.voteIn(2)]).toEqual(['a', undefined])
+    const fixture = new LogDisk()
+    await fixture.settle(fixture.store.write({ hardState: { currentTerm: 1, votedFor: 'a' } }))
+    await fixture.settle(fixture.store.write({ hardState: { currentTerm: 2, votedFor: null } }))
+    expect([fixture.disk.held.voteIn(1), fixture.disk.held.voteIn(2)]).toEqual(['a', undefined])
   })
 })

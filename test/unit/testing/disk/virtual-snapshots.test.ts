@@ -9,7 +9,7 @@ import type { DiskHit } from '../../../../src/testing/disk/disk-watch.js'
 import { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 
 /** A virtual disk whose timeline runs automatically, so that the store's promises settle without manual stepping. */
-class Lab {
+class SnapshotDisk {
   readonly timeline = new Timeline()
   readonly misuses: string[] = []
   readonly hits: DiskHit[] = []
@@ -63,12 +63,12 @@ async function latestIndex(store: SnapshotStore): Promise<number> {
 
 describe('the snapshot store of a simulated disk', () => {
   void testSnapshotStore(() => {
-    const lab = new Lab()
+    const fixture = new SnapshotDisk()
     return {
-      create: async () => lab.attach(),
-      reopen: async () => lab.attach(),
-      crash: async () => void lab.crash(),
-      destroy: async () => lab.end(),
+      create: async () => fixture.attach(),
+      reopen: async () => fixture.attach(),
+      crash: async () => void fixture.crash(),
+      destroy: async () => fixture.end(),
     }
   }, test)
 })
@@ -77,18 +77,18 @@ describe('VirtualSnapshots', () => {
   it('a crash during a snapshot commit leaves the old or the new snapshot, intact (H53)', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
-      const lab = new Lab(seed)
-      const store = lab.attach()
+      const fixture = new SnapshotDisk(seed)
+      const store = fixture.attach()
       await commit(store, 5)
       const sink = await store.create(metaAt(9))
       await sink.write(Uint8Array.of(9))
       void sink.commit()
-      const next = lab.crash()
+      const next = fixture.crash()
       const latest = await next.latest()
       const index = latest?.meta.lastIncludedIndex ?? 0
       found.add(index)
       expect(latest === null ? null : await collect(latest.read())).toEqual(Uint8Array.of(index))
-      lab.end()
+      fixture.end()
     }
     expect([...found].sort()).toEqual([5, 9])
   })
@@ -96,49 +96,49 @@ describe('VirtualSnapshots', () => {
   it('a snapshot commit that hits a disk failure rejects, and may or may not be durable', async () => {
     const found = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
-      const lab = new Lab(seed)
-      const store = lab.attach()
+      const fixture = new SnapshotDisk(seed)
+      const store = fixture.attach()
       await commit(store, 5)
       const sink = await store.create(metaAt(9))
-      lab.disk.failNextWrite()
+      fixture.disk.failNextWrite()
       await expect(sink.commit()).rejects.toMatchObject({ code: 'RAFT_STORAGE' })
-      expect(lab.hits).toEqual(['failedSnapshot'])
+      expect(fixture.hits).toEqual(['failedSnapshot'])
       found.add(await latestIndex(store))
-      lab.end()
+      fixture.end()
     }
     expect([...found].sort()).toEqual([5, 9])
   })
 
   it('snapshot writes fail while the disk is full, and never complete while it hangs', async () => {
-    const lab = new Lab()
-    const store = lab.attach()
+    const fixture = new SnapshotDisk()
+    const store = fixture.attach()
     const sink = await store.create(metaAt(5))
-    lab.disk.fill()
+    fixture.disk.fill()
     await expect(sink.write(Uint8Array.of(1))).rejects.toThrow(/ENOSPC/)
-    lab.disk.free()
-    lab.disk.hang()
+    fixture.disk.free()
+    fixture.disk.hang()
     let isWritten = false
     void sink.write(Uint8Array.of(2)).then(() => {
       isWritten = true
     })
-    while (lab.hits.length < 2) await new Promise((resolve) => setImmediate(resolve))
-    expect(lab.hits).toEqual(['failedSnapshot', 'hungSnapshot'])
+    while (fixture.hits.length < 2) await new Promise((resolve) => setImmediate(resolve))
+    expect(fixture.hits).toEqual(['failedSnapshot', 'hungSnapshot'])
     expect(isWritten).toBe(false)
-    const next = lab.crash()
+    const next = fixture.crash()
     expect(await latestIndex(next)).toBe(0)
     await commit(next, 6)
     expect(await latestIndex(next)).toBe(6)
-    lab.end()
+    fixture.end()
   })
 
   it('a snapshot with bit rot in its header or body fails to read, until a newer one replaces it', async () => {
     const places = new Set<string>()
     for (let seed = 1n; seed <= 20n; seed++) {
-      const lab = new Lab(seed)
-      const store = lab.attach()
+      const fixture = new SnapshotDisk(seed)
+      const store = fixture.attach()
       await commit(store, 5)
-      expect(lab.disk.snapshots.rot()).toBe(true)
-      expect(lab.disk.isRotten).toBe(true)
+      expect(fixture.disk.snapshots.rot()).toBe(true)
+      expect(fixture.disk.isRotten).toBe(true)
       const reading = store.latest().then(
         (snapshot) =>
           collect(snapshot?.read() ?? NOTHING).then(
@@ -148,21 +148,21 @@ describe('VirtualSnapshots', () => {
         () => 'head',
       )
       places.add(await reading)
-      expect(lab.disk.snapshots.isDamageFound).toBe(true)
+      expect(fixture.disk.snapshots.isDamageFound).toBe(true)
       await commit(store, 6)
-      expect(lab.disk.isRotten).toBe(false)
+      expect(fixture.disk.isRotten).toBe(false)
       expect(await collect((await store.latest())?.read() ?? NOTHING)).toEqual(Uint8Array.of(6))
-      lab.end()
+      fixture.end()
     }
     expect([...places].sort()).toEqual(['behind', 'head'])
   })
 
   it('VirtualSnapshots reports a second concurrent local sink as misuse (H56)', async () => {
-    const lab = new Lab()
-    const store = lab.attach()
+    const fixture = new SnapshotDisk()
+    const store = fixture.attach()
     await store.create(metaAt(5))
     await expect(store.create(metaAt(6))).rejects.toMatchObject({ code: 'RAFT_INVARIANT' })
-    expect(lab.misuses).toHaveLength(1)
-    lab.end()
+    expect(fixture.misuses).toHaveLength(1)
+    fixture.end()
   })
 })

@@ -14,7 +14,7 @@ async function refusalOf(trace: Uint8Array): Promise<string> {
 }
 
 /** Returns the recording with the first occurrence of `from` replaced by `to`, and the checksums recomputed. */
-function reworded(recording: Uint8Array, from: string | Uint8Array, to: string | Uint8Array): Uint8Array {
+function withReplaced(recording: Uint8Array, from: string | Uint8Array, to: string | Uint8Array): Uint8Array {
   const bytes = Buffer.from(recording)
   const frames: Uint8Array[] = []
   let isDone = false
@@ -103,7 +103,7 @@ describe('flightRecorder', () => {
     watched.fail({ type: 'applied', now: 20_000, index: 1_000 }, false)
     watched.detach()
     expect((await replay(recorder.dump())).divergedAt).toBeNull()
-    const healed = reworded(
+    const healed = withReplaced(
       recorder.dump(),
       new Uint8Array([(1_000 & 0x7f) | 0x80, 1_000 >> 7]),
       new Uint8Array([0x83, 0]),
@@ -189,7 +189,7 @@ describe('replay of a recording', () => {
     const recording = recorder.dump()
     const marks: number[] = []
     await replay(recording, { onStep: ({ number }) => marks.push(number) })
-    const reader = await replay(reworded(recording, 'applied', 'appleid'))
+    const reader = await replay(withReplaced(recording, 'applied', 'appleid'))
     expect(reader.divergedAt).toBeGreaterThan(3)
     expect(reader.divergedAt).toBeLessThan(15)
   })
@@ -198,15 +198,15 @@ describe('replay of a recording', () => {
     const recording = recorded().dump()
     const [, build = ''] = /"build":"(\w{16})"/.exec(Buffer.from(recording).toString('latin1')) ?? []
     const [, library = ''] = /"library":"([^"]+)"/.exec(Buffer.from(recording).toString('latin1')) ?? []
-    const other = await refusalOf(reworded(recording, build, '0123456789abcdef'))
+    const other = await refusalOf(withReplaced(recording, build, '0123456789abcdef'))
     expect(other).toBe(
       `RAFT_VERSION: the recording was made by version ${library} of the library, build 0123456789abcdef, and this is version ` +
         `${library}, build ${build}, whose core may behave differently: replay it with the build that made it`,
     )
-    expect(await refusalOf(reworded(recording, `"library":"${library}"`, '"library":"9.9.9"'))).toMatch(
+    expect(await refusalOf(withReplaced(recording, `"library":"${library}"`, '"library":"9.9.9"'))).toMatch(
       /^RAFT_VERSION: the recording was made by version 9\.9\.9 of the library/,
     )
-    expect(await refusalOf(reworded(recording, '"version":1', '"version":2'))).toMatch(
+    expect(await refusalOf(withReplaced(recording, '"version":1', '"version":2'))).toMatch(
       /^RAFT_VERSION: the recording has format version 2, this library reads 1/,
     )
   })

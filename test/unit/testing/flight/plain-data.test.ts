@@ -5,7 +5,7 @@ import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
 import { sized } from '../../../support/sized.js'
 
 /** Round-trips the values through one writer and one reader, in sequence. */
-function travelled(values: readonly unknown[], isRedacting = false): unknown[] {
+function roundTrip(values: readonly unknown[], isRedacting = false): unknown[] {
   const writer = new PlainWriter(isRedacting)
   const reader = new PlainReader()
   return values.map((value) => {
@@ -38,7 +38,7 @@ describe('PlainWriter and PlainReader', () => {
     fc.assert(
       fc.property(fc.array(plain), (values) => {
         // Negative zero is written as zero, because the core doesn't distinguish them.
-        const read = travelled(values)
+        const read = roundTrip(values)
         expect(read).toEqual(values.map(withoutNegativeZero))
         expect(JSON.stringify(read)).toBe(JSON.stringify(values))
       }),
@@ -57,14 +57,14 @@ describe('PlainWriter and PlainReader', () => {
 
   it('plain data still round-trips after the string and shape tables are full', () => {
     const values = Array.from({ length: 4_100 }, (_, at) => ({ [`name ${at}`]: `text ${at}` }))
-    expect(travelled([...values, ...values])).toEqual([...values, ...values])
+    expect(roundTrip([...values, ...values])).toEqual([...values, ...values])
   })
 
   it('redaction keeps only the length of byte arrays, except for configurations and digests', () => {
     const data = Uint8Array.of(1, 2, 3)
     const zeros = new Uint8Array(3)
     expect(
-      travelled(
+      roundTrip(
         [
           { type: 'propose', commands: [data] },
           {
@@ -96,8 +96,8 @@ describe('PlainWriter and PlainReader', () => {
   it('PlainWriter rejects cycles and values that are not plain data', () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
-    expect(() => travelled([cycle])).toThrow('deeper than 32')
-    expect(() => travelled([{ big: 1n }])).toThrow('a bigint is no plain data')
+    expect(() => roundTrip([cycle])).toThrow('deeper than 32')
+    expect(() => roundTrip([{ big: 1n }])).toThrow('a bigint is no plain data')
   })
 
   it('PlainReader throws on truncated input instead of reading past the end', () => {

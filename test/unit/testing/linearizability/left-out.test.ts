@@ -19,14 +19,14 @@ function unknown(input: KvInput, invokedMs = 1): KvOperation {
 
 describe('isUnseenWrite', () => {
   const write = unknown({ op: 'set', key, value: 'unique' })
-  const judge = (observers: readonly KvOperation[], others: readonly KvOperation[] = []) =>
+  const isUnseen = (observers: readonly KvOperation[], others: readonly KvOperation[] = []) =>
     isUnseenWrite(models.kv(), { observers, optional: new OptionalOperations(models.kv(), [write, ...others]) }, 0)
 
   it('isUnseenWrite is true if no operation could have observed the write', () => {
-    expect(judge([])).toBe(true)
-    expect(judge([ok({ op: 'get', key }, 'other'), ok({ op: 'get', key }, null)])).toBe(true)
-    expect(judge([ok({ op: 'cas', key, from: 'other', to: 'x' }, true)])).toBe(true)
-    expect(judge([], [unknown({ op: 'cas', key, from: 'other', to: 'x' }), unknown({ op: 'del', key })])).toBe(true)
+    expect(isUnseen([])).toBe(true)
+    expect(isUnseen([ok({ op: 'get', key }, 'other'), ok({ op: 'get', key }, null)])).toBe(true)
+    expect(isUnseen([ok({ op: 'cas', key, from: 'other', to: 'x' }, true)])).toBe(true)
+    expect(isUnseen([], [unknown({ op: 'cas', key, from: 'other', to: 'x' }), unknown({ op: 'del', key })])).toBe(true)
   })
 
   it.each<[string, KvOperation]>([
@@ -35,13 +35,13 @@ describe('isUnseenWrite', () => {
     ['a cas that was refused', ok({ op: 'cas', key, from: null, to: 'x' }, false)],
     ['an add that was refused', ok({ op: 'add', key, by: 1 }, null)],
   ])('isUnseenWrite is false if %s may have observed the write', (_, observer) => {
-    expect(judge([observer])).toBe(false)
+    expect(isUnseen([observer])).toBe(false)
     const returnedMs = 0.5
-    expect(judge([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
+    expect(isUnseen([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
   })
 
   it('isUnseenWrite is false if an unknown cas may have changed the written value', () => {
-    expect(judge([], [unknown({ op: 'cas', key, from: 'unique', to: 'x' })])).toBe(false)
+    expect(isUnseen([], [unknown({ op: 'cas', key, from: 'unique', to: 'x' })])).toBe(false)
   })
 
   it('isUnseenWrite is false for an operation that does not overwrite the state', () => {

@@ -10,8 +10,10 @@ const LIST = ['n1', 'n2', 'n3'].map((id) => ({ id, address: id }))
 type AnyCluster = Cluster<unknown, unknown, StateMachine<unknown, unknown>>
 
 /** Returns the violation, if any, for a cluster led by n1 when `happens` runs while n2 or n3 is partially connected. */
-async function trouble(happens: (lab: { leader: string | null; changes: number }) => void): Promise<string | null> {
-  const lab = { leader: 'n1' as string | null, changes: 1 }
+async function violationAfter(
+  happens: (leadership: { leader: string | null; changes: number }) => void,
+): Promise<string | null> {
+  const leadership = { leader: 'n1' as string | null, changes: 1 }
   let violation: string | null = null
   const cluster = {
     ids: ['n1', 'n2', 'n3'],
@@ -20,12 +22,12 @@ async function trouble(happens: (lab: { leader: string | null; changes: number }
     process: () => null,
     nowMs: 0,
     get leader() {
-      return lab.leader === null ? null : { id: lab.leader }
+      return leadership.leader === null ? null : { id: leadership.leader }
     },
     invariants: {
       configurations: { newest: { index: 0, configuration: bootstrapConfiguration(LIST) }, version: 0 },
       get leaderChanges() {
-        return lab.changes
+        return leadership.changes
       },
       get violation() {
         return violation
@@ -37,7 +39,7 @@ async function trouble(happens: (lab: { leader: string | null; changes: number }
     coverage: { count: () => {} },
     network: { heal: () => {} },
     inject: () => {},
-    run: () => Promise.resolve(happens(lab)),
+    run: () => Promise.resolve(happens(leadership)),
   } as unknown as AnyCluster
   await expectSteadyLeader(cluster, { electionTimeoutMs: 100, random: new SimulationRandom(1n) })
   return violation
@@ -45,20 +47,20 @@ async function trouble(happens: (lab: { leader: string | null; changes: number }
 
 describe('expectSteadyLeader', () => {
   it('expectSteadyLeader passes if the leader stays in office', async () => {
-    expect(await trouble(() => {})).toBeNull()
+    expect(await violationAfter(() => {})).toBeNull()
   })
 
   it('expectSteadyLeader flags a leader change (H9, H14)', async () => {
-    const change = (lab: { leader: string | null; changes: number }): void => {
-      Object.assign(lab, { leader: 'n3', changes: 2 })
+    const change = (leadership: { leader: string | null; changes: number }): void => {
+      Object.assign(leadership, { leader: 'n3', changes: 2 })
     }
-    expect(await trouble(change)).toMatch(/leadership moved 1 times/)
+    expect(await violationAfter(change)).toMatch(/leadership moved 1 times/)
   })
 
   it('expectSteadyLeader flags a leader that steps down without a successor', async () => {
-    const stepDown = (lab: { leader: string | null }): void => {
-      lab.leader = null
+    const stepDown = (leadership: { leader: string | null }): void => {
+      leadership.leader = null
     }
-    expect(await trouble(stepDown)).toMatch(/n1 leads no more, and nobody followed it/)
+    expect(await violationAfter(stepDown)).toMatch(/n1 leads no more, and nobody followed it/)
   })
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import type { Progress } from '../../../../src/core/progress.js'
 import type { CoreState } from '../../../../src/core/state.js'
-import { forgetTime } from '../../../../src/testing/model-checker/abstract-time.js'
+import { normalizeTime } from '../../../../src/testing/model-checker/abstract-time.js'
 import { symmetriesOf } from '../../../../src/testing/model-checker/configurations.js'
 import type { Model } from '../../../../src/testing/model-checker/model.js'
 import { Search } from '../../../../src/testing/model-checker/search.js'
@@ -113,7 +113,7 @@ describe('nodeText', () => {
     later.core.electionDeadline += 17
     later.core.quorumCheckSince -= 3
     later.core.prng = 99
-    forgetTime(later.core, { contact: true, leases: false, boots: false, echoes: false })
+    normalizeTime(later.core, { contact: true, leases: false, boots: false, echoes: false })
     expect(nodeText(later, [0, 1, 2])).toBe(nodeText(state, [0, 1, 2]))
   })
 

@@ -74,12 +74,12 @@ describe('ModelLedger', () => {
   it('hasRoom is false at MAX_UNKNOWN unknown outcomes, until one is resolved', () => {
     const ledger = ledgerOf()
     for (let count = 0; count < MAX_UNKNOWN; count++) {
-      expect(ledger.hasRoom).toBe(true)
+      expect(ledger.hasCapacity).toBe(true)
       ledger.unknown(`${count}`)
     }
-    expect(ledger.hasRoom).toBe(false)
+    expect(ledger.hasCapacity).toBe(false)
     ledger.observed('a look', holds('0'))
-    expect(ledger.hasRoom).toBe(true)
+    expect(ledger.hasCapacity).toBe(true)
   })
 
   it("the user's model tracks the candidate without unknown commands, until that candidate is ruled out", () => {

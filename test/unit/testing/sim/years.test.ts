@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
 import { runSeed, type SeedResult } from '../../../tools/src/sim/run-seed.js'
-import type { SeedOrder } from '../../../tools/src/sim/seed-thread.js'
+import type { SeedRequest } from '../../../tools/src/sim/seed-thread.js'
 import { parseSimArguments } from '../../../tools/src/sim/sim-arguments.js'
 import { checkContinues, withParts } from '../../../tools/src/soak/page.js'
 import { fileOf, loadPart, partsIn, savePart } from '../../../tools/src/soak/part-file.js'
@@ -24,10 +24,10 @@ const directory = mkdtempSync(join(tmpdir(), 'helios-years-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
 const fresh = (number = 3, commit = 'abc'): Part => newPart({ number, commit, bug: null })
-const allNew = ({ seed }: SeedOrder) => ({ coverage: { [`bucket${seed}`]: 1 } })
+const allNew = ({ seed }: SeedRequest) => ({ coverage: { [`bucket${seed}`]: 1 } })
 
 /** Runs a fake batch in which each run simulates one hour, with 20 faults and 300 calls. */
-function runBatch(part: Part, more: (order: SeedOrder) => Partial<SeedResult> = () => ({})): readonly SeedOrder[] {
+function runBatch(part: Part, more: (order: SeedRequest) => Partial<SeedResult> = () => ({})): readonly SeedRequest[] {
   const orders = takeBatch(part)
   const usual = { events: 1, simulatedMs: 3_600_000, faults: 20, calls: 300, traceHash: '', coverage: {} }
   for (const order of orders)
@@ -48,7 +48,7 @@ describe('a part of the soak run', () => {
     const part = fresh()
     const followUpsAfter = (count: number): number => {
       const first = runBatch(part, ({ profile }) => ({ coverage: profile === 'lease' ? { rare: count } : {} }))
-      const { seed } = first.find(({ profile }) => profile === 'lease') as SeedOrder
+      const { seed } = first.find(({ profile }) => profile === 'lease') as SeedRequest
       return [...runBatch(part), ...runBatch(part)].filter(({ like, profile }) => like === seed && profile === 'lease')
         .length
     }

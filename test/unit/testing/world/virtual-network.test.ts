@@ -4,7 +4,7 @@ import type { TransportLocal } from '../../../../src/interfaces/transport.js'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
-import { CALM_LINKS, type LinkFaults } from '../../../../src/testing/world/link-faults.js'
+import { HEALTHY_LINKS, type LinkFaults } from '../../../../src/testing/world/link-faults.js'
 import { VirtualNetwork, type VirtualTransport } from '../../../../src/testing/world/virtual-network.js'
 
 const vote = (term: number): Message => ({
@@ -15,7 +15,7 @@ const vote = (term: number): Message => ({
   leadershipTransfer: false,
 })
 
-class Lab {
+class RecordingNetwork {
   readonly timeline = new Timeline()
   readonly refused: string[] = []
   readonly faults: string[] = []
@@ -32,7 +32,7 @@ class Lab {
   readonly seen: string[] = []
 
   constructor(links: Partial<LinkFaults> = {}) {
-    this.network.setLinks({ ...CALM_LINKS, ...links })
+    this.network.setLinks({ ...HEALTHY_LINKS, ...links })
   }
 
   join(
@@ -67,39 +67,39 @@ const messagesOf = (seen: readonly string[]): string[] => seen.filter((line) => 
 
 describe('VirtualNetwork', () => {
   it('VirtualNetwork performs one handshake per connection, before the first message', () => {
-    const lab = new Lab()
-    const [a] = [lab.join('a'), lab.join('b')]
-    lab.send(a as VirtualTransport, 'b', vote(1))
-    expect(lab.run()).toEqual(['b: a up', 'a>b 1', 'a: b up'])
-    lab.send(a as VirtualTransport, 'b', vote(2))
-    expect(lab.run()).toEqual(['a>b 2'])
+    const fixture = new RecordingNetwork()
+    const [a] = [fixture.join('a'), fixture.join('b')]
+    fixture.send(a as VirtualTransport, 'b', vote(1))
+    expect(fixture.run()).toEqual(['b: a up', 'a>b 1', 'a: b up'])
+    fixture.send(a as VirtualTransport, 'b', vote(2))
+    expect(fixture.run()).toEqual(['a>b 2'])
   })
 
   it('a bad address prevents new connections, but existing ones stay open', () => {
-    const lab = new Lab()
-    const [a, c] = [lab.join('a'), lab.join('c')]
-    lab.join('b')
-    lab.send(a, 'b', vote(1))
-    lab.run()
-    lab.network.misleadTo('b', 'silent', 1000)
-    lab.send(a, 'b', vote(2))
-    lab.send(c, 'b', vote(3))
-    expect(messagesOf(lab.run())).toEqual(['a>b 2'])
-    expect(lab.faults).toEqual(['badAddress'])
-    lab.network.heal()
-    lab.send(c, 'b', vote(4))
-    expect(messagesOf(lab.run())).toEqual(['c>b 4'])
+    const fixture = new RecordingNetwork()
+    const [a, c] = [fixture.join('a'), fixture.join('c')]
+    fixture.join('b')
+    fixture.send(a, 'b', vote(1))
+    fixture.run()
+    fixture.network.setAddressFault('b', 'silent', 1000)
+    fixture.send(a, 'b', vote(2))
+    fixture.send(c, 'b', vote(3))
+    expect(messagesOf(fixture.run())).toEqual(['a>b 2'])
+    expect(fixture.faults).toEqual(['badAddress'])
+    fixture.network.heal()
+    fixture.send(c, 'b', vote(4))
+    expect(messagesOf(fixture.run())).toEqual(['c>b 4'])
   })
 
   it('VirtualNetwork delivers nothing if one end refuses the handshake', () => {
-    const lab = new Lab()
-    const a = lab.join('a')
-    lab.join('b', () => {
+    const fixture = new RecordingNetwork()
+    const a = fixture.join('a')
+    fixture.join('b', () => {
       throw new Error('another cluster')
     })
-    lab.send(a, 'b', vote(1))
-    expect(lab.run()).toEqual([])
-    expect(lab.refused).toEqual(['b refused a'])
+    fixture.send(a, 'b', vote(1))
+    expect(fixture.run()).toEqual([])
+    expect(fixture.refused).toEqual(['b refused a'])
   })
 
   it('VirtualNetwork copies messages when they are sent', () => {
@@ -126,23 +126,23 @@ describe('VirtualNetwork', () => {
   })
 
   it("a message without an address uses the peer's last connection, and is dropped if there is none", () => {
-    const lab = new Lab()
-    const [a, b] = [lab.join('a'), lab.join('b')]
+    const fixture = new RecordingNetwork()
+    const [a, b] = [fixture.join('a'), fixture.join('b')]
     b.send({ id: 'a' }, vote(1))
-    expect(lab.run()).toEqual([])
-    lab.send(a, 'b', vote(2))
-    lab.run()
+    expect(fixture.run()).toEqual([])
+    fixture.send(a, 'b', vote(2))
+    fixture.run()
     b.send({ id: 'a' }, vote(3))
-    expect(lab.run()).toEqual(['b>a 3'])
+    expect(fixture.run()).toEqual(['b>a 3'])
   })
 
   it('VirtualNetwork preserves message order with keepsOrder, and reorders messages otherwise', () => {
     const numbers = Array.from({ length: 30 }, (_, at) => at + 1)
     const orderOf = (keepsOrder: boolean): number[] => {
-      const lab = new Lab({ keepsOrder, latencyMs: [1, 50] })
-      const [a] = [lab.join('a'), lab.join('b')]
-      for (const number of numbers) lab.send(a as VirtualTransport, 'b', vote(number))
-      return messagesOf(lab.run()).map((line) => Number(line.split(' ')[1]))
+      const fixture = new RecordingNetwork({ keepsOrder, latencyMs: [1, 50] })
+      const [a] = [fixture.join('a'), fixture.join('b')]
+      for (const number of numbers) fixture.send(a as VirtualTransport, 'b', vote(number))
+      return messagesOf(fixture.run()).map((line) => Number(line.split(' ')[1]))
     }
     expect(orderOf(true)).toEqual(numbers)
     expect(orderOf(false)).not.toEqual(numbers)
@@ -150,18 +150,18 @@ describe('VirtualNetwork', () => {
   })
 
   it('VirtualNetwork drops and duplicates messages at about the configured ratios', () => {
-    const lab = new Lab({ lossRatio: 0.3, duplicateRatio: 0.2 })
-    const [a] = [lab.join('a'), lab.join('b')]
-    for (let number = 1; number <= 1_000; number++) lab.send(a as VirtualTransport, 'b', vote(number))
-    const arrived = messagesOf(lab.run())
+    const fixture = new RecordingNetwork({ lossRatio: 0.3, duplicateRatio: 0.2 })
+    const [a] = [fixture.join('a'), fixture.join('b')]
+    for (let number = 1; number <= 1_000; number++) fixture.send(a as VirtualTransport, 'b', vote(number))
+    const arrived = messagesOf(fixture.run())
     expect(arrived.length).toBeGreaterThan(750)
     expect(arrived.length).toBeLessThan(930)
     expect(new Set(arrived).size).toBeLessThan(arrived.length)
   })
 
   it('bulkLossRatio drops only messages that carry entries', () => {
-    const lab = new Lab({ bulkLossRatio: 1 })
-    const [a] = [lab.join('a'), lab.join('b')]
+    const fixture = new RecordingNetwork({ bulkLossRatio: 1 })
+    const [a] = [fixture.join('a'), fixture.join('b')]
     const entry = { index: 1, term: 1, type: 'noop', timestamp: 0, data: new Uint8Array(0) } as const
     const append = {
       type: 'appendEntries',
@@ -171,56 +171,56 @@ describe('VirtualNetwork', () => {
       prevLogTerm: 0,
       leaderCommit: 0,
     } as const
-    lab.send(a as VirtualTransport, 'b', { ...append, entries: [entry] })
-    lab.send(a as VirtualTransport, 'b', { ...append, entries: [] })
-    expect(messagesOf(lab.run())).toEqual(['a>b 7'])
-    expect(lab.faults).toEqual(['bulkLoss'])
+    fixture.send(a as VirtualTransport, 'b', { ...append, entries: [entry] })
+    fixture.send(a as VirtualTransport, 'b', { ...append, entries: [] })
+    expect(messagesOf(fixture.run())).toEqual(['a>b 7'])
+    expect(fixture.faults).toEqual(['bulkLoss'])
   })
 
   it('cut blocks one direction only, and in-flight messages still arrive', () => {
-    const lab = new Lab()
-    const [a, b] = [lab.join('a'), lab.join('b')]
-    lab.send(a, 'b', vote(1))
-    lab.network.cut('a', 'b')
-    lab.send(a, 'b', vote(2))
-    lab.send(b, 'a', vote(3))
-    expect(messagesOf(lab.run()).sort()).toEqual(['a>b 1', 'b>a 3'])
-    lab.network.heal()
-    lab.send(a, 'b', vote(4))
-    expect(messagesOf(lab.run())).toEqual(['a>b 4'])
+    const fixture = new RecordingNetwork()
+    const [a, b] = [fixture.join('a'), fixture.join('b')]
+    fixture.send(a, 'b', vote(1))
+    fixture.network.cut('a', 'b')
+    fixture.send(a, 'b', vote(2))
+    fixture.send(b, 'a', vote(3))
+    expect(messagesOf(fixture.run()).sort()).toEqual(['a>b 1', 'b>a 3'])
+    fixture.network.heal()
+    fixture.send(a, 'b', vote(4))
+    expect(messagesOf(fixture.run())).toEqual(['a>b 4'])
   })
 
   it('partition lets nodes reach only their own group, and isolates a node in no group', () => {
-    const lab = new Lab()
-    const nodes = ['a', 'b', 'c', 'd'].map((id) => lab.join(id))
-    lab.network.partition([['a', 'b'], ['c']])
-    for (const node of nodes) for (const to of ['a', 'b', 'c', 'd']) if (to !== node.id) lab.send(node, to, vote(1))
-    expect(messagesOf(lab.run()).sort()).toEqual(['a>b 1', 'b>a 1'])
+    const fixture = new RecordingNetwork()
+    const nodes = ['a', 'b', 'c', 'd'].map((id) => fixture.join(id))
+    fixture.network.partition([['a', 'b'], ['c']])
+    for (const node of nodes) for (const to of ['a', 'b', 'c', 'd']) if (to !== node.id) fixture.send(node, to, vote(1))
+    expect(messagesOf(fixture.run()).sort()).toEqual(['a>b 1', 'b>a 1'])
   })
 
   it('reset notifies both ends, and the next message reconnects', () => {
-    const lab = new Lab()
-    const [a] = [lab.join('a'), lab.join('b')]
-    lab.send(a as VirtualTransport, 'b', vote(1))
-    lab.run()
-    lab.network.reset('a', 'b')
-    expect(lab.run().sort()).toEqual(['a: b reset', 'b: a reset'])
-    lab.send(a as VirtualTransport, 'b', vote(2))
-    expect(lab.run()).toEqual(['b: a up', 'a>b 2', 'a: b up'])
+    const fixture = new RecordingNetwork()
+    const [a] = [fixture.join('a'), fixture.join('b')]
+    fixture.send(a as VirtualTransport, 'b', vote(1))
+    fixture.run()
+    fixture.network.reset('a', 'b')
+    expect(fixture.run().sort()).toEqual(['a: b reset', 'b: a reset'])
+    fixture.send(a as VirtualTransport, 'b', vote(2))
+    expect(fixture.run()).toEqual(['b: a up', 'a>b 2', 'a: b up'])
   })
 
   it("a crashed process's in-flight packets may arrive on an open connection, but cannot open one", () => {
-    const lab = new Lab({ latencyMs: [5, 5] })
-    const [a] = [lab.join('a'), lab.join('b'), lab.join('c')]
-    lab.send(a as VirtualTransport, 'b', vote(1))
-    lab.run()
+    const fixture = new RecordingNetwork({ latencyMs: [5, 5] })
+    const [a] = [fixture.join('a'), fixture.join('b'), fixture.join('c')]
+    fixture.send(a as VirtualTransport, 'b', vote(1))
+    fixture.run()
     for (let number = 2; number < 40; number++) {
-      lab.send(a as VirtualTransport, 'b', vote(number))
-      lab.send(a as VirtualTransport, 'c', vote(number))
+      fixture.send(a as VirtualTransport, 'b', vote(number))
+      fixture.send(a as VirtualTransport, 'c', vote(number))
     }
     a?.gate.kill()
-    lab.network.crash(a as VirtualTransport)
-    const arrived = messagesOf(lab.run())
+    fixture.network.crash(a as VirtualTransport)
+    const arrived = messagesOf(fixture.run())
     expect(arrived.every((line) => line.startsWith('a>b'))).toBe(true)
     expect(arrived.length).toBeGreaterThan(5)
     // Some of the last packets on the connection are lost.
@@ -228,30 +228,30 @@ describe('VirtualNetwork', () => {
   })
 
   it('a stopped VirtualTransport sends and receives nothing', async () => {
-    const lab = new Lab()
-    const [a, b] = [lab.join('a'), lab.join('b')]
-    lab.send(a, 'b', vote(1))
-    lab.run()
+    const fixture = new RecordingNetwork()
+    const [a, b] = [fixture.join('a'), fixture.join('b')]
+    fixture.send(a, 'b', vote(1))
+    fixture.run()
     await b.stop()
-    expect(lab.run()).toEqual(['a: b reset'])
-    lab.send(a, 'b', vote(2))
-    lab.send(b, 'a', vote(3))
-    expect(lab.run()).toEqual([])
+    expect(fixture.run()).toEqual(['a: b reset'])
+    fixture.send(a, 'b', vote(2))
+    fixture.send(b, 'a', vote(3))
+    expect(fixture.run()).toEqual([])
   })
 
   it('whoIsAt returns the node at an address, and rejects if it is refused or unreachable', async () => {
-    const lab = new Lab()
-    const a = lab.join('a')
-    lab.join('b')
-    lab.join('c', () => {
+    const fixture = new RecordingNetwork()
+    const a = fixture.join('a')
+    fixture.join('b')
+    fixture.join('c', () => {
       throw new Error('of another cluster')
     })
     expect(await a.whoIsAt(VirtualNetwork.addressOf('b'))).toBe('b')
-    lab.network.cut('b', 'a')
+    fixture.network.cut('b', 'a')
     await expect(a.whoIsAt(VirtualNetwork.addressOf('c'))).rejects.toThrow('RAFT_IDENTITY')
     for (const id of ['b', 'nobody']) {
       await expect(a.whoIsAt(VirtualNetwork.addressOf(id))).rejects.toThrow('nobody answers there')
     }
-    expect(lab.run()).toEqual([])
+    expect(fixture.run()).toEqual([])
   })
 })

@@ -8,7 +8,7 @@ import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
 import { isFaultless, reportOf } from './chaos-report.js'
 import { runChaos } from './chaos-run.js'
 import { buildEarlierServer, EARLIER_RELEASE } from './cluster/earlier-release.js'
-import { openStage } from './cluster/stage.js'
+import { openRunResources } from './cluster/stage.js'
 import type { FaultKind } from './faults/plan.js'
 import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
 
@@ -30,7 +30,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const kinds = earlierProgram === null ? withoutUpgrade(run.kinds) : run.kinds
   const hasTls = kinds.includes('certificate')
   const seed = given ?? BigInt(randomBytes(4).readUInt32BE())
-  const stage = await openStage({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
+  const stage = await openRunResources({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
   endOnSignal(() => stage.close(keeps))
   const setup = `passwords=${stage.logins.length > 0 ? 'yes' : 'no'} tls=${hasTls ? 'yes' : 'no'}`
   const from = earlierProgram === null ? 'none' : EARLIER_RELEASE

@@ -5,8 +5,8 @@ import { SimulationRandom } from '../../../../../dist/testing/base/prng.js'
 import { writeHistory } from '../../../../../test/tools/dist/sim/history-file.js'
 import { ChaosCluster } from './cluster/chaos-cluster.js'
 import type { Member } from './cluster/member.js'
-import type { Stage } from './cluster/stage.js'
-import { Inflictor } from './faults/inflict.js'
+import type { RunResources } from './cluster/stage.js'
+import { FaultInjector } from './faults/inflict.js'
 import type { Step } from './faults/maintenance.js'
 import { type FaultKind, planRound } from './faults/plan.js'
 import { dataOf, differences, finalDataOf } from './judge/final-data.js'
@@ -28,7 +28,7 @@ export interface ChaosOptions {
   readonly kinds: readonly FaultKind[]
   /** Null: everything is as it should be. */
   readonly breakage: Breakage | null
-  readonly stage: Stage
+  readonly stage: RunResources
   /** The server from which the cluster is upgraded; null for no upgrade. */
   readonly earlierProgram: string | null
   /** Directory for a copy of each history; null for none. */
@@ -123,10 +123,10 @@ class ChaosRun {
   }
 
   /** A short run upgrades before its time begins: otherwise the upgrade could use it up, and today's code would see no faults. */
-  async #inflictor(load: Load): Promise<Inflictor> {
+  async #inflictor(load: Load): Promise<FaultInjector> {
     const { kinds, forMs } = this.#options
     const isLong = forMs >= LONG_RUN_MS
-    const inflictor = new Inflictor({
+    const inflictor = new FaultInjector({
       cluster: this.#cluster,
       kinds,
       pauses: load.tally.pauses,
@@ -160,7 +160,7 @@ class ChaosRun {
   }
 
   /** Each kind of fault once, then a quiet moment at which the history can be cut. */
-  async #round(number: number, load: Load, inflictor: Inflictor): Promise<void> {
+  async #round(number: number, load: Load, inflictor: FaultInjector): Promise<void> {
     const { endMs } = inflictor
     const { kinds } = this.#options
     const random = this.#random.fork(`round ${number}`)

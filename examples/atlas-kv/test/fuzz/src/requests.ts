@@ -3,7 +3,7 @@ import { HttpError } from '../../../dist/admin/http-error.js'
 import { formatProof, parseProof } from '../../../dist/doors/signature.js'
 import { idempotencyKeyOf } from '../../../dist/http/idempotent-write.js'
 import { conditionOf, keyOf, readOptionsOf, valueOf } from '../../../dist/http/kv-request.js'
-import { comesBack, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
+import { expectRoundTrip, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
 
 const isHttpError = (error: unknown): boolean => error instanceof HttpError && error.status === 400
 
@@ -48,7 +48,7 @@ const signatures: FuzzTarget = {
     const proof = parseProof(Buffer.from(input).toString())
     if (proof === null) return 'refused'
     const decode = (bytes: Uint8Array): typeof proof | null => parseProof(Buffer.from(bytes).toString())
-    return comesBack<typeof proof | null>(proof, () => Buffer.from(formatProof(proof)), decode)
+    return expectRoundTrip<typeof proof | null>(proof, () => Buffer.from(formatProof(proof)), decode)
   },
   isRefusal: () => false,
 }

@@ -6,9 +6,9 @@ import { KvState } from '../../../dist/state-machine/kv-state.js'
 import { kvResultCodec } from '../../../dist/state-machine/result-codec.js'
 import { captureSnapshot, restoreSnapshot } from '../../../dist/state-machine/snapshot-format.js'
 import { NEVER } from '../../../dist/state-machine/stored-value.js'
-import { refusesBy } from '../../../../../test/fuzz/dist/harness/refusals.js'
-import { bytesIn, inPieces } from '../../../../../test/fuzz/dist/harness/streams.js'
-import { comesBack, expect, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
+import { isErrorWithCode } from '../../../../../test/fuzz/dist/harness/refusals.js'
+import { bytesIn, inChunks } from '../../../../../test/fuzz/dist/harness/streams.js'
+import { expectRoundTrip, expect, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
 
 const value = Uint8Array.of(1, 2, 3)
 const set = { type: 'set', key: 'k', value, condition: 'always', expiry: null, returnPrevious: false } as const
@@ -49,10 +49,10 @@ const commands: FuzzTarget = {
   samples: () => KV_COMMANDS.map((command) => kvCommandCodec.encode(command)),
   // Of a Buffer the values are Buffers, too.
   feed: (input) =>
-    comesBack(kvCommandCodec.decode(input), kvCommandCodec.encode, (bytes) =>
+    expectRoundTrip(kvCommandCodec.decode(input), kvCommandCodec.encode, (bytes) =>
       kvCommandCodec.decode(new Uint8Array(bytes)),
     ),
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 const RESULTS: readonly KvResult[] = [
@@ -71,7 +71,7 @@ const results: FuzzTarget = {
   samples: () => RESULTS.map((result) => kvResultCodec.encode(result)),
   words: [Buffer.from('a7696e7465676572', 'hex')],
   feed: (input) => void kvResultCodec.decode(input),
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 const snapshots: FuzzTarget = {
@@ -85,12 +85,12 @@ const snapshots: FuzzTarget = {
   },
   seal: sealSnapshot,
   async feed(input) {
-    const state = await restoreSnapshot(inPieces(input, 64))
+    const state = await restoreSnapshot(inChunks(input, 64))
     const bytes = await bytesIn(captureSnapshot(state, new AbortController().signal))
-    const again = await restoreSnapshot(inPieces(bytes, bytes.length))
+    const again = await restoreSnapshot(inChunks(bytes, bytes.length))
     expect(again.digest === state.digest, 'a restored state becomes another one in a snapshot')
   },
-  isRefusal: refusesBy('RAFT_CORRUPTION'),
+  isRefusal: isErrorWithCode('RAFT_CORRUPTION'),
 }
 
 /** The last record holds the count, followed by the digest of everything before it. */

@@ -153,7 +153,7 @@ it.runIf(hasMachines)(
     const pods = new Map(names.map((name) => [name, pod(name)]))
     createSecret()
     for (const machine of pods.values()) machine.start(container.command)
-    for (const machine of pods.values()) await machine.says(/Serving clients/)
+    for (const machine of pods.values()) await machine.waitForOutput(/Serving clients/)
     for (const [name, machine] of pods) publish(name, machine)
     for (const machine of pods.values()) await ready(machine)
     const first = pods.get('atlas-0')!
@@ -203,7 +203,7 @@ it.runIf(hasMachines)(
       publish(names[at]!, machine)
     }
     for (const machine of pods) {
-      await machine.says(/Serving clients/)
+      await machine.waitForOutput(/Serving clients/)
       for (const each of [spec.startupProbe, spec.livenessProbe]) expect(await probe(machine, each)).toBe(200)
       await poll(async () => (await probe(machine, spec.readinessProbe)) === 200)
       expect(String(await machine.redis('GET', 'k').catch(String))).toContain('takes TLS only')

@@ -81,7 +81,7 @@ it.runIf(hasMachines)(
       expect(command).toEqual(['/usr/local/bin/raft-example', id])
       here.start(command)
     }
-    for (const id of ids) await here.says(new RegExp(`Leader is node-\\d node=${id} `))
+    for (const id of ids) await here.waitForOutput(new RegExp(`Leader is node-\\d node=${id} `))
   },
   180_000,
 )
@@ -92,7 +92,7 @@ it.runIf(hasMachines)(
     const machines = ['atlas-1', 'atlas-2', 'atlas-3'].map((id) => ({ id, here: machine(id) }))
     for (const { id, here } of machines) {
       const etc = join(network.directory, id, 'etc')
-      writeFileSync(join(etc, 'atlas.yaml'), here.textThere(readText('systemd/atlas.yaml')))
+      writeFileSync(join(etc, 'atlas.yaml'), here.withLocalPaths(readText('systemd/atlas.yaml')))
       writeFileSync(join(etc, 'raft-secret'), 'a secret of the nodes, for a test\n', { mode: 0o600 })
       here.start(commandsOf('helios-atlasd.service', { l: id })[0]!)
       network.publish(`${id}.example.com`, here.address)

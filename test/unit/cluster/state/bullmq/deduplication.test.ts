@@ -3,12 +3,12 @@ import { beforeEach, expect, it } from 'vitest'
 import type { Deduplication } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
-import { BullSubject } from './subject.js'
+import { BullReplica } from './subject.js'
 
 const RULE = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: false }
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 /** Returns null if the job was added, otherwise the id of the existing job that it duplicates. */
 const put = (id: string, rule: Partial<Deduplication> = {}, delay = 0) =>
@@ -17,7 +17,7 @@ const untilOf = () => q.table.keys.get('k')!.until - STARTED
 
 it('a job is not added while an unfinished job holds its deduplication key', () => {
   put('a', {}, 5)
-  q.pass(5)
+  q.advance(5)
   expect(q.eventsOf(() => expect(put('b')).toBe('a'))).toEqual(['deduplicated a deduplicationId=k deduplicatedJobId=b'])
   q.take()
   expect(put('c')).toBe('a')
@@ -29,11 +29,11 @@ it('a deduplication key with a TTL lasts until it expires, even if its job is go
   put('a', { ttlMs: 10 })
   q.take()
   q.complete('a', { keepMs: 0 })
-  q.pass(9)
+  q.advance(9)
   const others = [{}, { replaces: true }, { keepsLast: true }, { reschedules: true }, { extends: true }]
   expect(others.map((rule) => put('b', rule))).toEqual(others.map(() => 'a'))
   expect([put('b', { ttlMs: 10 }), untilOf()]).toEqual(['a', 10])
-  q.pass(1)
+  q.advance(1)
   expect([q.table.keys.size, put('c')]).toEqual([0, null])
 })
 
@@ -46,21 +46,21 @@ it('one entry evicts a bounded number of expired keys, and an expired key no lon
   ] as const)
     put(id, { id, ttlMs })
   withLimits(BULL_LIMITS, { atOnce: 1 }, () => {
-    q.pass(3)
+    q.advance(3)
     expect([[...q.table.keys.keys()], put('new', { id: 'd' })]).toEqual([['d', 'c', 'b'], null])
   })
 })
 
 it("a duplicate with the extend option extends the key's TTL", () => {
   put('a', { ttlMs: 10 })
-  q.pass(4)
+  q.advance(4)
   expect([put('b', { ttlMs: 10, extends: true }), untilOf(), put('c')]).toEqual(['a', 14, 'a'])
 })
 
 it("the replace option replaces a delayed job, and keeps the key's TTL unless extend is also set", () => {
   const rule = { ttlMs: 10, replaces: true }
   put('a', rule, 50)
-  q.pass(4)
+  q.advance(4)
   const events = q.eventsOf(() => expect(put('b', rule, 50)).toBeNull())
   expect(events.slice(0, 2)).toEqual(['removed a prev=delayed', 'deduplicated b deduplicationId=k deduplicatedJobId=a'])
   expect([q.ids('delayed'), untilOf(), put('c', { ...rule, extends: true }, 50), untilOf()]).toEqual([
@@ -75,7 +75,7 @@ it("the replace option replaces a delayed job, and keeps the key's TTL unless ex
 
 it('a duplicate with reschedules gives the existing delayed job the new delay', () => {
   put('a', {}, 50)
-  q.pass(4)
+  q.advance(4)
   expect([put('b', {}, 20), q.job('a')?.rank]).toEqual(['a', STARTED + 50])
   expect([put('b', { reschedules: true }, 20), q.job('a')?.rank]).toEqual(['a', STARTED + 24])
   put('waits', { id: 'other' })
@@ -88,10 +88,10 @@ it('keepsLast stores the last duplicate that arrives while the job is active, an
   put('early', rule)
   expect(q.table.keys.get('k')?.next).toBeNull()
   q.take()
-  q.pass(4)
+  q.advance(4)
   const before = q.store.open.size
   expect([put('b', rule), put('c', rule), q.store.open.size - before]).toEqual(['a', 'a', 'cn{}{}k'.length])
-  q.pass(1)
+  q.advance(1)
   q.complete('a')
   expect([q.ids('wait'), q.job('c')?.timestamp, put('d', rule)]).toEqual(['c', STARTED + 5, 'c'])
   expect(q.store.open.size).toBe('cn{}{}k'.length + RECORD_SIZE + 'kc'.length)
@@ -118,7 +118,7 @@ it('removing a job frees its deduplication key, unless another job holds the key
   expect(put('b', { ttlMs: 10 })).toBeNull()
   q.do('drop', { ids: ['b'], places: [q.job('b')?.place] })
   expect(put('c', { ttlMs: 10 })).toBeNull()
-  q.pass(10)
+  q.advance(10)
   put('d')
   q.do('remove', { id: 'c', withChildren: false })
   expect(put('e')).toBe('d')

@@ -1,10 +1,10 @@
 // The BullMQ event log, which each node derives locally.
 import { beforeEach, expect, it } from 'vitest'
 import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
-import { BullSubject } from './subject.js'
+import { BullReplica } from './subject.js'
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 it('EventLog.after returns up to count events of one queue after a given number', () => {
   const log = new EventLog()
@@ -36,7 +36,7 @@ it('a queue keeps at least 100 events, unless it is trimmed explicitly', () => {
   expect([q.do('trim', { keep: 2 }), q.events()]).toEqual([0, ['at=99', 'at=100']])
 })
 
-it('recallEnds rebuilds the completed and failed events after a given event from a snapshot', async () => {
+it('rebuildFinishEvents rebuilds the completed and failed events after a given event from a snapshot', async () => {
   for (const id of ['known', 'a', 'b', 'c']) q.begin(id)
   q.complete('known')
   q.complete('a')
@@ -44,8 +44,8 @@ it('recallEnds rebuilds the completed and failed events after a given event from
   q.complete('c')
   await q.restart()
   const told = q.listen('bullmq')
-  q.store.recallEnds(q.job('known')!.place)
-  q.pass(1)
+  q.store.rebuildFinishEvents(q.job('known')!.place)
+  q.advance(1)
   const completed = (id: string) => `completed ${id} returnvalue=result prev=active`
   expect([q.events(), told]).toEqual([[completed('a'), 'failed b failedReason=why prev=active', completed('c')], []])
 })

@@ -4,10 +4,10 @@ import type { Parent } from '../../../../../src/cluster/state/bullmq/commands.js
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { jobOf } from '../../../bullmq/state.js'
 import { STARTED, withLimits } from '../subject.js'
-import { BullSubject, childOf, refused } from './subject.js'
+import { BullReplica, childOf, refused } from './subject.js'
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 /** Creates a parent `p` that waits for its active children `a` and `b`. */
 function flow(onFailure: Parent['onFailure'] = 'waits', parent: object = {}): void {

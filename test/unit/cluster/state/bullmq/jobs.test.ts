@@ -3,12 +3,12 @@ import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { jobOf } from '../../../bullmq/state.js'
 import { STARTED, withLimits } from '../subject.js'
-import { BullSubject, childOf, refused } from './subject.js'
+import { BullReplica, childOf, refused } from './subject.js'
 
 const RULE = { id: 'key', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: false }
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 const revive = (id: string, stage: string, more: object = {}) =>
   q.do('revive', { id, stage, resetsMade: false, resetsStarted: false, ...more })
@@ -101,7 +101,7 @@ it("a job's log keeps its newest rows, and always keeps the last one", () => {
 it('postpone applies only to a delayed job, and counts the delay from now', () => {
   q.put('a', { delay: 5 })
   q.put('waits')
-  q.pass(2)
+  q.advance(2)
   expect(['a', 'waits'].map((id) => q.do('postpone', { id, delay: 9 }))).toEqual([1, refused('otherStage')])
   expect(q.job('a')).toMatchObject({ delay: 9, rank: STARTED + 11 })
 })

@@ -2,12 +2,12 @@
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
-import { BullSubject, refused } from './subject.js'
+import { BullReplica, refused } from './subject.js'
 
 const PLAIN = { id: 's', name: 'n', data: '{}', opts: '{}', shown: '{}', everyMs: 0, dueAt: 0, offsetMs: 0, startAt: 0 }
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 const idAt = (ms: number) => `repeat:s:${STARTED + ms}`
 const every = (everyMs: number, more: object = {}) => q.do('schedule', { ...PLAIN, everyMs, ...more })
@@ -25,18 +25,18 @@ it.each([
   [{ offsetMs: 30 }, 130],
   [{ everyMs: 0, dueAt: STARTED + 55 }, 55],
 ])('a scheduler with %j makes its first job due at %i ms', (options, ms) => {
-  q.pass(30)
+  q.advance(30)
   expect(every(100, options)).toEqual([idAt(ms), ms - 30])
   expect([q.job(idAt(ms)), q.put(undefined)]).toMatchObject([{ name: 'n', scheduler: ['s', ms - 30] }, '2'])
 })
 
 it('an interval scheduler stays aligned to its first due time and skips missed runs', () => {
-  q.pass(30)
+  q.advance(30)
   every(100)
   expect(repeat()).toBe(idAt(130))
-  q.pass(200)
+  q.advance(200)
   expect(repeat()).toBe(idAt(230))
-  q.pass(250)
+  q.advance(250)
   expect([repeat(), scheduler().count]).toEqual([idAt(530), 4])
 })
 
@@ -53,7 +53,7 @@ it('a pattern scheduler repeats at the time that the worker supplies, once per j
 
 it('upserting a scheduler replaces its pending job without postponing it', () => {
   every(100, { startAt: STARTED + 70 })
-  q.pass(20)
+  q.advance(20)
   expect([every(100, { data: 'new' }), ids(), q.job(idAt(70))?.data]).toEqual([[idAt(70), 50], [idAt(70)], 'new'])
   expect([every(50), ids(), scheduler().offsetMs]).toEqual([[idAt(20), 0], [idAt(20)], 70])
 })
@@ -62,12 +62,12 @@ it('upserting a scheduler continues after the job that has already started', () 
   every(100)
   q.take()
   repeat()
-  q.pass(100)
+  q.advance(100)
   q.take()
   expect([every(100), scheduler().count]).toEqual([[idAt(200), 100], 2])
-  q.pass(100)
+  q.advance(100)
   q.take()
-  q.pass(250)
+  q.advance(250)
   expect([every(100, { offsetMs: 10 }), scheduler().offsetMs]).toEqual([[idAt(510), 60], 10])
 })
 

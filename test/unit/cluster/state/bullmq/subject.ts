@@ -1,7 +1,7 @@
 // Shorthands for BullMQ commands. All use the queue `q` unless they name another.
 import type { NewJob, Parent, Stage } from '../../../../../src/cluster/state/bullmq/commands.js'
-import { jobOf, PLAN } from '../../../bullmq/state.js'
-import { Subject } from '../subject.js'
+import { jobOf, OPEN_CLIENT } from '../../../bullmq/state.js'
+import { StateReplica } from '../subject.js'
 
 export const refused = (why: string) => ({ refused: why })
 export const childOf = (id: string, onFailure: Parent['onFailure'] = 'waits', queue = 'q') => ({
@@ -9,7 +9,7 @@ export const childOf = (id: string, onFailure: Parent['onFailure'] = 'waits', qu
 })
 
 /** Starts with client 1 of process 1 open. */
-export class BullSubject extends Subject {
+export class BullReplica extends StateReplica {
   #lastEvent = 0
 
   constructor() {
@@ -26,7 +26,7 @@ export class BullSubject extends Subject {
   }
 
   open(client: number, more: object = {}, process = 1): any {
-    return this.do('open', { ...PLAN, client, ...more }, process)
+    return this.do('open', { ...OPEN_CLIENT, client, ...more }, process)
   }
 
   /** Adds one job. Returns that job's result, or the rejection of the whole command. */

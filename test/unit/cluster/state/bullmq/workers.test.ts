@@ -2,12 +2,12 @@
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
 import { STARTED, withLimits } from '../subject.js'
-import { BullSubject, refused } from './subject.js'
+import { BullReplica, refused } from './subject.js'
 
 const MINUTE = 60_000
 
-let q: BullSubject
-beforeEach(() => void (q = new BullSubject()))
+let q: BullReplica
+beforeEach(() => void (q = new BullReplica()))
 
 const putAll = (...ids: string[]) => ids.map((id) => q.put(id))
 const roomOf = (client: number, process = 1) => q.store.clients.get(process, client)?.room
@@ -49,7 +49,7 @@ it('take dispatches one job, and with free capacity each new job goes to the lon
   q.take({ room: 2 })
   told.length = 0
   putAll('c', 'd', 'e')
-  q.pass(1)
+  q.advance(1)
   expect(told.map(([names, given]) => [names, given.map(({ id, run }: any) => `${id}${run.client}`)])).toEqual([
     [['q'], ['c1']],
     [['q'], ['d2']],
@@ -134,7 +134,7 @@ it.each<[string, () => unknown, boolean, boolean]>([
   ['two jobs wait', () => [q.put('b'), q.put('c', { priority: 1 })], false, false],
 ])('finish emits drained only if no other job is ready, when %s', (_, prepare, without, withNext) => {
   const isDrained = (next: number | undefined): boolean => {
-    q = new BullSubject()
+    q = new BullReplica()
     q.begin('a')
     prepare()
     return q.eventsOf(() => q.complete('a', { next })).includes('drained')
@@ -170,7 +170,7 @@ it('retry queues a job after due jobs or at the front (lifo), and return always 
   for (const id of ['back', 'front', 'returned']) q.begin(id)
   q.put('due', { delay: 1 })
   q.put('equal', { priority: 1 })
-  q.pass(1)
+  q.advance(1)
   expect(q.eventsOf(() => q.do('retry', { id: 'back', isLifo: false }))[1]).toBe('waiting back prev=active')
   for (const id of ['front', 'ranked']) q.do('retry', { id, isLifo: true })
   expect(q.eventsOf(() => q.do('return', { id: 'returned' }))).toEqual(['waiting returned prev=active'])
@@ -195,12 +195,12 @@ it("a worker's rate limit caps job starts per window, and take returns the time 
   q.open(2, { max: 2, durationMs: 100 })
   putAll('a', 'b', 'c', 'd', 'e')
   expect([q.take({ client: 2, room: 9 }), q.ids('active'), roomOf(2)]).toEqual([0, 'a,b', 0])
-  q.pass(40)
+  q.advance(40)
   expect([q.take({ client: 2, room: 9 }), q.complete('a', { next: 2 }), q.do('return', { id: 'b' })]).toEqual([
     60, 60, 60,
   ])
   expect([q.ids('active'), roomOf(2)]).toEqual(['', 0])
-  q.pass(60)
+  q.advance(60)
   expect([q.take({ client: 2, room: 9 }), q.ids('active')]).toEqual([0, 'b,c'])
 })
 
@@ -214,7 +214,7 @@ it("the queue's rate limit takes precedence, and the limit command sets or clear
   })
   putAll('a', 'b', 'c')
   expect([q.take(), q.take(), q.do('limit', { forMs: 0 }), q.table.head.windowEnd, q.take()]).toEqual([0, 50, 1, 0, 0])
-  q.pass(50)
+  q.advance(50)
   expect([q.do('limit', { forMs: 7 }), q.take(), q.ids('active')]).toEqual([0, 7, 'a,b'])
 })
 
@@ -286,7 +286,7 @@ it('finished jobs are retained by count and by age, and removed in bounded batch
   const finish = (id: string, keep: object = {}): string => {
     q.begin(id)
     q.complete(id, keep)
-    q.pass(10)
+    q.advance(10)
     return q.ids('completed')
   }
   for (const id of ['a', 'b', 'c', 'd']) finish(id)
@@ -298,7 +298,7 @@ it('finished jobs are retained by count and by age, and removed in bounded batch
 
 it('metrics count finished jobs per minute and keep the configured number of data points', () => {
   const finish = (afterMs: number, points = 4) => {
-    q.pass(afterMs)
+    q.advance(afterMs)
     q.begin('a')
     q.complete('a', { points, keepCount: 0 })
     return q.table.head.completed?.points
@@ -323,7 +323,7 @@ it('the oldest finished jobs are evicted in bounded batches, from the state that
   for (const id of ['c', 'b', 'd']) q.fail(id)
   q.complete('a', { value: 'yes' })
   const leftWith = (jobs: number, atOnce = 9): string => {
-    withLimits(BULL_LIMITS, { endedSize: jobs * 409, atOnce }, () => q.pass(1))
+    withLimits(BULL_LIMITS, { endedSize: jobs * 409, atOnce }, () => q.advance(1))
     return [...q.table.jobs.keys()].join()
   }
   expect([leftWith(4), leftWith(0, 1), leftWith(1)]).toEqual(['a,b,c,d', 'a,b,d', 'd'])

@@ -14,7 +14,7 @@ import { quietPorts } from './ports.js'
 const HOST = '127.0.0.1'
 const IDS = ['node-1', 'node-2', 'node-3', 'node-4']
 
-export interface Stage {
+export interface RunResources {
   readonly directory: string
   /** In it; with the logs of the nodes it is what tells how a fault came about. */
   readonly histories: string
@@ -33,7 +33,7 @@ export interface Stage {
   close(keeps: boolean): Promise<void>
 }
 
-interface StageOptions {
+interface RunResourcesOptions {
   readonly hasPasswords: boolean
   /** On every port. */
   readonly hasTls: boolean
@@ -41,7 +41,11 @@ interface StageOptions {
   readonly isIsolated: boolean
 }
 
-export async function openStage({ hasPasswords, hasTls, isIsolated }: StageOptions): Promise<Stage> {
+export async function openRunResources({
+  hasPasswords,
+  hasTls,
+  isIsolated,
+}: RunResourcesOptions): Promise<RunResources> {
   const directory = mkdtempSync(join(tmpdir(), 'helios-chaos-'))
   const histories = join(directory, 'histories')
   for (const path of [histories, join(directory, 'logs')]) mkdirSync(path)
@@ -80,7 +84,7 @@ async function localMembers(): Promise<readonly Member[]> {
 }
 
 /** One for everything, one that may only read and write, and a secret among nodes that have no certificates. */
-function passwords(directory: string, hasTls: boolean): Pick<Stage, 'logins' | 'flags'> {
+function passwords(directory: string, hasTls: boolean): Pick<RunResources, 'logins' | 'flags'> {
   const [operator, application] = [randomBytes(12).toString('hex'), randomBytes(12).toString('hex')]
   const secret = hasTls ? {} : { 'raft-secret': `${randomBytes(32).toString('hex')}\n` }
   const files = { requirepass: `${operator}\n`, users: `app write ${application}\n`, ...secret }

@@ -18,7 +18,7 @@ interface Surroundings {
   readonly onProblem: (text: string) => void
 }
 
-export class Inflictor {
+export class FaultInjector {
   /** How often each kind began. */
   readonly faults: Map<FaultKind, number>
   /** How often each step of a maintenance task succeeded. */

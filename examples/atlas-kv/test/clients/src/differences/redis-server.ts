@@ -21,7 +21,7 @@ const REWORDED: readonly (readonly [later: RegExp, text: string])[] = [
 ]
 
 /** A reply of the installed server, as release 7.0 would word it. */
-export function inWordsOf70(reply: string): string {
+export function asRedis70Reply(reply: string): string {
   return isRelease70 ? reply : REWORDED.reduce((text, [later, earlier]) => text.replace(later, earlier), reply)
 }
 
