@@ -84,7 +84,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
     ...{ node, clock, logger, state, aliveMs, maxClockDriftRatio },
     wrap: (command) => ({ part: PART, command }),
   })
-  const members = new Members(engine, resolved.tags, resolved.founders)
+  const members = new Members(engine, resolved.tags, resolved.initialMemberCount)
   node.on('fatal', (error) => {
     engine.liveness.end(
       new RaftError('RAFT_STOPPED', `the node of this process failed: ${error.message}`, { cause: error }),

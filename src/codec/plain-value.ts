@@ -15,7 +15,7 @@ export interface PlainValueRules {
   /** Whether NaN and ±Infinity are allowed. */
   readonly nonFinite: boolean
   /** Advice appended to the error for an unsupported value. @defaultValue the advice for a node's codec */
-  readonly wayOut?: string
+  readonly advice?: string
 }
 
 /**
@@ -110,9 +110,9 @@ function nameOf(value: object): string {
 
 function refuse(rules: PlainValueRules, path: string, found: string, verb: 'is' | 'has' = 'is'): never {
   const place = path === '' ? 'the value' : `'${path}'`
-  const wayOut = rules.wayOut ?? 'convert it first, or give the node a codec of your own'
+  const advice = rules.advice ?? 'convert it first, or give the node a codec of your own'
   throw new RaftError(
     'RAFT_INVALID_OPTION',
-    `${rules.codec} carries plain values only, and ${place} ${verb} ${found}: ${wayOut}`,
+    `${rules.codec} carries plain values only, and ${place} ${verb} ${found}: ${advice}`,
   )
 }

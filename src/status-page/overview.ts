@@ -88,7 +88,7 @@ function aboutSilence(finding: Finding, members: readonly MemberView[]): Finding
 /** The evidence for this node's cluster, even if more nodes of another cluster answered. */
 function evidenceAround(self: RaftStatus, statuses: readonly RaftStatus[]): Evidence | null {
   const evidence = evidenceOf(statuses)
-  return evidence?.strangers.includes(self) === true ? evidenceAround(self, evidence.strangers) : evidence
+  return evidence?.foreignNodes.includes(self) === true ? evidenceAround(self, evidence.foreignNodes) : evidence
 }
 
 interface Known {
@@ -105,8 +105,8 @@ function membersOf(evidence: Evidence, known: Known): readonly MemberView[] {
   // During a joint change, members that are leaving still vote.
   const leaving = configuration.votersOutgoing.filter(({ id }) => !present.has(id))
   const listed = [...configuration.members, ...leaving]
-  const strangers = [...nodes.values()].filter(({ id }) => !listed.some((member) => member.id === id))
-  const waiting = strangers.map(({ id, address }): Member => ({ id, address: address ?? '', suffrage: 'learner' }))
+  const foreignNodes = [...nodes.values()].filter(({ id }) => !listed.some((member) => member.id === id))
+  const waiting = foreignNodes.map(({ id, address }): Member => ({ id, address: address ?? '', suffrage: 'learner' }))
   const views = [...listed, ...waiting].map((member): MemberView => {
     const own = nodes.get(member.id) ?? null
     const peer = leader?.peers.find(({ id }) => id === member.id) ?? null

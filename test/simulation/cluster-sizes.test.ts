@@ -41,7 +41,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     const few = sim.cluster.processes.slice(0, Math.floor(size / 2))
     for (const process of few) process.start()
     await sim.run(40 * ELECTION_TIMEOUT_MS)
-    expect(few.map(({ current }) => current?.witness.state?.role)).not.toContain('leader')
+    expect(few.map(({ current }) => current?.observer.state?.role)).not.toContain('leader')
     expect(sim.senders.size).toBe(0)
   })
 
@@ -73,7 +73,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     await sim.run(10 * ELECTION_TIMEOUT_MS)
     expect(sim.acknowledged).not.toContain(command)
     expect(sim.cluster.invariants.committed.lastIndex).toBe(lastIndex)
-    expect(leader.current?.witness.state?.role).not.toBe('leader')
+    expect(leader.current?.observer.state?.role).not.toBe('leader')
     await sim.converge()
   })
 
@@ -87,7 +87,7 @@ describe.each(SIZES)('a cluster of %i', (size) => {
     const next = await sim.leader(others)
     const won = await sim.commit(next)
     await sim.run(2 * ELECTION_TIMEOUT_MS)
-    expect(leader.current?.witness.state?.role).not.toBe('leader')
+    expect(leader.current?.observer.state?.role).not.toBe('leader')
     expect(sim.acknowledged).not.toContain(command)
     await sim.converge()
     expect(sim.commands(leader.id)).toContain(won)

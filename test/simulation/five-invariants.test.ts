@@ -73,7 +73,7 @@ async function play(
   for (let round = 0; round < 24; round++) {
     for (const fault of drawFaults(cluster.ids, chance, round)) cluster.inject(fault)
     for (const { current } of cluster.processes) {
-      if (current?.witness.state?.role !== 'leader') continue
+      if (current?.observer.state?.role !== 'leader') continue
       for (const add of [1, 2]) current.node.propose({ add: 10 * round + add }).catch(() => {})
     }
     await watch(cluster, cluster.nowMs + chance.between(10, 700), moments)
@@ -101,7 +101,7 @@ function watch(cluster: Adder, untilMs: number, moments: ClusterMoment[]): Promi
   let last = ''
   return runTurns(() => {
     const states = cluster.processes.map(({ current }) => {
-      const { role, currentTerm, log, epoch, commitIndex, lastApplied } = current?.witness.coreState ?? {}
+      const { role, currentTerm, log, epoch, commitIndex, lastApplied } = current?.observer.coreState ?? {}
       return [role, currentTerm, log?.lastIndex, epoch, commitIndex, lastApplied].join()
     })
     const now = states.join(' ')

@@ -42,7 +42,7 @@ describe('a cluster of five without faults', () => {
       const sim = new ScriptedCluster(5, seed)
       sim.cluster.startAll()
       const leader = await sim.leader()
-      const term = leader.current?.witness.state?.currentTerm
+      const term = leader.current?.observer.state?.currentTerm
       for (let round = 0; round < 25; round++) {
         for (const process of sim.cluster.processes) sim.propose(process)
         await sim.run(sim.random.integer(1, 60))

@@ -56,11 +56,11 @@ describe('disk rollbacks that the simulator skips', () => {
   /**
    * Copies all disks, commits a command, and rolls back the given nodes. Returns how many disks then lack the command.
    */
-  async function putBack(voters: number, nodes: readonly string[], { isFounding = false } = {}): Promise<number> {
+  async function putBack(voters: number, nodes: readonly string[], { isBootstrapping = false } = {}): Promise<number> {
     const sim = new ScriptedCluster(voters, 1n)
     const { cluster } = sim
     cluster.startAll()
-    await cluster.run(1_000, () => isFounding && cluster.invariants.committed.lastIndex > 0)
+    await cluster.run(1_000, () => isBootstrapping && cluster.invariants.committed.lastIndex > 0)
     for (const node of cluster.ids) cluster.inject({ type: 'copyDisk', node })
     await sim.commit(await sim.leader())
     await sim.run(500)
@@ -77,7 +77,7 @@ describe('disk rollbacks that the simulator skips', () => {
   })
 
   it('the simulator skips a disk rollback that would make its node the only voter', async () => {
-    expect(await putBack(3, ['n1'], { isFounding: true })).toBe(0)
-    expect(await putBack(3, ['n2'], { isFounding: true })).toBe(1)
+    expect(await putBack(3, ['n1'], { isBootstrapping: true })).toBe(0)
+    expect(await putBack(3, ['n2'], { isBootstrapping: true })).toBe(1)
   })
 })

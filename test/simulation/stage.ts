@@ -115,7 +115,7 @@ export class ScriptedCluster {
     await this.commit(await this.leader())
     const { lastIndex } = this.cluster.invariants.committed
     const isBehind = () =>
-      this.cluster.processes.some(({ current }) => (current?.witness.state?.lastApplied ?? 0) < lastIndex)
+      this.cluster.processes.some(({ current }) => (current?.observer.state?.lastApplied ?? 0) < lastIndex)
     await this.cluster.run(this.cluster.nowMs + 20 * ELECTION_TIMEOUT_MS, () => !isBehind())
     this.check()
     const [first = '', ...others] = this.ids

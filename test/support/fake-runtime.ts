@@ -46,7 +46,7 @@ export class FakeRuntime implements CallsRuntime, LogRuntime, PeersRuntime, Snap
   appliedIndex = 0
   applyDelay: string | null = null
   isClosed = false
-  isFounding = false
+  isBootstrapping = false
   reads: LogRuntime['reads'] = { isDue: () => false, runDue: () => [] }
   /** A no-op `NodeLogger`. */
   nodeLogger = new Proxy({ awakeMs: (_nowMs) => Number.POSITIVE_INFINITY } as NodeLogger, {

@@ -49,20 +49,20 @@ export class World {
   readonly machines: ReadonlyMap<NodeId, Machine>
   readonly network: Network
   readonly #writer: TraceWriter
-  readonly #witness: Witness
+  readonly #observer: Witness
   readonly #cues: Cue[]
   #calls = 0
 
-  constructor(setup: Setup, witness: Witness) {
+  constructor(setup: Setup, observer: Witness) {
     const { nodes, seed, disks = {}, appendEntries = 4, down = [], cues = [], bug = null } = setup
     const random = new SimulationRandom(BigInt(seed))
     this.network = new Network(() => random.next())
-    this.#witness = witness
+    this.#observer = observer
     this.#cues = [...cues]
     const described = { source: 'playground', seed: String(seed), bug: bug?.name ?? null } as const
     const cluster = { voters: nodes.length, options: TIMINGS }
     const header = traceHeader({ ...described, cluster, epochMs: SIMULATION_EPOCH_MS })
-    this.#writer = new TraceWriter((line) => witness.line(line, this), header)
+    this.#writer = new TraceWriter((line) => observer.line(line, this), header)
     const founding = bootstrapConfiguration(nodes.map((id) => ({ id, address: id })))
     const around = { founding, internals: bug?.internals ?? {}, world: this.#surroundings() }
     const limits = { maxClockDriftRatio: 0.1, appendEntries, inflightMessages: 4 }
@@ -202,7 +202,7 @@ export class World {
       send: (from: NodeId, to: NodeId, message: Message) => {
         const flight = world.network.send(world.now, from, to, message)
         world.#writer.send(world.now, from, to, message)
-        world.#witness.flight(flight)
+        world.#observer.flight(flight)
       },
       started: (machine: Machine, start) => {
         if (machine.core !== null) world.#writer.init(world.now, machine.id, start, machine.core.state)

@@ -18,8 +18,8 @@ export class ClusterChannel<M> implements Channel<M> {
   /** @throws RaftError RAFT_INVALID_OPTION */
   constructor(node: AnyRaftNode, name: string) {
     this.#name = checkName('the name of a channel', name)
-    const wayOut = 'send a number, a text or an object literal in its place'
-    this.#rules = { ...MSGPACK_RULES, codec: `channel '${name}'`, wayOut }
+    const advice = 'send a number, a text or an object literal in its place'
+    this.#rules = { ...MSGPACK_RULES, codec: `channel '${name}'`, advice }
     this.#channels = channelsOfNode.get(node) ?? refuse('the node of this cluster is not a RaftNode')
   }
 

@@ -37,8 +37,8 @@ const NOTHING = new Uint8Array(0)
  */
 export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMITS.valueBytes): Uint8Array {
   if (value === undefined) return NOTHING
-  const wayOut = 'use a number, a text or an object literal in its place'
-  const bytes = encodePlain(value, { codec: what, bytes: true, nonFinite: true, wayOut })
+  const plainAdvice = 'use a number, a text or an object literal in its place'
+  const bytes = encodePlain(value, { codec: what, bytes: true, nonFinite: true, advice: plainAdvice })
   if (bytes.length <= most) return bytes
   const advice = 'keep large things in a file or a store, and their name here'
   throw new RaftError('RAFT_TOO_LARGE', `${what} takes ${bytes.length} bytes, and may take ${most}: ${advice}`)

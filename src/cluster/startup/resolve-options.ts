@@ -30,7 +30,7 @@ export interface ResolvedClusterOptions {
   readonly entrance: JoinMode
   readonly tags: MemberTags
   /** Number of initial members in `members`. */
-  readonly founders: number
+  readonly initialMemberCount: number
   /** Additional addresses to join through; may be empty. */
   readonly join: readonly string[]
   readonly storage: RaftStorage
@@ -105,13 +105,27 @@ export async function resolveClusterOptions(
     refuse("a state can't be named 'cluster', which is the name of the state of the cluster itself: choose another one")
   }
   const isDiskless = typeof entrance === 'object' && 'join' in entrance && hasNoStore(options)
-  const tags = tagsIn(options, { isDiskless, isFounder: typeof entrance !== 'object' || 'members' in entrance })
+  const tags = tagsIn(options, { isDiskless, isInitialMember: typeof entrance !== 'object' || 'members' in entrance })
   const storage = isDiskless ? memoryStorage() : storageOf(options, id)
   const transport = await transportOf(options, { id, members, onWarning })
   const address = options.listen !== undefined && isNamed(options.listen) ? options.listen : null
-  const [founders, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
+  const [initialMemberCount, join] = [Object.keys(members ?? {}).length, [options.join ?? []].flat()]
   const folder = options.directory === undefined ? null : folderOf(options.directory, id)
-  return { id, entrance, tags, founders, join, storage, folder, transport, address, states, aliveMs, signals, node }
+  return {
+    id,
+    entrance,
+    tags,
+    initialMemberCount,
+    join,
+    storage,
+    folder,
+    transport,
+    address,
+    states,
+    aliveMs,
+    signals,
+    node,
+  }
 }
 
 /**
@@ -207,7 +221,7 @@ function hasNoStore({ directory, storage }: ClusterOptions): boolean {
 
 function tagsIn(
   options: ClusterOptions,
-  { isDiskless, isFounder }: { readonly isDiskless: boolean; readonly isFounder: boolean },
+  { isDiskless, isInitialMember }: { readonly isDiskless: boolean; readonly isInitialMember: boolean },
 ): MemberTags {
   const { voters, votes = !isDiskless, zone, leads } = options
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS && voters % 2 === 1)) {
@@ -218,7 +232,7 @@ function tagsIn(
   if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
   if (votes && isDiskless)
     refuse('votes is true, and a process without a disk would forget its votes: give it a directory')
-  if (!votes && isFounder)
+  if (!votes && isInitialMember)
     refuse(
       'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',
     )

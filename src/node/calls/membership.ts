@@ -217,15 +217,15 @@ export class Membership {
 
   #unreachableError(member: NodeId): RaftError {
     const refusal = this.#refusalOf(member)
-    const told = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs} ms: it stays a learner`
+    const problem = `'${member}' was not heard from for ${SILENT_TIMEOUTS * this.#runtime.settings.electionTimeoutMs} ms: it stays a learner`
     if (refusal === null) {
       return new RaftError(
         'RAFT_TIMEOUT',
-        `${told}; start it, check its address, look for errors and 'Peer refused' in its log, then ask again`,
+        `${problem}; start it, check its address, look for errors and 'Peer refused' in its log, then ask again`,
       )
     }
     const { message } = refusal.error
-    return new RaftError('RAFT_TIMEOUT', `${told}; it is running, but was refused: ${message}`, {
+    return new RaftError('RAFT_TIMEOUT', `${problem}; it is running, but was refused: ${message}`, {
       cause: refusal.error,
     })
   }

@@ -75,7 +75,7 @@ export class Readiness {
       this.#configuration = configuration
       this.#isMember = findMember(configuration, this.#runtime.options.id) !== null
     }
-    return this.#isMember && !this.#runtime.isFounding
+    return this.#isMember && !this.#runtime.isBootstrapping
   }
 
   /** Whether `known` is the current leadership. */

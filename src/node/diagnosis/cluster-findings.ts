@@ -39,11 +39,11 @@ export function evenVoters(evidence: Evidence): readonly Finding[] {
 
 /** Compares what the leader knows about each other member with what that member reports. */
 export function peerFindings(evidence: Evidence): readonly Finding[] {
-  const { leader, members, nodes, strangers } = evidence
+  const { leader, members, nodes, foreignNodes } = evidence
   if (leader === null) return []
   return leader.peers.flatMap((peer) => {
     const member = members.find(({ id }) => id === peer.id)
-    const isReported = strangers.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
+    const isReported = foreignNodes.some(({ id }) => id === peer.id) || nodes.get(peer.id)?.role === 'failed'
     if (member === undefined || isReported) return []
     const found = isSilent(peer)
       ? silence(evidence, { leader, peer, member, own: nodes.get(peer.id) })

@@ -7,9 +7,9 @@ export interface Evidence {
   /** Nodes of the cluster that most statuses belong to, plus nodes that haven't joined a cluster yet. */
   readonly nodes: ReadonlyMap<NodeId, RaftStatus>
   /** Nodes of other clusters. */
-  readonly strangers: readonly RaftStatus[]
+  readonly foreignNodes: readonly RaftStatus[]
   /** Status of the best-informed node: the leader, if its status is available. */
-  readonly witness: RaftStatus
+  readonly reference: RaftStatus
   /** The leader's status; null unless it is available and the leader has a quorum. */
   readonly leader: RaftStatus | null
   /** The members in the latest configuration known to `witness`. */
@@ -19,17 +19,17 @@ export interface Evidence {
 
 /** Builds the evidence from the statuses. Returns null if there are none. */
 export function evidenceOf(statuses: readonly RaftStatus[]): Evidence | null {
-  const witness = [...statuses].sort(
+  const reference = [...statuses].sort(
     (a, b) => weightOf(b, statuses) - weightOf(a, statuses) || compareProgress(b, a),
   )[0]
-  if (witness === undefined) return null
-  const own = statuses.filter((status) => isSameCluster(status, witness))
-  const { configuration } = witness
+  if (reference === undefined) return null
+  const own = statuses.filter((status) => isSameCluster(status, reference))
+  const { configuration } = reference
   return {
     nodes: new Map(own.map((status) => [status.id, status])),
-    strangers: statuses.filter((status) => !isSameCluster(status, witness)),
-    witness,
-    leader: isLeading(witness) ? witness : null,
+    foreignNodes: statuses.filter((status) => !isSameCluster(status, reference)),
+    reference,
+    leader: isLeading(reference) ? reference : null,
     members: configuration.members,
     configuration,
   }

@@ -9,21 +9,21 @@ const SLOW_WRITE_MS = 500
 const CLOCK_MS = 5_000
 
 export function otherClusterFindings(evidence: Evidence): readonly Finding[] {
-  const { strangers, witness, members } = evidence
-  return strangers.map((stranger) => {
+  const { foreignNodes, reference, members } = evidence
+  return foreignNodes.map((stranger) => {
     const { id, clusterId, foundingId } = stranger
     const member = members.find((each) => each.id === id)
     // The cluster never reached this member, which bootstrapped its own cluster instead.
     if (member !== undefined && stranger.configuration.members.length === 1 && hasOtherAddress(stranger, member))
       return wrongAddress(member, `it is at ${stranger.address}, in a cluster of its own`)
-    const hasSameClusterId = clusterId === witness.clusterId
-    const [theirs, ours] = hasSameClusterId ? [foundingId, witness.foundingId] : [clusterId, witness.clusterId]
+    const hasSameClusterId = clusterId === reference.clusterId
+    const [theirs, ours] = hasSameClusterId ? [foundingId, reference.foundingId] : [clusterId, reference.clusterId]
     const what = hasSameClusterId ? `another cluster named '${clusterId}', created as` : 'another cluster,'
     const again = hasAutopilot(evidence)
       ? 'and start it with join'
       : `remove '${id}' here, start it without a bootstrap list, and add it`
     return finding('otherCluster', member !== undefined ? 'error' : 'warning', {
-      cause: `'${id}' belongs to ${what} '${theirs}', and '${witness.id}' to '${ours}'.`,
+      cause: `'${id}' belongs to ${what} '${theirs}', and '${reference.id}' to '${ours}'.`,
       mend:
         `Check that the address of '${id}' is the right one. If that node belongs here: save what its own cluster holds, stop it, ` +
         `empty its directory, ${again}.`,

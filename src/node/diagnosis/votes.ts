@@ -27,8 +27,8 @@ export function voteLabels(member: Member): readonly string[] {
  * Whether autopilot manages the voters, judging by the leader's member tags. If there is no leader, uses those of the
  * best-informed node.
  */
-export function hasAutopilot({ witness, members }: Evidence): boolean {
-  return tagsOf(members.find(({ id }) => id === (witness.leader ?? witness).id)) !== null
+export function hasAutopilot({ reference, members }: Evidence): boolean {
+  return tagsOf(members.find(({ id }) => id === (reference.leader ?? reference).id)) !== null
 }
 
 /**

@@ -43,7 +43,7 @@ export class AddressBook {
   }
 
   /** All possible addresses of that member, most likely first. */
-  placesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
+  candidatesOf({ id, address: configured }: Pick<Member, 'id' | 'address'>): Destination {
     const { addresses, bootstrap } = this.#runtime.options
     const given = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...given.filter((address) => address !== undefined)])]
@@ -96,7 +96,7 @@ export class AddressBook {
     // For a member that is also an outgoing voter, the address in the new list wins.
     for (const member of [...votersOutgoing, ...members]) {
       this.#warnOfUnspecified(member)
-      this.#entries.set(member.id, { to: this.placesOf(member), triedSince: null })
+      this.#entries.set(member.id, { to: this.candidatesOf(member), triedSince: null })
     }
     this.#hasChoice = [...this.#entries.values()].some(({ to }) => to.otherAddresses !== undefined)
   }

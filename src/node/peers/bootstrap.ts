@@ -16,7 +16,7 @@ import type { FixedOptions } from '../options/options.js'
 import { tagsOf } from '../rules/member-tags.js'
 import type { PeersRuntime } from '../runtime/runtime.js'
 
-type AddressLookup = Pick<AddressBook, 'placesOf'>
+type AddressLookup = Pick<AddressBook, 'candidatesOf'>
 
 /** A no-op message whose only purpose is to make the transport dial the peer. */
 const CONNECT_PROBE: Message = { type: 'preVoteResponse', term: 0, round: 0, voteGranted: false }
@@ -68,20 +68,20 @@ export class Bootstrap {
     if (this.isInProgress) return this.#explainInProgress()
     if (list === null) return null
     const { peersInCluster: founded } = this.#identity
-    const founder = bootstrapNodeOf({ members: list })
+    const bootstrapNode = bootstrapNodeOf({ members: list })
     if (founded.length > 0) {
       // The peers joined the cluster that the bootstrapping node offered while connected to this store, so they were
       // just added sooner.
-      const offered = this.#isPresent(founder) ? this.#identity.heardOf(founder)?.offeredNonce : undefined
+      const offered = this.#isPresent(bootstrapNode) ? this.#identity.heardOf(bootstrapNode)?.offeredNonce : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
       const belong = founded.length === 1 ? 'belongs' : 'belong'
       return `Waiting to be added: the cluster was created without this node's store, and ${founded.join(', ')} ${belong} to it. ${rejoinAdvice(this.#runtime.options)}`
     }
     const missing = list.filter(({ id }) => !this.#isPresent(id)).map(({ id }) => id)
-    if (missing.length === 0 && this.#identity.heardOf(founder)?.hasList === false) {
-      return `Waiting for ${founder} to create the cluster: it was started without the bootstrap list, start it again with that list`
+    if (missing.length === 0 && this.#identity.heardOf(bootstrapNode)?.hasList === false) {
+      return `Waiting for ${bootstrapNode} to create the cluster: it was started without the bootstrap list, start it again with that list`
     }
-    const waitedFor = missing.length > 0 ? missing.join(', ') : founder
+    const waitedFor = missing.length > 0 ? missing.join(', ') : bootstrapNode
     return `Waiting for ${waitedFor} to create the cluster (${list.length - missing.length} of ${list.length} members present)`
   }
 
@@ -165,7 +165,7 @@ export class Bootstrap {
     if (list === null || this.#isClosed) return
     for (const member of list) {
       if (member.id !== own && !this.#connected.has(member.id))
-        transport.send(this.#addresses.placesOf(member), CONNECT_PROBE)
+        transport.send(this.#addresses.candidatesOf(member), CONNECT_PROBE)
     }
     if (clock.now() >= this.#nextProbeAt) void this.#probeJoinAddresses(list)
     this.#timer = clock.schedule(clock.now() + settings.heartbeatIntervalMs, () => this.#dialMembers())
@@ -202,10 +202,10 @@ export class Bootstrap {
     const identity = this.#identity
     const list = this.#awaitedMembers
     if (list === null || this.#hasBootstrapped) return
-    const isFounder = bootstrapNodeOf({ members: list }) === own
+    const isInitialMember = bootstrapNodeOf({ members: list }) === own
     // Consider unlisted peers too: a node added later may be the only survivor of this node's former cluster.
     const isFree = this.#mayBootstrap && identity.peersInCluster.length === 0
-    if (isFounder && isFree && list.every(({ id }) => this.#isPresent(id))) {
+    if (isInitialMember && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasBootstrapped = true
       const storeOf = (id: NodeId): string => identity.heardOf(id)?.storeId ?? identity.storeId
       this.#runtime.push({ type: 'found', members: list.map((member) => ({ ...member, storeId: storeOf(member.id) })) })

@@ -127,8 +127,8 @@ export class Identity {
     const [known = ''] = made
     if (made.size > 0) return made.size === 1 ? known : ''
     const { bootstrap } = this.#runtime.options
-    const founder = bootstrap === null ? undefined : this.#hellos.get(bootstrapNodeOf(bootstrap))
-    return offeredNonce || founder?.offeredNonce || ''
+    const bootstrapNode = bootstrap === null ? undefined : this.#hellos.get(bootstrapNodeOf(bootstrap))
+    return offeredNonce || bootstrapNode?.offeredNonce || ''
   }
 
   /**
@@ -156,7 +156,7 @@ export class Identity {
    * to a cluster with a different one. This happens to the bootstrapping node after it loses its disk, and lasts until
    * the configuration lists this store.
    */
-  get isTakenForStranger(): boolean {
+  get isSeenAsForeign(): boolean {
     if (!differ(this.#offeredNonce, this.foundingId)) return false
     return findMember(this.#runtime.configuration, this.#runtime.options.id)?.storeId !== this.storeId
   }

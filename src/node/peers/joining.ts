@@ -198,9 +198,9 @@ export class Joining {
     const { options, clock, settings } = this.#runtime
     const { id, join } = options
     const own = this.#ownAddress
-    const nobody = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
+    const noResponse = (reason: string): JoinFailure => ({ address: join[0] ?? '', reason, toldBy: 'nobody' })
     if (own === null) {
-      return nobody(
+      return noResponse(
         `this node listens on all interfaces, and the others have to know where: give it addresses: { '${id}': 'host:port' }`,
       )
     }
@@ -223,7 +223,7 @@ export class Joining {
         for (const address of probes.keys()) probes.set(address, this.#probe(address))
       if (failure === null || (failure.toldBy === 'nobody' && outcome.toldBy === 'member')) failure = outcome
     }
-    return failure ?? nobody(`it knows no other address than its own, ${own}: give join that of a member`)
+    return failure ?? noResponse(`it knows no other address than its own, ${own}: give join that of a member`)
   }
 
   /** The addresses in `join`, with each name resolved to all its current addresses, and those of the members that this node knows. */
@@ -258,7 +258,7 @@ export class Joining {
     let place = first
     let term: Term = 0
     // A member isn't redirected: it finds the leader itself.
-    let knowsWay = this.#runtime.configuration !== null
+    let hasRoute = this.#runtime.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
       const answer = await this.#request(place, term, own)
       if (answer === null) return failure('member', `'${place.id}' at ${place.address} does not answer`)
@@ -267,9 +267,9 @@ export class Joining {
         return failure(answer.outcome === 'pending' ? 'busy' : 'leader', explainRefusal(place.id, own, answer))
       }
       const leader = findMember(answer.configuration, answer.member)
-      knowsWay ||= answer.configuration !== null
+      hasRoute ||= answer.configuration !== null
       const isLost = answer.term === term && (leader === null || leader.id === place.id)
-      if (isLost) return failure('member', explainLost(place.id, knowsWay))
+      if (isLost) return failure('member', explainLost(place.id, hasRoute))
       place = leader ?? place
       term = answer.term
     }
@@ -366,8 +366,8 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
   }
 }
 
-function explainLost(asked: NodeId, knowsWay: boolean): string {
-  if (knowsWay) return `'${asked}' knows no leader that could add this node`
+function explainLost(asked: NodeId, hasRoute: boolean): string {
+  if (hasRoute) return `'${asked}' knows no leader that could add this node`
   return (
     `'${asked}' does not lead its cluster, and runs a release that is too old to say who does: give the address of the leader, or ` +
     'upgrade the members first'

@@ -95,7 +95,7 @@ export class Peers implements Component {
   }
 
   /** Whether this node is bootstrapping a cluster and still adding its initial members. */
-  get isFounding(): boolean {
+  get isBootstrapping(): boolean {
     return this.#bootstrap.isInProgress
   }
 
@@ -107,8 +107,8 @@ export class Peers implements Component {
   }
 
   /** Whether the leader would drop this node's forwarded requests, mistaking it for a member of another cluster. */
-  get isTakenForStranger(): boolean {
-    return this.#identity.isTakenForStranger
+  get isSeenAsForeign(): boolean {
+    return this.#identity.isSeenAsForeign
   }
 
   /** Peers whose connection is up. */
@@ -144,7 +144,7 @@ export class Peers implements Component {
     if (!members.some(({ id }) => id === options.id)) return
     for (const voter of members.filter(({ id, suffrage }) => suffrage === 'voter' && id !== options.id)) {
       try {
-        options.transport.announceTo?.(this.#addresses.placesOf(voter))
+        options.transport.announceTo?.(this.#addresses.candidatesOf(voter))
       } catch {
         // The transport contract forbids throwing. The leader will redial anyway.
       }

@@ -134,10 +134,10 @@ export function identityAtStart(
   const digest = bootstrapDigest(bootstrap)
   // A joining node has no cluster id until it joins. The one in its options is only what it expects from peers.
   const clusterId = bootstrap === null ? '' : (given ?? digest)
-  const isFounder = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
+  const isInitialMember = bootstrap !== null && bootstrapNodeOf(bootstrap) === nodeId
   if (identity === null) {
     const storeId = makeStoreId(options.clock.wallTime(), makeId())
-    const begins = { clusterId, nonce: isFounder ? makeId() : '', storeId, bootCount: 1, leasePromiseMs: 0 }
+    const begins = { clusterId, nonce: isInitialMember ? makeId() : '', storeId, bootCount: 1, leasePromiseMs: 0 }
     return { ...begins, nodeId, bootstrapDigest: digest }
   }
   checkOwner(identity, options)
@@ -149,13 +149,13 @@ export function identityAtStart(
   }
   // A store that persists only the required fields has dropped the digest, so the bootstrapping node's nonce may be
   // just an offer.
-  const isOffer = isFounder && identity.bootstrapDigest === undefined
+  const isOffer = isInitialMember && identity.bootstrapDigest === undefined
   const isFounded = configuration !== null || (nonceOf(identity) !== '' && !isOffer)
   if (isFounded) return { ...identity, nodeId, bootCount, bootstrapDigest: '' }
   // Bootstrap hasn't begun, so the list may still change and make another member the bootstrapping node. A nonce that
   // may have been adopted is never offered again, or two clusters would look like one (H120).
   const offered = isOffer ? '' : identity.nonce
-  const nonce = isFounder ? offered || makeId() : ''
+  const nonce = isInitialMember ? offered || makeId() : ''
   return { ...identity, nodeId, clusterId, nonce, bootCount, bootstrapDigest: digest }
 }
 
@@ -182,9 +182,9 @@ export function nonceOf({ nonce, bootstrapDigest }: Pick<StoreIdentity, 'nonce' 
 }
 
 function bootstrapError(options: FixedOptions, stored: string, given: string): RaftError {
-  const told = given === '' ? 'the options have none' : `the list in the options has digest ${given}`
+  const inOptions = given === '' ? 'the options have none' : `the list in the options has digest ${given}`
   return identityError(
-    `the store of '${options.id}' is creating a cluster from a bootstrap list with digest ${stored}, and ${told}: give the list that it ` +
+    `the store of '${options.id}' is creating a cluster from a bootstrap list with digest ${stored}, and ${inOptions}: give the list that it ` +
       'began with until all its members have joined',
   )
 }

@@ -45,7 +45,7 @@ interface ProposalBatch {
 interface ProposalsContext {
   readonly calls: Pick<Calls, 'pending' | 'awaitsCondition'>
   readonly budget: LogBudget
-  readonly peers: Pick<Peers, 'isTakenForStranger'>
+  readonly peers: Pick<Peers, 'isSeenAsForeign'>
 }
 
 export class Proposals implements ProposalOwner, Component {
@@ -213,7 +213,7 @@ export class Proposals implements ProposalOwner, Component {
   async idle(): Promise<void> {}
 
   #isLeaderUnreachable(): boolean {
-    return isCutOff(this.runtime.state) || this.#context.peers.isTakenForStranger
+    return isCutOff(this.runtime.state) || this.#context.peers.isSeenAsForeign
   }
 
   /**

@@ -79,8 +79,8 @@ export class SessionTable {
       return openedOf(held)
     }
     if (!this.#hasCapacity(timestamp)) return { type: 'refused', reason: 'tableFull' }
-    const life = { openedAt: index, ttlMs, activeAt: timestamp }
-    return openedOf(this.#add({ id, ...life, acknowledged: 0, lastSequence: 0, answers: [], answersBytes: 0 }))
+    const lifetime = { openedAt: index, ttlMs, activeAt: timestamp }
+    return openedOf(this.#add({ id, ...lifetime, acknowledged: 0, lastSequence: 0, answers: [], answersBytes: 0 }))
   }
 
   close({ timestamp }: LogEntry, { id, openedAt }: Extract<SessionEntry, { readonly type: 'close' }>): SessionReply {

@@ -69,7 +69,7 @@ export interface NodeRules {
   /** Whether the store of a peer in the bootstrap list belongs to no cluster yet, by the nonce in its hello. */
   isEmptyStore(nonce: string): boolean
   /** Whether a starting member probes its own address for a running original before announcing itself (H19). */
-  looksForOriginal(): boolean
+  checksForOriginal(): boolean
   /** Whether a second process on the store of a member is refused while the first is connected and answers (H19). */
   keepsToEarlierRun(): boolean
   /** Whether a session that has had no entry for `idleMs` of log time has expired (H72). */
@@ -113,7 +113,7 @@ export const NODE_RULES: NodeRules = Object.freeze({
   asksFirst: (isCostly: boolean) => isCostly,
   isMembersStore: (expected: string, said: string) => expected === said,
   isEmptyStore: (nonce: string) => nonce === '',
-  looksForOriginal: () => true,
+  checksForOriginal: () => true,
   keepsToEarlierRun: () => true,
   isSessionExpired: (idleMs: number, ttlMs: number) => idleMs > ttlMs,
   isSessionAnswerKept: () => true,

@@ -47,7 +47,7 @@ export interface NodeRuntime {
 /** The runtime as extended for the `calls` component. */
 export interface CallsRuntime extends NodeRuntime {
   /** Whether the cluster is still bootstrapping, and so isn't serving clients yet. */
-  readonly isFounding: boolean
+  readonly isBootstrapping: boolean
   /** Describes what this node is waiting for, as `status()` reports it. */
   explain(): string | null
   /** Returns the last refusal of a node claiming the id `peer`, if it happened within `withinMs`; otherwise null. */

@@ -57,10 +57,10 @@ function cellsOf(view: MemberView, { leaderId }: Overview): readonly Cell[] {
 }
 
 function voteOf({ member, standing }: MemberView): readonly Markup[] {
-  const marks = tagsOf(member)
-  if (standing.kind === 'outside' || (standing.kind === 'learner' && marks === null)) return []
+  const tags = tagsOf(member)
+  if (standing.kind === 'outside' || (standing.kind === 'learner' && tags === null)) return []
   // Show the `voters` setting only for the leader, because only its value takes effect.
-  const wanted = standing.kind === 'leader' ? marks?.voters : undefined
+  const wanted = standing.kind === 'leader' ? tags?.voters : undefined
   const words = [...voteLabels(member), ...(wanted ? [`keeps ${counted(wanted, 'voter', 'voters')}`] : [])]
   return words.map((word) => html`<small class="vote">${word}</small>`)
 }

@@ -60,8 +60,8 @@ export async function restore(database: LevelDatabase, place: string): Promise<R
     if (!isConfiguration(entry)) throw reader.wrong(TABLE.entry, index, `it is a ${entry.type}, not a configuration`)
     configurations.push(entry)
   }
-  const note = await reader.find(TABLE.meta, META.committed)
-  const committed = note === undefined ? null : decodeCommitted(keyOf(TABLE.meta, META.committed), note)
+  const commitRecord = await reader.find(TABLE.meta, META.committed)
+  const committed = commitRecord === undefined ? null : decodeCommitted(keyOf(TABLE.meta, META.committed), commitRecord)
   const log = { ...restoredShape(shape), hardState, identity, configurations }
   return { shape, log: committed === null ? log : { ...log, committed } }
 }

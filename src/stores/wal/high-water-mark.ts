@@ -66,8 +66,8 @@ export class HighWaterMarkFile {
 
   /** Writes the mark and resolves once it is durable. The batch must already be durable. */
   async update(mark: HighWaterMark): Promise<void> {
-    const isNoted = mark.batchNumber === this.#recorded?.batchNumber && mark.committed === this.#recorded.committed
-    if (this.#isMissing || isNoted) return
+    const isRecorded = mark.batchNumber === this.#recorded?.batchNumber && mark.committed === this.#recorded.committed
+    if (this.#isMissing || isRecorded) return
     try {
       this.#file ??= await this.#open()
       await this.#file.write(0, encode(mark))

@@ -20,8 +20,8 @@ const MAX_SPARES = 8
 
 /** Returns whether a batch is a seal, which only marks that the log continues in the next segment. */
 export function isSeal(batch: Uint8Array): boolean {
-  const note = batch.subarray(BATCH_HEADER_BYTES)
-  return note.byteLength === SEAL_METADATA.byteLength && note.every((byte, at) => byte === SEAL_METADATA[at])
+  const metadata = batch.subarray(BATCH_HEADER_BYTES)
+  return metadata.byteLength === SEAL_METADATA.byteLength && metadata.every((byte, at) => byte === SEAL_METADATA[at])
 }
 
 /** Returns the file name of a segment. */

@@ -190,13 +190,13 @@ function stateAfterBatch(
   place: string,
 ): { readonly state: LogState; readonly isSealed: boolean } {
   const damage = (reason: string) => segment.damage(place, `the batch at byte ${batch.offset}: ${reason}`)
-  const note = segment.metadataOf(batch, place)
-  const before = note.checkpoint ?? state
+  const metadata = segment.metadataOf(batch, place)
+  const before = metadata.checkpoint ?? state
   if (before === null) throw damage('it begins the segment and does not say what came before')
   try {
-    const change = { ...note, entries: segment.indexBatch(batch, place) }
+    const change = { ...metadata, entries: segment.indexBatch(batch, place) }
     const accepted = { shape: checkedShape(before, change), segment: segment.header.segment }
-    return { state: stateAfter(before, change, accepted), isSealed: note.isSealed ?? false }
+    return { state: stateAfter(before, change, accepted), isSealed: metadata.isSealed ?? false }
   } catch (error) {
     throw damage(textOf(error))
   }

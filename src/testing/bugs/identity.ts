@@ -20,7 +20,7 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a node that was started with a copy of a disk takes part without looking for its original',
     hazard: 'H19',
     profile: 'deployments',
-    internals: { nodeRules: { looksForOriginal: () => false } },
+    internals: { nodeRules: { checksForOriginal: () => false } },
   },
   'copy-taken-for-restart': {
     description: 'a member lets a second process on the store of a peer in, although the first still answers',

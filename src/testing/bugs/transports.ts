@@ -25,7 +25,7 @@ export const TRANSPORT_BUGS: BugTable = {
     hazard: 'H95',
     profile: 'tcp',
     internals: {},
-    wrappers: { tcpPlatform: withRule({ tellsOfArrival: () => false }) },
+    wrappers: { tcpPlatform: withRule({ notifiesOfArrival: () => false }) },
   },
   'large-probe-repeated': {
     description: 'large entries that are still on a slow line are sent again with each heartbeat',

@@ -33,7 +33,7 @@ import { withArticle } from '../../values.js'
 export class NodeObserver {
   readonly id: NodeId
   /** What leaders have reported to this node. */
-  readonly told: LeaderClaims = new LeaderClaims()
+  readonly leaderClaims: LeaderClaims = new LeaderClaims()
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
   /** Shadow copy of the node's log, including payloads, built from its Outputs. */
@@ -127,7 +127,7 @@ export class NodeObserver {
     this.#checkTransfer(this.#transfers.observe(state, event))
     const foreign = this.#sessions.observe(state, event)
     if (foreign !== null) this.#fail('other-session', foreign)
-    const needless = this.told.observe(state, event)
+    const needless = this.leaderClaims.observe(state, event)
     if (needless !== null) this.#fail('vote-after-leader', needless)
     const repeated = this.#changes.observe(state, event)
     if (repeated !== null) this.#fail('change-acts-once', repeated)

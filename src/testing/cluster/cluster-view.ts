@@ -8,7 +8,7 @@ import type { NodeObserver } from '../checkers/node-observer.js'
 export interface ProcessView {
   readonly id: NodeId
   /** Null when the process is down. */
-  readonly current: { readonly witness: Pick<NodeObserver, 'configuration'> } | null
+  readonly current: { readonly observer: Pick<NodeObserver, 'configuration'> } | null
   readonly disk: Pick<VirtualDisk, 'entries' | 'identity' | 'wasWiped'> & {
     readonly past: Pick<DiskHistory, 'forgotten'>
   }

@@ -50,8 +50,8 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly codec?: Codec<Command> | undefined
   readonly internals?: Internals | undefined
   readonly wrappers?: ProcessWrappers | undefined
-  readonly onLife?: ProcessOptions<Command, Result, SM>['onLife']
-  readonly placeOf?: ProcessOptions<Command, Result, SM>['placeOf']
+  readonly onIncarnation?: ProcessOptions<Command, Result, SM>['onIncarnation']
+  readonly discoveryOf?: ProcessOptions<Command, Result, SM>['discoveryOf']
   readonly random: SimulationRandom
   /**
    * Maximum difference between the rates of two clocks. The default of ±10% is the most that Linux lets a time service
@@ -125,7 +125,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       stateMachine,
       invariant,
       codec,
-      onLife,
+      onIncarnation,
       internals = {},
       wrappers = {},
       storedAs = 'entries',
@@ -137,8 +137,14 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     this.#injector = new Injector(this, random.fork('strangers'))
     const { electionTimeoutMs, heartbeatIntervalMs, storageStallMs, limits, snapshot } = shape.options
     const timings = { electionTimeoutMs, heartbeatIntervalMs, storageStallMs, limits, snapshot }
-    const machine = { stateMachine, invariant, codec, onLife, internals, wrappers, storedAs }
-    const options = { ...machine, ...timings, mixesTimings, placeOf: settings.placeOf, maxClockDriftRatio: ofTwoNodes }
+    const machine = { stateMachine, invariant, codec, onIncarnation, internals, wrappers, storedAs }
+    const options = {
+      ...machine,
+      ...timings,
+      mixesTimings,
+      discoveryOf: settings.discoveryOf,
+      maxClockDriftRatio: ofTwoNodes,
+    }
     this.#createProcess = (id, isListed) => {
       const own = { ...options, bootstrap: isListed ? bootstrap : undefined }
       const forked = random.fork(`process ${id}`)
@@ -184,7 +190,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   /** The leader of the latest term, if it is still running and still considers itself the leader. */
   get leader(): SimulatedProcess<Command, Result, SM> | null {
     const process = this.processes.find(({ id }) => id === this.invariants.latestLeader)
-    return process?.current?.witness.state?.role === 'leader' ? process : null
+    return process?.current?.observer.state?.role === 'leader' ? process : null
   }
 
   process(id: NodeId | 'leader'): SimulatedProcess<Command, Result, SM> | null {
@@ -228,7 +234,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     const isBootstrapped = (): boolean => {
       const all = [
         this.invariants.configurations.newest,
-        ...this.processes.map(({ current }) => current?.witness.configuration),
+        ...this.processes.map(({ current }) => current?.observer.configuration),
       ]
       return all.every((held) => hasAllMembers(held, this.#listed))
     }
@@ -283,7 +289,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
   #onRole(id: NodeId, role: Role): void {
     if (role === 'leader') checkLeases(id, this.processes, this.invariants)
     const isPausedLeader = ({ isPaused, current }: SimulatedProcess<Command, Result, SM>): boolean =>
-      isPaused && current?.witness.state?.role === 'leader'
+      isPaused && current?.observer.state?.role === 'leader'
     if (role === 'leader' && this.processes.some(isPausedLeader)) this.coverage.count('point.replacedWhilePaused')
     this.#fireTrigger(role, id)
   }
@@ -308,7 +314,7 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
         onSend: (from, to, message) => {
           this.coverage.count(`message.${messageBucket(message)}`)
           const process = this.process(from.id)
-          if (process?.current?.transport === from) process.current.witness.onSend(to, message)
+          if (process?.current?.transport === from) process.current.observer.onSend(to, message)
           this.trace.record(this.nowMs, from.id, 'send', { to, ...messageFields(message) })
           this.trace.writer?.send(this.nowMs, from.id, to, message)
         },

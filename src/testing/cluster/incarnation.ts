@@ -15,7 +15,7 @@ export interface Incarnation<Command, Result, SM> {
   readonly gate: ProcessGate
   readonly transport: VirtualTransport
   readonly clock: VirtualClock
-  readonly witness: NodeObserver
+  readonly observer: NodeObserver
   /** Number of pauses so far. A call may miss its deadline if the process paused while it was open. */
   pauseCount: number
   /** Time at which the process's clock was suspended, in simulated ms; null while it is running. */

@@ -6,7 +6,7 @@ import type { RaftNode } from '../../node/raft-node.js'
 import type { Incarnation } from './incarnation.js'
 import type { Invariants } from '../checkers/invariants.js'
 
-type Watched = Pick<Incarnation<never, never, unknown>, 'witness' | 'gate' | 'clock'> & {
+type Watched = Pick<Incarnation<never, never, unknown>, 'observer' | 'gate' | 'clock'> & {
   readonly node: Pick<RaftNode, 'status'>
 }
 
@@ -16,7 +16,7 @@ interface Process {
 }
 
 export function checkLeases(elected: NodeId, processes: readonly Process[], invariants: Invariants): void {
-  const term = processes.find(({ id }) => id === elected)?.current?.witness.state?.currentTerm ?? 0
+  const term = processes.find(({ id }) => id === elected)?.current?.observer.state?.currentTerm ?? 0
   for (const { id, current } of processes) {
     const leaseTerm = id === elected || current === null ? null : leaseTermOf(current)
     if (leaseTerm === null || leaseTerm >= term) continue
@@ -26,8 +26,8 @@ export function checkLeases(elected: NodeId, processes: readonly Process[], inva
 }
 
 /** Returns the term of the lease under which the node currently serves reads, or null if it has none or is paused. */
-function leaseTermOf({ witness, gate, clock, node }: Watched): Term | null {
-  const { coreState } = witness
+function leaseTermOf({ observer, gate, clock, node }: Watched): Term | null {
+  const { coreState } = observer
   if (coreState === null || gate.isPaused || gate.isDead) return null
   // The node was suspended, and will detect the clock jump before it serves a read.
   if (hasJumped(coreState, { now: clock.now(), wallTime: clock.wallTime() })) return null

@@ -17,7 +17,7 @@ import { canMakeProgress } from './quorum-view.js'
 interface Machine {
   readonly id: NodeId
   readonly disk: VirtualDisk
-  readonly current: { readonly witness: Pick<NodeObserver, 'configuration' | 'told'> } | null
+  readonly current: { readonly observer: Pick<NodeObserver, 'configuration' | 'leaderClaims'> } | null
 }
 
 interface Machines extends ClusterView {
@@ -110,7 +110,7 @@ export class DiskRollbacks {
   #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
     const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
     if (term > forgottenTerm || machine === null) return false
-    if (type === 'requestVote') return machine.current?.witness.told.knowsLeaderOf(term) !== true
+    if (type === 'requestVote') return machine.current?.observer.leaderClaims.knowsLeaderOf(term) !== true
     if (type === 'requestVoteResponse') return true
     return LEADER_MESSAGES.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
   }
@@ -133,5 +133,5 @@ function forgottenTermOf({ hardState: then }: DurableStore, { hardState: now }: 
 }
 
 function knowsLaterCommit(machine: Machine | null, candidate: PreVote | RequestVote): boolean {
-  return machine?.current?.witness.told.isAheadOf(candidate) === true
+  return machine?.current?.observer.leaderClaims.isAheadOf(candidate) === true
 }

@@ -44,11 +44,11 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   /**
    * Called with each incarnation before its node starts. Returns a callback that is invoked once the node has started.
    */
-  readonly onLife?: ((life: Incarnation<Command, Result, SM>) => () => void) | undefined
+  readonly onIncarnation?: ((incarnation: Incarnation<Command, Result, SM>) => () => void) | undefined
   /** The bootstrap list; undefined for a joining node. */
   readonly bootstrap: readonly MemberSpec[] | undefined
   /** Called at each start. Its result replaces `bootstrap`. */
-  readonly placeOf?: ((id: NodeId) => DiscoveryOptions | undefined) | undefined
+  readonly discoveryOf?: ((id: NodeId) => DiscoveryOptions | undefined) | undefined
   readonly electionTimeoutMs: number | undefined
   readonly heartbeatIntervalMs: number | undefined
   readonly storageStallMs: number | undefined

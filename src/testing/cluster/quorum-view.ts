@@ -8,7 +8,7 @@ import { hasLostStore } from './wiped-disk.js'
 
 /** Returns the configuration used by the leader of the latest term, or else the newest committed one. */
 export function currentMembers(cluster: ClusterView): Configuration {
-  const held = cluster.leader?.current?.witness.configuration ?? cluster.invariants.configurations.newest
+  const held = cluster.leader?.current?.observer.configuration ?? cluster.invariants.configurations.newest
   return held?.configuration ?? { members: [], votersOutgoing: [] }
 }
 
@@ -46,7 +46,7 @@ export function canMakeProgress(cluster: ClusterView, nodes: readonly NodeId[]):
 
 /** Returns the configuration in effect on the node or, if it is down, the one it will start with. */
 function heldBy({ current, disk }: ProcessView): IndexedConfiguration | null {
-  const held = current?.witness.configuration ?? null
+  const held = current?.observer.configuration ?? null
   if (held !== null) return held
   for (const entry of [...disk.entries].reverse()) {
     const configuration = configurationIn(entry)

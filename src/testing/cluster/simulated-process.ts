@@ -31,7 +31,7 @@ export const STOP_BOUND_MS = 10_000
 
 /** The objects needed to observe one incarnation of a node. */
 interface Observed {
-  readonly witness: NodeObserver
+  readonly observer: NodeObserver
   readonly gate: ProcessGate
   readonly electionTimeoutMs: number
 }
@@ -111,7 +111,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     incarnation.node.on('diverged', ({ index, groups }) => {
       this.#fail('same-states', `its digests of index ${index} say that states differ: ${groups.join(' | ')}`)
     })
-    const onStarted = this.#options.onLife?.(incarnation)
+    const onStarted = this.#options.onIncarnation?.(incarnation)
     incarnation.node.start().then(
       () => {
         if (this.#current !== incarnation || this.#state !== 'starting') return
@@ -247,7 +247,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     const transport = network.transport(this.id, gate, wrappers.tcpPlatform)
     const timings = timingsOf(rest, random.fork('timings'))
     const { electionTimeoutMs } = timings
-    const witness = new NodeObserver(this.id, invariants, this.disk, electionTimeoutMs)
+    const observer = new NodeObserver(this.id, invariants, this.disk, electionTimeoutMs)
     const stateMachine = rest.stateMachine(new MachineHost(timeline, gate, random.fork('machine'), number))
     const checked = new CheckedStateMachine<Command, Result>({
       id: this.id,
@@ -271,7 +271,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       logStore: wrappers.logStore?.(store, wrapped) ?? store,
       snapshotStore: wrappers.snapshotStore?.(snapshots, wrapped) ?? snapshots,
       transport: wrappers.transport?.(transport, wrapped) ?? transport,
-      ...(rest.placeOf?.(id) ?? { bootstrap: this.#bootstrap }),
+      ...(rest.discoveryOf?.(id) ?? { bootstrap: this.#bootstrap }),
       codec,
       ...timings,
       maxClockDriftRatio: rest.maxClockDriftRatio,
@@ -283,16 +283,16 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
       logger: consoleLogger('silent'),
       [INTERNALS]: this.#observed(
         { makeId: () => String(random.uint32()), ...internals },
-        { witness, gate, electionTimeoutMs },
+        { observer, gate, electionTimeoutMs },
       ),
     }
     const node = new RaftNode<Command, Result>(options)
     const { prepared } = checked
     const pauses = { pauseCount: 0, suspendedSinceMs: null }
-    return { number, node, stateMachine, prepared, gate, transport, clock, witness, ...pauses }
+    return { number, node, stateMachine, prepared, gate, transport, clock, observer, ...pauses }
   }
 
-  #observed(internals: Internals, { witness, gate, electionTimeoutMs }: Observed): Internals {
+  #observed(internals: Internals, { observer, gate, electionTimeoutMs }: Observed): Internals {
     const steps = new StepCoverage(this.#world.coverage, electionTimeoutMs)
     const { writer } = this.#world.trace
     let start: CoreStart | null = null
@@ -310,8 +310,8 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
         const atMs = this.#world.timeline.nowMs
         if (event !== null && output !== null) writer?.step(atMs, this.id, event, output, state)
         else if (start !== null) writer?.init(atMs, this.id, start, state)
-        const previous = witness.state?.role ?? 'follower'
-        witness.observe(state, event, output)
+        const previous = observer.state?.role ?? 'follower'
+        observer.observe(state, event, output)
         if (state.role !== previous) this.#world.onRole(this.id, state.role)
         if (event !== null) this.#world.onStep(this.id, event, state)
         steps.observe(state, event, output)
@@ -345,14 +345,14 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   #onDiskFailed(): void {
     this.#diskErrorExpected = true
     this.#record('diskFailed')
-    this.#current?.witness.diskFailed(this.#world.invariants.eventNumber)
+    this.#current?.observer.diskFailed(this.#world.invariants.eventNumber)
   }
 
   #onFatal(incarnation: Incarnation<Command, Result, SM>, error: RaftError): void {
     if (this.#current !== incarnation || this.#state === 'failed') return
     const wasStopping = this.#state === 'stopping'
     const isOfDisk = error.code === 'RAFT_STORAGE' || error.code === 'RAFT_CORRUPTION'
-    const hasFailed = incarnation.witness.hasFailedDisk || this.disk.snapshots.isDamageFound
+    const hasFailed = incarnation.observer.hasFailedDisk || this.disk.snapshots.isDamageFound
     if (!isOfDisk || !hasFailed) {
       const check = error.code === 'RAFT_INVARIANT' ? 'assertion' : 'unexpected-end'
       this.#fail(check, `it failed without a fault of its disk: ${error.code}: ${error.message}`)

@@ -24,12 +24,12 @@ interface SnapshotListenerOptions {
 /** Returns the snapshot-related callbacks of a disk listener. */
 export function snapshotListener(
   watched: SnapshotListenerOptions,
-): Pick<DiskListener, 'onForget' | 'onSnapshot' | 'onHit'> {
+): Pick<DiskListener, 'onCompact' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
   // With a byte limit, no number of entries is guaranteed.
   const kept = policy?.trailingBytes === undefined ? (policy?.trailingEntries ?? 0) : 0
   return {
-    onForget: (index, isReset) => {
+    onCompact: (index, isReset) => {
       trace.record(timeline.nowMs, id, 'forget', { index })
       coverage.count(isReset ? 'point.logReset' : 'point.compaction')
       if (isReset && process.state === 'starting') coverage.count('point.logResetAtStart')

@@ -25,7 +25,7 @@ export function checkHelloOutcome(
   cluster: Pick<ClusterView, 'process'> & { readonly coverage: Coverage },
   { by, other, error }: { readonly by: VirtualTransport; readonly other: VirtualTransport; readonly error: unknown },
 ): string | null {
-  const configuration = cluster.process(by.id)?.current?.witness.configuration?.configuration
+  const configuration = cluster.process(by.id)?.current?.observer.configuration?.configuration
   const disk = cluster.process(other.id)?.disk
   const isLost = disk !== undefined && hasLostStore(configuration, other.id, disk)
   if (error === null) {

@@ -26,7 +26,7 @@ export interface DiskListener {
   /** Called when a fault affects an operation. */
   onHit?(hit: DiskHit): void
   /** Called before entries up to `index` are discarded. A snapshot must already cover them. */
-  onForget?(index: LogIndex, isReset: boolean): void
+  onCompact?(index: LogIndex, isReset: boolean): void
   /** Called when a snapshot becomes durable. */
   onSnapshot?(snapshot: StoredSnapshot): void
   /** Called when the caller violates the LogStore contract. */

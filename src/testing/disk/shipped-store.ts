@@ -12,7 +12,7 @@ import type { ProcessGate } from '../world/process-gate.js'
 type BuiltInStoreDisk = MediumAccess['disk'] & {
   readonly isRotten: boolean
   restored(): RestoredLog
-  willForget(index: LogIndex): void
+  willCompact(index: LogIndex): void
   forget(index: LogIndex): void
   begin(batch: LogWrite, settle: (error: Error | null) => void, watch: WriteListener): void
 }
@@ -118,7 +118,7 @@ export class BuiltInStore implements LogStore {
         gate.enter('disk', () => (error === null ? resolve() : reject(error)))
       }
       const compactTo = isBeside ? 0 : this.#compactTo
-      if (compactTo > 0) disk.willForget(compactTo)
+      if (compactTo > 0) disk.willCompact(compactTo)
       const onCommit = (): void => {
         commit()
         if (compactTo > 0) disk.forget(compactTo)

@@ -299,7 +299,7 @@ export class VirtualDisk {
 
   /** @internal Discards entries up to `index`, either immediately or lazily. A lazy compaction may never complete. */
   compact(index: LogIndex, isLazy: boolean): void {
-    this.willForget(index)
+    this.willCompact(index)
     if (!isLazy) return this.forget(index)
     const { timeline, random } = this.#options
     this.#compactTo = Math.max(this.#compactTo, index)
@@ -309,8 +309,8 @@ export class VirtualDisk {
   }
 
   /** @internal Reports that entries up to `index` are about to be discarded. */
-  willForget(index: LogIndex): void {
-    if (index > this.baseIndex) this.#options.watch?.onForget?.(index, false)
+  willCompact(index: LogIndex): void {
+    if (index > this.baseIndex) this.#options.watch?.onCompact?.(index, false)
   }
 
   /** @internal Discards entries up to `index`. */
@@ -378,7 +378,7 @@ export class VirtualDisk {
     const { entries } = batch
     const misuse = this.#held.log.problemOf(batch, this.hardState)
     if (misuse !== null) this.#options.watch?.onMisuse?.(misuse)
-    if (batch.resetTo !== undefined) this.#options.watch?.onForget?.(batch.resetTo.index, true)
+    if (batch.resetTo !== undefined) this.#options.watch?.onCompact?.(batch.resetTo.index, true)
     const first = entries?.[0]
     const isReplaced = first !== undefined && this.#rottenFrom !== null && this.#rottenFrom >= first.index
     if (isReplaced || batch.resetTo !== undefined) this.#rottenFrom = null

@@ -28,7 +28,7 @@ export async function expectAgreement<Command, Result, SM extends StateMachine<C
       return (
         process.isUp &&
         isMember(cluster, process.id) &&
-        (process.current?.witness.state?.lastApplied ?? 0) < committed.lastIndex
+        (process.current?.observer.state?.lastApplied ?? 0) < committed.lastIndex
       )
     })
   }

@@ -66,8 +66,8 @@ export function heal<Command, Result, SM extends StateMachine<Command, Result>>(
   process.disk.calm()
   process.crashAfter(Number.POSITIVE_INFINITY)
   process.resume()
-  const isOnItsWayOut = process.state === 'failed' || process.state === 'stopping'
-  if (process.isDiskBroken || isOnItsWayOut) process.crash()
+  const isLeaving = process.state === 'failed' || process.state === 'stopping'
+  if (process.isDiskBroken || isLeaving) process.crash()
   process.start()
 }
 
@@ -121,7 +121,7 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
   await expectBootstrapped(cluster, electionTimeoutMs)
   if (!cluster.changes.wereRequested) return
   const isSettled = (): boolean => {
-    const held = cluster.leader?.current?.witness
+    const held = cluster.leader?.current?.observer
     const inForce = held?.configuration ?? null
     return inForce !== null && inForce.configuration.votersOutgoing.length === 0 && held?.isChanging === false
   }
@@ -208,7 +208,7 @@ function serve<Command, Result, SM extends StateMachine<Command, Result>>(
 function describe<Command, Result, SM extends StateMachine<Command, Result>>(
   process: SimulatedProcess<Command, Result, SM>,
 ): string {
-  const state = process.current?.witness.state
+  const state = process.current?.observer.state
   if (state === undefined || state === null) return `${process.id} ${process.state}`
   const { role, currentTerm, commitIndex, lastApplied, lastIndex } = state
   return `${process.id} ${process.state} ${role} term ${currentTerm} applied ${lastApplied} commit ${commitIndex} last ${lastIndex}`

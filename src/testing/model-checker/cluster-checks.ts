@@ -108,7 +108,7 @@ export class ClusterChecks {
     for (const node of facts) {
       const { state } = node
       if (node.isLeader && !this.#checkCompleteness(node, facts, committed)) areComplete = false
-      for (const { term, terms } of state.witness.led) {
+      for (const { term, terms } of state.ghost.led) {
         if (!this.#checkCompleteness({ state, term, terms }, facts, committed)) areComplete = false
       }
     }

@@ -73,7 +73,7 @@ export function quorumSets({ incoming, outgoing }: Quorum): { readonly incoming:
  */
 export function symmetriesOf(model: Model): readonly Permutation[] {
   const { voters, changes, candidates, snapshotters, oldDisks, start } = model
-  const founder = start.type === 'unfounded' ? [0] : []
+  const bootstrapNode = start.type === 'unfounded' ? [0] : []
   const setOf = (nodes: readonly number[], permutation: Permutation): string =>
     nodes
       .map((node) => permutation[node])
@@ -82,7 +82,7 @@ export function symmetriesOf(model: Model): readonly Permutation[] {
   const rulesUnder = (permutation: Permutation): string => {
     const learners = permutation.slice(voters)
     const wanted = changes.map((each) => setOf(each, permutation)).sort()
-    const roles = [candidates ?? [], snapshotters, oldDisks, founder].map((nodes) => setOf(nodes, permutation))
+    const roles = [candidates ?? [], snapshotters, oldDisks, bootstrapNode].map((nodes) => setOf(nodes, permutation))
     return `${[...learners].sort().join()}/${wanted.join(' ')}/${roles.join('/')}`
   }
   const all = permutationsOf(nodeCount(model))

@@ -48,7 +48,7 @@ export class Environment {
       boot: 1,
       disk: disk === undefined ? disks.EMPTY_DISK : startDisk(disk),
       now: time.NOW,
-      witness: EMPTY_GHOST_STATE,
+      ghost: EMPTY_GHOST_STATE,
     })
   }
 
@@ -56,7 +56,7 @@ export class Environment {
    * Returns the codes of the local actions enabled in this state. Crashes and similar actions are also subject to the
    * run's budget.
    */
-  localActions({ node, core, disk, witness }: NodeState): readonly number[] {
+  localActions({ node, core, disk, ghost }: NodeState): readonly number[] {
     const { maxTerm, maxEntries, crashes, reads, heartbeats, preVote, candidates, programs } = this.model
     const actions: LocalAction[] = []
     if (core.role === 'leader') {
@@ -81,8 +81,8 @@ export class Environment {
     }
     if (reads > 0 && core.leaderId !== null) actions.push('read')
     if (this.model.leases > 0 && core.now < leaseEnd(core)) actions.push('readByLease')
-    assert(witness.earlierDisks.length <= PARAMETERS, 'each earlier disk has a code')
-    const putBacks = witness.earlierDisks.map((_, at) => localCode('putBack', at))
+    assert(ghost.earlierDisks.length <= PARAMETERS, 'each earlier disk has a code')
+    const putBacks = ghost.earlierDisks.map((_, at) => localCode('putBack', at))
     return [...actions.map((action) => localCode(action)), ...this.#clientRequests(core), ...putBacks]
   }
 
@@ -152,12 +152,12 @@ export class Environment {
     const { state: after, sent, broken } = stepped
     const received = action.type === 'deliver' ? action.packet : null
     const mayGoBack = this.model.oldDisks.includes(before.node)
-    const state = { ...after, witness: ghostAfterStep(before.witness, { before, after, received, sent, mayGoBack }) }
+    const state = { ...after, ghost: ghostAfterStep(before.ghost, { before, after, received, sent, mayGoBack }) }
     const failure = broken === null ? secondFailureOfStep(state, sent) : null
     return failure === null || failure === this.#guard.admits ? { ...stepped, state } : silentStep(before)
   }
 
-  #crash({ node, boot, disk, witness, core: { now } }: NodeState, survives: boolean): StepResult {
+  #crash({ node, boot, disk, ghost, core: { now } }: NodeState, survives: boolean): StepResult {
     const recover = this.#guard.recovered ?? recovered
     const after = recover(disks.afterCrash(disk, survives))
     const state = this.#restart({
@@ -165,7 +165,7 @@ export class Environment {
       boot: this.#bootAfter(boot),
       disk: after,
       now,
-      witness: ghostAfterRestart(witness),
+      ghost: ghostAfterRestart(ghost),
     })
     const broken = checkDisk(disk, after)
     return {
@@ -177,26 +177,32 @@ export class Environment {
     }
   }
 
-  #wipe({ node, boot, witness, core: { now } }: NodeState): StepResult {
-    return silentStep(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, witness: ghostAfterRestart(witness) }))
+  #wipe({ node, boot, ghost, core: { now } }: NodeState): StepResult {
+    return silentStep(this.#restart({ node, boot, disk: disks.WIPED_DISK, now, ghost: ghostAfterRestart(ghost) }))
   }
 
   /** @param moment - index into the node's earlier disk states */
-  #rollBack({ node, boot, disk, witness, core: { now } }: NodeState, moment: number): StepResult {
-    const earlier = recovered(witness.earlierDisks[moment] as disks.Disk)
+  #rollBack({ node, boot, disk, ghost, core: { now } }: NodeState, moment: number): StepResult {
+    const earlier = recovered(ghost.earlierDisks[moment] as disks.Disk)
     const life = { node, boot: this.#bootAfter(boot), now }
-    return silentStep(this.#restart({ ...life, disk: earlier, witness: ghostAfterRollback(witness, disk) }))
+    return silentStep(this.#restart({ ...life, disk: earlier, ghost: ghostAfterRollback(ghost, disk) }))
   }
 
   #bootAfter(boot: number): number {
     return this.model.reads > 0 || this.model.programs.length > 0 ? boot + 1 : boot
   }
 
-  #restart({ node, boot, disk, witness, now }: Omit<NodeState, 'core' | 'told'> & { readonly now: number }): NodeState {
+  #restart({
+    node,
+    boot,
+    disk,
+    ghost,
+    now,
+  }: Omit<NodeState, 'core' | 'reported'> & { readonly now: number }): NodeState {
     const options = coreOptions(this.model, node, boot)
     const core = new RaftCore(options, this.#restored(disk), now, this.#rules)
     time.normalizeTime(core.state, { ...keptTimes(this.model), contact: false })
-    return { node, boot, core: core.state, disk, told: NO_REPORTED_VERSIONS, witness }
+    return { node, boot, core: core.state, disk, reported: NO_REPORTED_VERSIONS, ghost }
   }
 
   #restored(disk: disks.Disk): RestoredState {

@@ -59,7 +59,7 @@ export class NodeRun {
     this.#model = model
     this.#guard = guard
     this.#disk = before.disk
-    this.#reportedVersions = before.told
+    this.#reportedVersions = before.reported
     this.#core = RaftCore.resume(coreOptions(model, before.node, before.boot), cloneCore(before.core), rules)
     this.#state = this.#core.state
   }
@@ -155,7 +155,7 @@ export class NodeRun {
   }
 
   result(): StepResult {
-    const state = { ...this.#before, core: this.#state, disk: this.#disk, told: this.#reportedVersions }
+    const state = { ...this.#before, core: this.#state, disk: this.#disk, reported: this.#reportedVersions }
     return { state, sent: this.#sent, reads: this.#reads, commits: this.#commits, broken: this.#broken }
   }
 

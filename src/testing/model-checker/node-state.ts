@@ -21,9 +21,9 @@ export interface NodeState {
   readonly core: CoreState
   readonly disk: Disk
   /** The state machine versions that peers have reported to this node. */
-  readonly told: ReportedVersions
+  readonly reported: ReportedVersions
   /** Ghost state for the rollback checks. Empty in models without disk rollbacks. */
-  readonly witness: GhostState
+  readonly ghost: GhostState
 }
 
 /** Returns a copy that shares nothing mutable with the original. */
@@ -52,7 +52,7 @@ function cloneProgress(progress: ReadonlyMap<NodeId, Progress>): Map<NodeId, Pro
 }
 
 /** Returns a key that is equal for equal states, after applying the permutation. */
-export function nodeText({ node, boot, core, disk, told, witness }: NodeState, permutation: Permutation): string {
+export function nodeText({ node, boot, core, disk, reported, ghost }: NodeState, permutation: Permutation): string {
   const name = (id: NodeId | null): string => (id === null ? '-' : String(permutation[nodeNumber(id)]))
   const names = (ids: Iterable<NodeId>): string => [...ids].map(name).sort().join('')
   const { currentTerm, votedFor, commitIndex, lastApplied, role, leaderId, persistedIndex, epoch } = core
@@ -76,11 +76,11 @@ export function nodeText({ node, boot, core, disk, told, witness }: NodeState, p
       .map(({ id, origin, boot: of, round, readIndex }) => `${id}${name(origin)}${of}.${round}.${readIndex}`)
       .join(),
     diskText(disk),
-    ghostText(witness, name, diskText),
+    ghostText(ghost, name, diskText),
     leadingText(core, name),
     leasesText(core, disk, name),
     snapshotsText(core, disk, name),
-    versionsText(core, told, name),
+    versionsText(core, reported, name),
     writeText(disk.running, name),
     writeText(disk.next, name),
   ]

@@ -29,8 +29,8 @@ interface Missing {
  * the step
  */
 export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): SecondFailure | null {
-  const { node, core, witness } = after
-  const { termBefore, votes, heardTerm } = witness
+  const { node, core, ghost } = after
+  const { termBefore, votes, heardTerm } = ghost
   if (termBefore === null) return null
   const forgotten = votes.filter(({ isOfOldDisk }) => !isOfOldDisk)
   // Voting for the same candidate again is harmless, unless the candidate is the node itself, whose log has changed.
@@ -50,10 +50,10 @@ export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): 
  */
 export function secondFailureOfElection(nodes: readonly Holder[], missing: Missing): SecondFailure | null {
   const { leader, index, entry } = missing
-  if (isElectedByRolledBackDisk(nodes, leader, ({ told }) => told.index < index)) return 'nobody was told'
+  if (isElectedByRolledBackDisk(nodes, leader, ({ reported }) => reported.index < index)) return 'nobody was told'
   // To a voter that knows only the index, a deposed leader's entry at that index looks like the committed one.
   const hasOtherEntry = (leader.terms[index - 1] ?? Number.POSITIVE_INFINITY) < leader.term
-  const lacksTerm = ({ told }: Vote): boolean => told.index < index || told.term < entry.inTerm
+  const lacksTerm = ({ reported }: Vote): boolean => reported.index < index || reported.term < entry.inTerm
   return hasOtherEntry && isElectedByRolledBackDisk(nodes, leader, lacksTerm) ? 'only the index was told' : null
 }
 
@@ -61,8 +61,8 @@ export function secondFailureOfElection(nodes: readonly Holder[], missing: Missi
  * Checks that, once a peer has denied an earlier acknowledgement, its leader counts only entries that the peer holds.
  */
 export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder): BrokenInvariant | null {
-  const { node, core, witness } = state
-  const peer = witness.denier === null ? undefined : nodes[witness.denier]?.state
+  const { node, core, ghost } = state
+  const peer = ghost.denier === null ? undefined : nodes[ghost.denier]?.state
   // The leader of a later term may replace what the peer has acknowledged.
   if (peer === undefined || peer.core.currentTerm > core.currentTerm) return null
   const { matchIndex = 0 } = core.progress.get(nodeId(peer.node)) ?? {}
@@ -75,8 +75,8 @@ export function checkDenied(nodes: readonly Holder[], { state, terms }: Holder):
  * Checks that no node leads a term twice. Entries from the second time would be mistaken for those with the same index
  * and term.
  */
-export function checkLedOnce({ state: { node, witness } }: Holder): BrokenInvariant | null {
-  const again = witness.led.find(({ term }, at) => witness.led.findIndex((first) => first.term === term) < at)
+export function checkLedOnce({ state: { node, ghost } }: Holder): BrokenInvariant | null {
+  const again = ghost.led.find(({ term }, at) => ghost.led.findIndex((first) => first.term === term) < at)
   if (again === undefined) return null
   return { invariant: 'election safety', detail: `${nodeId(node)} led term ${again.term} twice` }
 }
@@ -90,7 +90,7 @@ function isElectedByRolledBackDisk(nodes: readonly Holder[], leader: Holder, cou
   const voters = new Set<string>()
   let hasOldDisk = false
   for (const { state } of nodes) {
-    for (const vote of state.witness.votes) {
+    for (const vote of state.ghost.votes) {
       if (vote.term !== leader.term || vote.candidate !== node || !counts(vote)) continue
       voters.add(nodeId(state.node))
       hasOldDisk ||= vote.isOfOldDisk

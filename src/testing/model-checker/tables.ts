@@ -33,7 +33,7 @@ export interface NodeFacts {
 
 /** Returns whether the node's disk was rolled back. */
 export function hasRolledBackDisk({ state }: NodeFacts): boolean {
-  return state.witness.termBefore !== null
+  return state.ghost.termBefore !== null
 }
 
 /** The result of one action on one node. */
@@ -128,8 +128,8 @@ export class Tables {
     const text = messageText(message)
     const hasNames = namesNodes(message)
     const textOf = (permutation: Permutation): string => {
-      const told = hasNames ? messageText(message, (id) => String(permutation[nodeNumber(id)])) : text
-      return `${permutation[from]}>${permutation[to]} ${told}`
+      const reported = hasNames ? messageText(message, (id) => String(permutation[nodeNumber(id)])) : text
+      return `${permutation[from]}>${permutation[to]} ${reported}`
     }
     return this.#intern(this.#packetNumbers, this.packetHashes, textOf, () => {
       this.packets.push(packet)

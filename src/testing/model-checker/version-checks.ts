@@ -13,7 +13,7 @@ import type { ReportedVersions } from './versions.js'
 export function checkRaised(
   before: CoreState,
   { role, log }: CoreState,
-  told: ReportedVersions,
+  reported: ReportedVersions,
   own: { readonly node: number; readonly version: number },
 ): BrokenInvariant | null {
   if (role !== 'leader') return null
@@ -22,7 +22,7 @@ export function checkRaised(
     if (index <= before.log.lastIndex || version <= stateVersionOf(log.configurations[at - 1]?.configuration ?? null))
       continue
     const canApply = (node: number): boolean =>
-      (node === own.node ? own.version : (told.get(node)?.version ?? 0)) >= version
+      (node === own.node ? own.version : (reported.get(node)?.version ?? 0)) >= version
     const unable = configuration.members.map(({ id }) => nodeNumber(id)).find((node) => !canApply(node))
     if (unable === undefined) continue
     const detail = `${nodeId(own.node)} raises the version to ${version}, and ${nodeId(unable)} has not said that it can apply it`

@@ -26,24 +26,28 @@ export function versionOfIncarnation({ programs }: Pick<Model, 'programs'>, boot
  * ignored.
  */
 export function reportedAfter(
-  told: ReportedVersions,
+  reported: ReportedVersions,
   { from, message }: Packet,
   { role, currentTerm }: CoreState,
 ): ReportedVersions {
   const { type, term } = message
-  if (role !== 'leader' || term !== currentTerm) return told
-  if (type !== 'heartbeatResponse' && type !== 'stateVersionResponse') return told
+  if (role !== 'leader' || term !== currentTerm) return reported
+  if (type !== 'heartbeatResponse' && type !== 'stateVersionResponse') return reported
   const { boot } = message
-  const held = told.get(from) ?? { boot: 0, version: 0 }
-  if (boot < held.boot || (boot === held.boot && type === 'heartbeatResponse')) return told
-  return new Map(told).set(from, { boot, version: type === 'stateVersionResponse' ? message.version : 0 })
+  const held = reported.get(from) ?? { boot: 0, version: 0 }
+  if (boot < held.boot || (boot === held.boot && type === 'heartbeatResponse')) return reported
+  return new Map(reported).set(from, { boot, version: type === 'stateVersionResponse' ? message.version : 0 })
 }
 
 /** Formats the peer versions tracked by the core and by the checker; empty without versions. */
-export function versionsText({ progress }: CoreState, told: ReportedVersions, name: (id: NodeId) => string): string {
+export function versionsText(
+  { progress }: CoreState,
+  reported: ReportedVersions,
+  name: (id: NodeId) => string,
+): string {
   const held = [...progress]
     .filter(([, { peerBoot, stateVersion }]) => peerBoot > 0 || stateVersion > 0)
     .map(([id, { peerBoot, stateVersion }]) => `${name(id)}${peerBoot}.${stateVersion}`)
-  const said = [...told].map(([node, { boot, version }]) => `${name(nodeId(node))}${boot}.${version}`)
+  const said = [...reported].map(([node, { boot, version }]) => `${name(nodeId(node))}${boot}.${version}`)
   return `${held.sort().join()}|${said.sort().join()}`
 }

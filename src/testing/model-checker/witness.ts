@@ -21,7 +21,7 @@ export interface Vote {
   readonly term: Term
   /** Position of the candidate. */
   readonly candidate: number
-  readonly told: ReportedCommit
+  readonly reported: ReportedCommit
   /** Whether the vote was cast after the disk was rolled back. */
   readonly isOfOldDisk: boolean
 }
@@ -43,7 +43,7 @@ export interface GhostState {
   readonly termBefore: Term | null
   /** The latest term whose leader the node has heard from since the rollback; 0 if none. */
   readonly heardTerm: Term
-  readonly told: ReportedCommit
+  readonly reported: ReportedCommit
   readonly votes: readonly Vote[]
   /**
    * Each term that the node has led, with its log at election time. Kept after it steps down, because an earlier leader
@@ -69,72 +69,69 @@ export const EMPTY_GHOST_STATE: GhostState = {
   earlierDisks: [],
   termBefore: null,
   heardTerm: 0,
-  told: NO_REPORTED_COMMIT,
+  reported: NO_REPORTED_COMMIT,
   votes: [],
   led: [],
   denier: null,
 }
 
 /** Returns the ghost state after a step of the core. */
-export function ghostAfterStep(
-  witness: GhostState,
-  { before, after, received, sent, mayGoBack }: Observed,
-): GhostState {
-  const heard = received === null ? witness : withReceived(witness, received, before.core)
-  const isEarlier = mayGoBack && witness.termBefore === null && isWritten(before.disk, after.disk)
+export function ghostAfterStep(ghost: GhostState, { before, after, received, sent, mayGoBack }: Observed): GhostState {
+  const heard = received === null ? ghost : withReceived(ghost, received, before.core)
+  const isEarlier = mayGoBack && ghost.termBefore === null && isWritten(before.disk, after.disk)
   const { role, currentTerm: term } = after.core
   const isElected = role === 'leader' && before.core.role !== 'leader'
   return {
     ...heard,
-    earlierDisks: isEarlier ? [...witness.earlierDisks, afterCrash(before.disk, false)] : witness.earlierDisks,
-    votes: sent.reduce((votes, packet) => withVote(votes, packet, heard), witness.votes),
-    led: isElected ? [...witness.led, { term, terms: termsHeld(after.core, after.disk) }] : witness.led,
+    earlierDisks: isEarlier ? [...ghost.earlierDisks, afterCrash(before.disk, false)] : ghost.earlierDisks,
+    votes: sent.reduce((votes, packet) => withVote(votes, packet, heard), ghost.votes),
+    led: isElected ? [...ghost.led, { term, terms: termsHeld(after.core, after.disk) }] : ghost.led,
     denier: role === 'leader' ? heard.denier : null,
   }
 }
 
 /** Returns the ghost state after a restart, which clears what was reported to the node. */
-export function ghostAfterRestart(witness: GhostState): GhostState {
-  return { ...witness, told: NO_REPORTED_COMMIT, denier: null }
+export function ghostAfterRestart(ghost: GhostState): GhostState {
+  return { ...ghost, reported: NO_REPORTED_COMMIT, denier: null }
 }
 
 /** Returns the ghost state after `disk` is rolled back to an earlier state. */
-export function ghostAfterRollback(witness: GhostState, disk: Disk): GhostState {
-  return { ...ghostAfterRestart(witness), earlierDisks: [], termBefore: disk.hardState.currentTerm }
+export function ghostAfterRollback(ghost: GhostState, disk: Disk): GhostState {
+  return { ...ghostAfterRestart(ghost), earlierDisks: [], termBefore: disk.hardState.currentTerm }
 }
 
 /** Returns a key that is equal for equal ghost states. */
-export function ghostText(witness: GhostState, name: NameOf, diskText: (disk: Disk) => string): string {
-  const { earlierDisks, termBefore, heardTerm, told, denier } = witness
-  const votes = witness.votes.map((vote) => {
-    return `${vote.term}${name(nodeId(vote.candidate))} ${vote.told.index}:${vote.told.term} ${vote.isOfOldDisk}`
+export function ghostText(ghost: GhostState, name: NameOf, diskText: (disk: Disk) => string): string {
+  const { earlierDisks, termBefore, heardTerm, reported, denier } = ghost
+  const votes = ghost.votes.map((vote) => {
+    return `${vote.term}${name(nodeId(vote.candidate))} ${vote.reported.index}:${vote.reported.term} ${vote.isOfOldDisk}`
   })
-  const led = witness.led.map(({ term, terms }) => `${term}:${terms.join(' ')}`)
-  const heard = `${heardTerm} ${told.index}:${told.term} ${denier === null ? '-' : name(nodeId(denier))}`
+  const led = ghost.led.map(({ term, terms }) => `${term}:${terms.join(' ')}`)
+  const heard = `${heardTerm} ${reported.index}:${reported.term} ${denier === null ? '-' : name(nodeId(denier))}`
   return `${earlierDisks.map(diskText).join(';')}|${termBefore} ${heard}|${votes.join()}|${led.join()}`
 }
 
-function withReceived(witness: GhostState, { from, message }: Packet, { currentTerm }: CoreState): GhostState {
-  if (message.term < currentTerm) return witness
-  if (message.type === 'heartbeatResponse' && message.index < 0) return { ...witness, denier: from }
-  if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return witness
+function withReceived(ghost: GhostState, { from, message }: Packet, { currentTerm }: CoreState): GhostState {
+  if (message.term < currentTerm) return ghost
+  if (message.type === 'heartbeatResponse' && message.index < 0) return { ...ghost, denier: from }
+  if (message.type !== 'heartbeat' && message.type !== 'appendEntries') return ghost
   // A leader echoes a peer's clock only once an entry of its own term is committed.
   const namesTerm = message.type === 'heartbeat' && message.echoMs >= 0
-  const index = Math.max(witness.told.index, message.leaderCommit)
-  const told = { index, term: namesTerm ? message.term : witness.told.term }
-  return { ...witness, told, heardTerm: witness.termBefore === null ? 0 : message.term }
+  const index = Math.max(ghost.reported.index, message.leaderCommit)
+  const reported = { index, term: namesTerm ? message.term : ghost.reported.term }
+  return { ...ghost, reported, heardTerm: ghost.termBefore === null ? 0 : message.term }
 }
 
 /** Only the first copy of a vote is recorded, because it alone can elect the candidate. */
-function withVote(votes: readonly Vote[], { from, to, message }: Packet, witness: GhostState): readonly Vote[] {
+function withVote(votes: readonly Vote[], { from, to, message }: Packet, ghost: GhostState): readonly Vote[] {
   const isGrant = message.type === 'requestVoteResponse' && message.voteGranted
   if (!isGrant && message.type !== 'requestVote') return votes
   const { term } = message
   const candidate = isGrant ? to : from
-  const isOfOldDisk = witness.termBefore !== null
+  const isOfOldDisk = ghost.termBefore !== null
   const isCopy = (vote: Vote): boolean =>
     vote.term === term && vote.candidate === candidate && vote.isOfOldDisk === isOfOldDisk
-  return votes.some(isCopy) ? votes : [...votes, { term, candidate, told: witness.told, isOfOldDisk }]
+  return votes.some(isCopy) ? votes : [...votes, { term, candidate, reported: ghost.reported, isOfOldDisk }]
 }
 
 function isWritten(before: Disk, after: Disk): boolean {

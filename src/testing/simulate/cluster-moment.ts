@@ -26,17 +26,17 @@ export type ClusterMoment = readonly NodeMoment[]
 interface Observed {
   readonly processes: readonly {
     readonly id: NodeId
-    readonly current: { readonly witness: Pick<NodeObserver, 'coreState' | 'entries'> } | null
+    readonly current: { readonly observer: Pick<NodeObserver, 'coreState' | 'entries'> } | null
   }[]
 }
 
 /** Captures the state of the running nodes, omitting nodes that are down or have not read their disk yet. */
 export function momentOf({ processes }: Observed): ClusterMoment {
   return processes.flatMap(({ id, current }) => {
-    const state = current?.witness.coreState ?? null
+    const state = current?.observer.coreState ?? null
     if (current === null || state === null) return []
     const { role, currentTerm, commitIndex, lastApplied, log } = state
     const firstIndex = log.baseIndex + 1
-    return [{ id, role, currentTerm, firstIndex, log: current.witness.entries, commitIndex, lastApplied }]
+    return [{ id, role, currentTerm, firstIndex, log: current.observer.entries, commitIndex, lastApplied }]
   })
 }

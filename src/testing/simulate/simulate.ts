@@ -113,7 +113,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
    * Runs the simulation, and resolves with the violation or null.
    * @param looksAgain - whether to reapply the log afterwards for the determinism and restore checks
    */
-  async run(looksAgain = true): Promise<RunViolation | null> {
+  async run(reapplies = true): Promise<RunViolation | null> {
     const { invariants, trace } = this.cluster
     let exception: RunViolation | null = null
     try {
@@ -129,7 +129,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     }
     const { violation, violatedCheck: check } = invariants
     const seen = exception ?? (violation === null || check === null ? null : { violation, check })
-    const found = looksAgain && (seen === null || isDivergenceCheck(seen.check)) ? await this.#reapply(seen) : seen
+    const found = reapplies && (seen === null || isDivergenceCheck(seen.check)) ? await this.#reapply(seen) : seen
     trace.writer?.end(this.cluster.nowMs, { violation: found?.violation ?? null, traceHash: trace.hash })
     return found
   }
@@ -240,7 +240,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const { processes, invariants } = this.cluster
     const firsts = new Map<LogIndex, { readonly id: string; readonly bytes: Uint8Array }>()
     for (const { id, isUp, current } of processes) {
-      const state = current?.witness.state ?? null
+      const state = current?.observer.state ?? null
       if (!isUp || current === null || state === null || !isMember(this.cluster, id)) continue
       const context = { index: state.lastApplied, term: state.currentTerm, signal: new AbortController().signal }
       const bytes = await this.#snapshotOf(id, async () => collect(await current.stateMachine.snapshot(context)))

@@ -148,9 +148,9 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     const { lastIndex } = this.#cluster.invariants.committed
     return this.#cluster.processes.flatMap(({ id, isUp, isPaused, current }) => {
       if (!isUp || isPaused || current === null) return []
-      const { node, stateMachine, witness } = current
+      const { node, stateMachine, observer } = current
       // A node that isn't a member gets no entries.
-      const isCaughtUp = (witness.state?.lastApplied ?? 0) >= lastIndex || !isMember(this.#cluster, id)
+      const isCaughtUp = (observer.state?.lastApplied ?? 0) >= lastIndex || !isMember(this.#cluster, id)
       return [{ id, node, stateMachine: stateMachine as SM, isCaughtUp }]
     })
   }

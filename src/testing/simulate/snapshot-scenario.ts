@@ -127,7 +127,7 @@ class SnapshotScenario {
 
   #hasAll({ isUp, current }: Node): boolean {
     const { lastIndex } = this.#cluster.invariants.committed
-    return isUp && (current?.witness.state?.lastApplied ?? 0) >= lastIndex
+    return isUp && (current?.observer.state?.lastApplied ?? 0) >= lastIndex
   }
 
   #until(isDone: () => boolean): Promise<void> {

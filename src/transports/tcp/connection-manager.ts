@@ -144,11 +144,11 @@ export class ConnectionManager implements ConnectionOwner {
     if (place === null) return { id: null, reason: 'the address is not host:port' }
     const { gate } = this.#context
     let answer: ProbeResult = { id: null, reason: 'this node has stopped' }
-    for (const way of gate.modes) {
+    for (const securityMode of gate.modes) {
       if (this.#isStopped) break
       // The credentials have changed since the previous attempt.
-      if (!gate.modes.includes(way)) continue
-      const socket = gate.dial(this.platform.connect(place), way)
+      if (!gate.modes.includes(securityMode)) continue
+      const socket = gate.dial(this.platform.connect(place), securityMode)
       const asked = probe(socket, target, this)
       this.#connections.add(asked.connection)
       answer = await asked.answer
@@ -306,8 +306,8 @@ export class ConnectionManager implements ConnectionOwner {
       return null
     }
     const { gate } = this.#context
-    const way = this.#modeFallback.next(target.address, gate.modes)
-    const connection = new Connection(gate.dial(this.platform.connect(place), way), target, this)
+    const securityMode = this.#modeFallback.next(target.address, gate.modes)
+    const connection = new Connection(gate.dial(this.platform.connect(place), securityMode), target, this)
     this.#connections.add(connection)
     return connection
   }

@@ -123,12 +123,12 @@ export class Connection {
 
   /** The credential that the peer authenticated with before its hello. */
   get proof(): Proof {
-    return this.#socket.proof ?? { way: 'plain' }
+    return this.#socket.proof ?? { securityMode: 'plain' }
   }
 
   /** The security mode being tried or in use; null until the peer has been reached. */
   get securityMode(): SecurityMode | null {
-    return this.#socket.way ?? null
+    return this.#socket.securityMode ?? null
   }
 
   get isEstablished(): boolean {
@@ -178,7 +178,7 @@ export class Connection {
     this.#answerPings()
     // A side that only receives also pings. On a slow link the sender's own pings queue after its data, so it needs
     // this sign that its bytes are arriving.
-    const owesPing = this.#silentSweeps === 0 && this.#owner.platform.rules.tellsOfArrival(this.#muteSweeps)
+    const owesPing = this.#silentSweeps === 0 && this.#owner.platform.rules.notifiesOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
       this.close({ status: 'closed', counter: 'lateHellos', reason: 'no hello came in time' })

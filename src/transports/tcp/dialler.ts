@@ -8,7 +8,7 @@ import type { TcpPlatform } from './platform.js'
 
 export interface DiallerContext {
   readonly platform: Pick<TcpPlatform, 'now' | 'after'>
-  readonly places: PeerAddresses
+  readonly peerAddresses: PeerAddresses
   /** Starts a connection attempt. Returns null if `address` can't be dialled. */
   readonly dial: (address: string) => Connection | null
   /** Returns whether a connection is still needed after a backoff. */
@@ -38,13 +38,13 @@ export class Dialler {
   /** Starts every attempt that is due, and schedules the others for as long as a connection is needed. */
   seek(): void {
     if (this.#timer !== null) return
-    const { platform, places } = this.#context
+    const { platform, peerAddresses } = this.#context
     const now = platform.now()
     let nextAtMs = Number.POSITIVE_INFINITY
-    for (const address of places.all) {
+    for (const address of peerAddresses.all) {
       if ([...this.#attempts].some(({ dialled }) => dialled?.address === address)) continue
       const turnAtMs = this.isBusy ? this.#lastBegunAtMs + NEXT_ADDRESS_MS : now
-      const dueAtMs = Math.max(places.dueAtMs(address), turnAtMs)
+      const dueAtMs = Math.max(peerAddresses.dueAtMs(address), turnAtMs)
       if (dueAtMs <= now) this.#begin(address, now)
       else nextAtMs = Math.min(nextAtMs, dueAtMs)
     }
@@ -58,7 +58,7 @@ export class Dialler {
   /** Handles an established connection by cancelling all other attempts. */
   established(connection: Connection): void {
     this.#attempts.delete(connection)
-    if (connection.dialled !== null) this.#context.places.reached(connection.dialled.address)
+    if (connection.dialled !== null) this.#context.peerAddresses.reached(connection.dialled.address)
     this.endAttempts()
   }
 
@@ -69,7 +69,7 @@ export class Dialler {
   ended(connection: Connection, hasFallbackMode: boolean): void {
     const isGivenUp = !this.#attempts.delete(connection) && !connection.wasEstablished
     if (isGivenUp || connection.dialled === null) return
-    if (!hasFallbackMode) this.#context.places.failed(connection.dialled.address, connection.livedMs)
+    if (!hasFallbackMode) this.#context.peerAddresses.failed(connection.dialled.address, connection.livedMs)
     // The next address can be tried immediately.
     this.#lastBegunAtMs = Number.NEGATIVE_INFINITY
     this.stopWaiting()
@@ -91,7 +91,7 @@ export class Dialler {
 
   #begin(address: string, now: number): void {
     const attempt = this.#context.dial(address)
-    if (attempt === null) return this.#context.places.failed(address, 0)
+    if (attempt === null) return this.#context.peerAddresses.failed(address, 0)
     this.#attempts.add(attempt)
     this.#lastBegunAtMs = now
   }

@@ -18,7 +18,7 @@ import type { TcpPlatform } from './platform.js'
 export interface LaneContext {
   readonly name: LaneName
   readonly platform: Pick<TcpPlatform, 'now' | 'after' | 'rules'>
-  readonly places: PeerAddresses
+  readonly peerAddresses: PeerAddresses
   /** Maximum total size of the queued frames, in bytes. */
   readonly maxQueuedBytes: number
   readonly other: () => Lane
@@ -55,8 +55,8 @@ export class Lane {
 
   constructor(context: LaneContext) {
     this.#context = context
-    const { platform, places, dial } = context
-    this.#dialler = new Dialler({ platform, places, dial, isWanted: () => this.#isWaiting })
+    const { platform, peerAddresses, dial } = context
+    this.#dialler = new Dialler({ platform, peerAddresses, dial, isWanted: () => this.#isWaiting })
     this.#bulkFallback = new BulkFallback(
       () => platform.now(),
       () => this.pump(),
@@ -94,7 +94,7 @@ export class Lane {
 
   /** Sends a frame, or queues it while no connection is usable. Dials if the lane has no connection of its own. */
   send(frame: Uint8Array): void {
-    if (this.#context.places.version !== this.#addressesVersion) this.#closeStaleAddresses()
+    if (this.#context.peerAddresses.version !== this.#addressesVersion) this.#closeStaleAddresses()
     const own = this.#active
     if (own !== null && this.#canSendDirectly(own)) {
       this.#isInUse = true
@@ -222,32 +222,32 @@ export class Lane {
       this.#dialled = null
     }
     this.#accepted = connection
-    this.#context.places.reset()
+    this.#context.peerAddresses.reset()
     return replaced
   }
 
   /** Closes connections and attempts to addresses that the peer no longer has. Data sent there would be lost anyway. */
   #closeStaleAddresses(): void {
-    const { places } = this.#context
-    this.#addressesVersion = places.version
-    this.#dialler.endAttempts((address) => !places.has(address))
+    const { peerAddresses } = this.#context
+    this.#addressesVersion = peerAddresses.version
+    this.#dialler.endAttempts((address) => !peerAddresses.has(address))
     const at = this.#dialled?.dialled?.address
-    if (at === undefined || places.has(at)) return
-    this.#dialled?.close({ status: 'closed', counter: null, reason: `the peer is at ${places.all[0]} now` })
+    if (at === undefined || peerAddresses.has(at)) return
+    this.#dialled?.close({ status: 'closed', counter: null, reason: `the peer is at ${peerAddresses.all[0]} now` })
   }
 
   /** Sends a frame if a connection can take it now, and returns whether it did. */
   #trySend(frame: Uint8Array): boolean {
-    const way = this.#active ?? this.#borrowed
-    if (way === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
-    this.#lent = way === this.#active ? null : way
+    const securityMode = this.#active ?? this.#borrowed
+    if (securityMode === null || (this.#active === null && this.#isWorthWaiting(frame))) return false
+    this.#lent = securityMode === this.#active ? null : securityMode
     if (this.#context.name === 'bulk') {
-      const isShared = this.#lent !== null || this.#context.other().borrows(way)
-      if (!this.#bulkFallback.admits(way, frame.byteLength, isShared)) return false
-      this.sendOn(way, frame)
-      if (isShared) this.#bulkFallback.sent(way, frame.byteLength)
+      const isShared = this.#lent !== null || this.#context.other().borrows(securityMode)
+      if (!this.#bulkFallback.admits(securityMode, frame.byteLength, isShared)) return false
+      this.sendOn(securityMode, frame)
+      if (isShared) this.#bulkFallback.sent(securityMode, frame.byteLength)
     } else {
-      this.sendOn(way, frame)
+      this.sendOn(securityMode, frame)
     }
     return true
   }

@@ -23,8 +23,8 @@ export async function ownAddressTowards(
   members: readonly unknown[],
   onWarning: (warning: string) => void,
 ): Promise<string | null> {
-  const places = members.flatMap((member) => (typeof member === 'string' ? (parseHostPort(member) ?? []) : []))
-  const remote = places.filter(({ host }) => !isLoopbackHost(host))
+  const peerAddresses = members.flatMap((member) => (typeof member === 'string' ? (parseHostPort(member) ?? []) : []))
+  const remote = peerAddresses.filter(({ host }) => !isLoopbackHost(host))
   if (remote.length === 0) return null
   const names = new DnsCache()
   const until = performance.now() + ROUTE_TIMEOUT_MS

@@ -32,9 +32,9 @@ export class PeerAddresses {
   /** The addresses to dial, most likely first; at most MAX_PEER_ADDRESSES. */
   get all(): readonly string[] {
     const named = this.#address === null ? [] : [this.#address, ...this.#others]
-    const places = new Set([...named, ...this.#found].slice(0, MAX_PEER_ADDRESSES))
-    if (this.#lastReached === null || !places.has(this.#lastReached)) return [...places]
-    return [...new Set([this.#lastReached, ...places])]
+    const peerAddresses = new Set([...named, ...this.#found].slice(0, MAX_PEER_ADDRESSES))
+    if (this.#lastReached === null || !peerAddresses.has(this.#lastReached)) return [...peerAddresses]
+    return [...new Set([this.#lastReached, ...peerAddresses])]
   }
 
   /** Changes whenever the result of `has` changes. */

@@ -23,14 +23,14 @@ export class Peer {
   #isUp = false
 
   constructor({ platform, maxQueuedBytes, dial, onDropped }: PeerContext) {
-    const places = new PeerAddresses(platform)
+    const peerAddresses = new PeerAddresses(platform)
     const lane = (name: LaneName, limit: number): Lane =>
       new Lane({
-        ...{ name, platform, places, maxQueuedBytes: limit, onDropped },
+        ...{ name, platform, peerAddresses, maxQueuedBytes: limit, onDropped },
         other: () => this.#other(name),
         dial: (address) => dial(name, address),
       })
-    this.#addresses = places
+    this.#addresses = peerAddresses
     this.#lanes = { control: lane('control', MAX_CONTROL_QUEUED_BYTES), bulk: lane('bulk', maxQueuedBytes) }
   }
 

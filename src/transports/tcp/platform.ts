@@ -20,7 +20,7 @@ export interface TcpSocket {
   /** The credential that the peer authenticated with; absent on a plain socket. */
   readonly proof?: Proof | null
   /** The security mode being tried or in use; absent on a plain socket. */
-  readonly way?: SecurityMode | null
+  readonly securityMode?: SecurityMode | null
   readonly closed: boolean
   /** Bytes written that the kernel has not yet accepted. */
   readonly writableLength: number

@@ -9,11 +9,11 @@ export interface TcpRules {
   /** Returns the peer id for a connection that was dialled to reach `dialled`, but whose hello names `said`. */
   readonly whoAnswered: (said: NodeId, dialled: NodeId) => NodeId
   /** Returns whether a side that is receiving data should ping, after sending nothing for this many sweeps. */
-  readonly tellsOfArrival: (muteSweeps: number) => boolean
+  readonly notifiesOfArrival: (muteSweeps: number) => boolean
 }
 
 export const TCP_RULES: TcpRules = {
   mayBorrow: () => true,
   whoAnswered: (said) => said,
-  tellsOfArrival: (muteSweeps) => muteSweeps >= MUTE_SWEEPS,
+  notifiesOfArrival: (muteSweeps) => muteSweeps >= MUTE_SWEEPS,
 }

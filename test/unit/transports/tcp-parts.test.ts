@@ -112,49 +112,51 @@ describe('Backoff', () => {
 
 describe('HalfOpen', () => {
   it('HalfOpen limits pending handshakes per address and in total', () => {
-    const places = new HalfOpen()
-    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) expect(places.admit('10.0.0.1', 0)).toBe(true)
-    expect(places.admit('10.0.0.1', 0)).toBe(false)
+    const peerAddresses = new HalfOpen()
+    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1)
+      expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
+    expect(peerAddresses.admit('10.0.0.1', 0)).toBe(false)
     for (let count = MAX_HALF_OPEN_PER_ADDRESS; count < MAX_HALF_OPEN; count += 1) {
-      expect(places.admit(`10.0.1.${count}`, 0)).toBe(true)
+      expect(peerAddresses.admit(`10.0.1.${count}`, 0)).toBe(true)
     }
-    expect(places.admit('10.0.2.1', 0)).toBe(false)
-    places.release('10.0.0.1')
-    expect(places.admit('10.0.2.1', 0)).toBe(true)
-    expect(places.admit('10.0.2.2', 0)).toBe(false)
+    expect(peerAddresses.admit('10.0.2.1', 0)).toBe(false)
+    peerAddresses.release('10.0.0.1')
+    expect(peerAddresses.admit('10.0.2.1', 0)).toBe(true)
+    expect(peerAddresses.admit('10.0.2.2', 0)).toBe(false)
   })
 
   it('HalfOpen holds the slot of a failed TLS handshake for REFUSED_COOLDOWN_MS before releasing it', () => {
-    const places = new HalfOpen()
+    const peerAddresses = new HalfOpen()
     for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) {
-      expect(places.admit('10.0.0.1', 0)).toBe(true)
-      places.releaseAfterCooldown('10.0.0.1', count)
+      expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
+      peerAddresses.releaseAfterCooldown('10.0.0.1', count)
     }
-    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS - 1)).toBe(false)
-    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(true)
-    expect(places.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(false)
+    expect(peerAddresses.admit('10.0.0.1', REFUSED_COOLDOWN_MS - 1)).toBe(false)
+    expect(peerAddresses.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(true)
+    expect(peerAddresses.admit('10.0.0.1', REFUSED_COOLDOWN_MS)).toBe(false)
   })
 
   it('HalfOpen admits known member addresses even when unknown addresses fill all slots', () => {
-    const places = new HalfOpen()
+    const peerAddresses = new HalfOpen()
     for (let count = 0; count <= MAX_HALF_OPEN; count += 1) {
-      places.admit(`10.0.0.${count}`, 0)
-      places.releaseForMember(`10.0.0.${count}`)
+      peerAddresses.admit(`10.0.0.${count}`, 0)
+      peerAddresses.releaseForMember(`10.0.0.${count}`)
     }
-    for (let count = 0; count < MAX_HALF_OPEN; count += 1) expect(places.admit(`10.0.1.${count}`, 0)).toBe(true)
-    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1) expect(places.admit('10.0.0.1', 0)).toBe(true)
-    expect(places.admit('10.0.0.1', 0)).toBe(false)
+    for (let count = 0; count < MAX_HALF_OPEN; count += 1) expect(peerAddresses.admit(`10.0.1.${count}`, 0)).toBe(true)
+    for (let count = 0; count < MAX_HALF_OPEN_PER_ADDRESS; count += 1)
+      expect(peerAddresses.admit('10.0.0.1', 0)).toBe(true)
+    expect(peerAddresses.admit('10.0.0.1', 0)).toBe(false)
     // With more known addresses than a cluster can have, the oldest is evicted.
-    expect([places.admit('10.0.0.0', 0), places.admit('10.0.1.64', 0)]).toEqual([false, false])
+    expect([peerAddresses.admit('10.0.0.0', 0), peerAddresses.admit('10.0.1.64', 0)]).toEqual([false, false])
   })
 
   it('HalfOpen throttles failed TLS handshakes to about 100 per second across all addresses', () => {
-    const places = new HalfOpen()
+    const peerAddresses = new HalfOpen()
     let failures = 0
     for (let now = 0; now < 10_000; now += 1) {
       const address = `10.0.0.${now % 200}`
-      if (!places.admit(address, now)) continue
-      places.releaseAfterCooldown(address, now)
+      if (!peerAddresses.admit(address, now)) continue
+      peerAddresses.releaseAfterCooldown(address, now)
       failures += 1
     }
     expect(failures).toBeGreaterThan(500)
@@ -162,10 +164,10 @@ describe('HalfOpen', () => {
   })
 
   it('HalfOpen keeps no state for an address whose slots are all released', () => {
-    const places = new HalfOpen()
+    const peerAddresses = new HalfOpen()
     for (let round = 0; round < 1000; round += 1) {
-      expect(places.admit('__proto__', 0)).toBe(true)
-      places.release('__proto__')
+      expect(peerAddresses.admit('__proto__', 0)).toBe(true)
+      peerAddresses.release('__proto__')
     }
   })
 })
@@ -221,18 +223,18 @@ describe('CounterSet', () => {
 
 describe('the platform of a TcpTransport', () => {
   it('TcpTransport uses the TCP_PLATFORM from its options, as the simulator requires', async () => {
-    const places: unknown[] = []
+    const peerAddresses: unknown[] = []
     const platform: TcpPlatform = {
       ...platformOf({}),
       listen: async (place) => {
-        places.push(place)
+        peerAddresses.push(place)
         return { port: 7, close: async () => undefined }
       },
     }
     const options = { listen: '127.0.0.1:0', [TCP_PLATFORM]: platform }
     const transport = new TcpTransport(options)
     expect(await transport.listen()).toBe('127.0.0.1:7')
-    expect(places).toEqual([{ host: '127.0.0.1', port: 0 }])
+    expect(peerAddresses).toEqual([{ host: '127.0.0.1', port: 0 }])
     await transport.stop()
   })
 })

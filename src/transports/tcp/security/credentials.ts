@@ -20,9 +20,9 @@ export type SecurityMode = 'certificate' | 'secret' | 'plain'
 
 /** The credential that a peer authenticated with before its hello. */
 export type Proof =
-  | { readonly way: 'certificate'; readonly certificate: X509Certificate }
-  | { readonly way: 'secret'; readonly keyId: string }
-  | { readonly way: 'plain' }
+  | { readonly securityMode: 'certificate'; readonly certificate: X509Certificate }
+  | { readonly securityMode: 'secret'; readonly keyId: string }
+  | { readonly securityMode: 'plain' }
 
 export class Credentials {
   /** The security modes used for accepting and dialling, strongest first. */
@@ -76,13 +76,13 @@ export class Credentials {
   }
 
   /** Returns options for a TLS client. Host names aren't verified, because the hello identifies the peer. */
-  clientOptions(way: 'certificate' | 'secret'): ConnectionOptions {
+  clientOptions(securityMode: 'certificate' | 'secret'): ConnectionOptions {
     const common = { rejectUnauthorized: true, checkServerIdentity: () => undefined }
-    if (way === 'certificate' && this.#certificates !== null) {
+    if (securityMode === 'certificate' && this.#certificates !== null) {
       return { ...common, secureContext: this.#certificates.context }
     }
     const [shown] = this.#keys
-    if (this.#secretContext === null || shown === undefined) throw new Error(`There is no ${way} to show.`)
+    if (this.#secretContext === null || shown === undefined) throw new Error(`There is no ${securityMode} to show.`)
     const pskCallback = (): { identity: string; psk: Buffer } => ({ identity: shown.id, psk: shown.key })
     return { ...common, secureContext: this.#secretContext, pskCallback }
   }
@@ -114,9 +114,9 @@ export class Credentials {
    * Returns why a peer's credential is not accepted, or null. Also checks it against `claim` if the hello has arrived.
    */
   problemOf(proof: Proof, claim: Claim | null): string | null {
-    if (!this.modes.includes(proof.way)) return `a connection by ${proof.way} is not accepted here`
-    if (proof.way === 'plain') return null
-    if (proof.way === 'secret') {
+    if (!this.modes.includes(proof.securityMode)) return `a connection by ${proof.securityMode} is not accepted here`
+    if (proof.securityMode === 'plain') return null
+    if (proof.securityMode === 'secret') {
       return this.#keys.some(({ id }) => id === proof.keyId) ? null : 'its secret is not accepted here'
     }
     const certificates = this.#certificates

@@ -63,22 +63,22 @@ export class Gate {
           new Refusal('rejectedPlain', 'it speaks without TLS, which only insecure: true would allow'),
         )
       }
-      guarded.open({ way: 'plain' })
+      guarded.open({ securityMode: 'plain' })
       guarded.emit('data', chunk)
     })
     return guarded
   }
 
   /** Wraps an outgoing socket so that its peer must authenticate first. */
-  dial(raw: TcpSocket, way: SecurityMode): TcpSocket {
+  dial(raw: TcpSocket, securityMode: SecurityMode): TcpSocket {
     if (this.#acceptor === null) return raw
     const guarded = new GuardedSocket(raw)
     // If the credentials are replaced during the handshake, `check` uses the new ones.
     const credentials = this.#credentials
     raw.once('connect', () => {
-      guarded.beginHandshake(way)
-      if (way === 'plain') guarded.open({ way })
-      else encrypt(guarded, streamOf(raw), credentials, way)
+      guarded.beginHandshake(securityMode)
+      if (securityMode === 'plain') guarded.open({ securityMode })
+      else encrypt(guarded, streamOf(raw), credentials, securityMode)
     })
     return guarded
   }
@@ -94,7 +94,7 @@ export class Gate {
       claimIn(proof, hello, ownClusterId || this.#credentials.clusterId),
     )
     if (problem === null) return
-    const refusal = new Refusal(COUNTERS[proof.way], problem, `${proof.way} of another`)
+    const refusal = new Refusal(COUNTERS[proof.securityMode], problem, `${proof.securityMode} of another`)
     if (!this.modes.includes('plain')) throw refusal
     this.#tolerate(refusal)
   }
@@ -114,15 +114,21 @@ export class Gate {
 }
 
 /** Performs the client side of the TLS handshake. */
-function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, way: 'certificate' | 'secret'): void {
-  const socket = connect({ ...credentials.clientOptions(way), socket: raw })
-  guarded.encrypt(socket, (error) => refusalOfServer(error.code ?? '', way) ?? error)
+function encrypt(
+  guarded: GuardedSocket,
+  raw: Duplex,
+  credentials: Credentials,
+  securityMode: 'certificate' | 'secret',
+): void {
+  const socket = connect({ ...credentials.clientOptions(securityMode), socket: raw })
+  guarded.encrypt(socket, (error) => refusalOfServer(error.code ?? '', securityMode) ?? error)
   socket.once('secureConnect', () => {
     const certificate = socket.getPeerX509Certificate()
     const keyId = credentials.presentedKeyId
     let proof: Proof | null = null
-    if (way === 'secret' && keyId !== null) proof = { way, keyId }
-    if (way === 'certificate' && certificate !== undefined && socket.authorized) proof = { way, certificate }
+    if (securityMode === 'secret' && keyId !== null) proof = { securityMode, keyId }
+    if (securityMode === 'certificate' && certificate !== undefined && socket.authorized)
+      proof = { securityMode, certificate }
     const problem = proof === null ? 'it shows no certificate' : credentials.problemOf(proof, null)
     if (proof !== null && problem === null) guarded.open(proof)
     else guarded.refuse(new Refusal('rejectedCertificates', problem ?? ''))
@@ -133,8 +139,8 @@ function encrypt(guarded: GuardedSocket, raw: Duplex, credentials: Credentials, 
  * Returns the identity in a hello for checking against a certificate. Null for other modes, which don't identify a
  * single node. The hello's cluster id is used only if this node doesn't know its own.
  */
-function claimIn({ way }: Proof, hello: Uint8Array, ownClusterId: string): Claim | null {
-  if (way !== 'certificate') return null
+function claimIn({ securityMode }: Proof, hello: Uint8Array, ownClusterId: string): Claim | null {
+  if (securityMode !== 'certificate') return null
   const { nodeId, clusterId } = decodeHello(hello)
   return { nodeId, clusterId: ownClusterId || clusterId }
 }

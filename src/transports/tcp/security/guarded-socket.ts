@@ -10,7 +10,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   readonly remotePort: number | undefined
   #socket: TcpSocket
   #proof: Proof | null = null
-  #way: SecurityMode | null = null
+  #securityMode: SecurityMode | null = null
   /** True while the owner is being notified of a refusal, so that its `destroy` doesn't cut off the final frame. */
   #isLeaving = false
 
@@ -28,8 +28,8 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /** The security mode being tried or in use; null until the peer has been reached. */
-  get way(): SecurityMode | null {
-    return this.#way
+  get securityMode(): SecurityMode | null {
+    return this.#securityMode
   }
 
   get closed(): boolean {
@@ -61,8 +61,8 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
   }
 
   /** Records that the peer was reached and is about to authenticate in the mode `way`. */
-  beginHandshake(way: SecurityMode): void {
-    this.#way = way
+  beginHandshake(securityMode: SecurityMode): void {
+    this.#securityMode = securityMode
   }
 
   /** Switches to the TLS socket that wraps the raw one. */
@@ -73,7 +73,7 @@ export class GuardedSocket extends EventEmitter implements TcpSocket {
 
   /** Marks the peer as authenticated and starts passing on its data. */
   open(proof: Proof): void {
-    this.#way = proof.way
+    this.#securityMode = proof.securityMode
     this.#proof = proof
     const socket = this.#socket
     socket.on('data', (chunk) => this.emit('data', chunk))

@@ -54,7 +54,7 @@ export class TlsAcceptor {
     if (!(proof instanceof Refusal)) return guarded.open(proof)
     if (!this.#credentials.modes.includes('plain')) return guarded.refuse(proof, REFUSAL_FRAME)
     this.#onTolerated(proof)
-    guarded.open({ way: 'plain' })
+    guarded.open({ securityMode: 'plain' })
   }
 
   /**
@@ -63,13 +63,13 @@ export class TlsAcceptor {
    */
   #proofOf(socket: TLSSocket): Proof | Refusal {
     const keyId = this.#keyIds.get(socket)
-    if (socket.getProtocol() === 'TLSv1.2' && keyId !== undefined) return { way: 'secret', keyId }
+    if (socket.getProtocol() === 'TLSv1.2' && keyId !== undefined) return { securityMode: 'secret', keyId }
     const certificate = socket.getPeerX509Certificate()
     if (certificate === undefined) return new Refusal('rejectedCertificates', 'it shows no certificate', 'none')
     if (!socket.authorized) return refusalOfCertificate(String(socket.authorizationError))
-    const problem = this.#credentials.problemOf({ way: 'certificate', certificate }, null)
+    const problem = this.#credentials.problemOf({ securityMode: 'certificate', certificate }, null)
     return problem === null
-      ? { way: 'certificate', certificate }
+      ? { securityMode: 'certificate', certificate }
       : new Refusal('rejectedCertificates', problem, problem)
   }
 

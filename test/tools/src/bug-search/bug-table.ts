@@ -1,7 +1,7 @@
 // Formats the results of the seeded-bug hunts as a table, for the terminal and for the docs: for each bug, how many
 // seeds it took and which checks found it.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
-import type { HuntResult } from './hunt-plan.js'
+import type { SearchResult } from './hunt-plan.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 
 /** The combined results of all hunts for one bug. */
@@ -20,7 +20,7 @@ export const TABLE_BEGIN = '<!-- begin: npm run bugs -->'
 export const TABLE_END = '<!-- end: npm run bugs -->'
 
 /** Returns a row for each bug, in the given order. */
-export function rowsOf(bugs: readonly string[], results: readonly HuntResult[]): readonly BugRow[] {
+export function rowsOf(bugs: readonly string[], results: readonly SearchResult[]): readonly BugRow[] {
   return bugs.map((bug) => {
     const own = results.filter((result) => result.bug === bug)
     const seeds = own.flatMap((result) => (result.seeds === null ? [] : [result.seeds]))

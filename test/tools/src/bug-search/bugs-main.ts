@@ -8,7 +8,7 @@ import { UsageError } from '../base/command-line.js'
 import { markdownTable, rowsOf, summaryLine, TABLE_BEGIN, TABLE_END, textTable, withTable } from './bug-table.js'
 import { BUGS_USAGE, type BugsArguments, parseBugsArguments } from './bugs-arguments.js'
 import { runHunts } from './hunt.js'
-import type { Hunt, HuntResult } from './hunt-plan.js'
+import type { BugSearch, SearchResult } from './hunt-plan.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const options = parseBugsArguments(argv)
@@ -19,7 +19,7 @@ async function main(argv: readonly string[]): Promise<number> {
   const { bugs, maxSeeds, markdownFile } = options
   if (markdownFile !== undefined) checkMarkers(markdownFile)
   const hunts = huntsOf(options)
-  const results: HuntResult[] = []
+  const results: SearchResult[] = []
   await runHunts(hunts, maxSeeds, (result) => {
     results.push(result)
     console.error(`${results.length} of ${hunts.length}: ${describe(result, maxSeeds)}`)
@@ -31,13 +31,13 @@ async function main(argv: readonly string[]): Promise<number> {
   return rows.every(({ isFound }) => isFound) ? 0 : 1
 }
 
-function huntsOf({ bugs, firstSeed, maxSeeds, repeats }: BugsArguments): readonly Hunt[] {
+function huntsOf({ bugs, firstSeed, maxSeeds, repeats }: BugsArguments): readonly BugSearch[] {
   return Array.from({ length: repeats }, (_, repeat) => firstSeed + BigInt(repeat) * BigInt(maxSeeds)).flatMap((seed) =>
     bugs.map((bug) => ({ bug, firstSeed: seed })),
   )
 }
 
-function describe({ bug, firstSeed, seeds, check, violation }: HuntResult, maxSeeds: number): string {
+function describe({ bug, firstSeed, seeds, check, violation }: SearchResult, maxSeeds: number): string {
   if (seeds === null) return `${bug} was not found in ${maxSeeds} seeds from ${firstSeed} on`
   return `${bug} in seed ${firstSeed + BigInt(seeds - 1)}, after ${seeds}, by ${check}: ${violation}`
 }

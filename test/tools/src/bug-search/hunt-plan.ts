@@ -3,19 +3,19 @@
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 
 /** A search for one bug: runs seeds from `firstSeed` onward until one ends with a violation. */
-export interface Hunt {
+export interface BugSearch {
   readonly bug: string
   readonly firstSeed: bigint
 }
 
 /** One seed of one hunt. */
-export interface HuntTask {
-  readonly hunt: number
+export interface SearchTask {
+  readonly search: number
   /** Position of the seed in the hunt, from 0. */
   readonly attempt: number
 }
 
-export interface HuntResult extends Hunt {
+export interface SearchResult extends BugSearch {
   /** Number of seeds needed to find the bug; null if it wasn't found within `maxSeeds`. */
   readonly seeds: number | null
   readonly check: Check | null
@@ -37,32 +37,32 @@ interface Progress {
   isReported: boolean
 }
 
-export class HuntPlan {
-  readonly #hunts: readonly Hunt[]
+export class SearchPlan {
+  readonly #hunts: readonly BugSearch[]
   readonly #progress: readonly Progress[]
-  readonly #onResult: (result: HuntResult) => void
+  readonly #onResult: (result: SearchResult) => void
   /** The hunt of each thread. A thread stays with its hunt as long as that has seeds left. */
   readonly #threads = new Map<number, number>()
 
-  constructor(hunts: readonly Hunt[], maxSeeds: number, onResult: (result: HuntResult) => void) {
+  constructor(hunts: readonly BugSearch[], maxSeeds: number, onResult: (result: SearchResult) => void) {
     this.#hunts = hunts
     this.#progress = hunts.map(() => ({ next: 0, end: maxSeeds, running: 0, found: null, isReported: false }))
     this.#onResult = onResult
   }
 
   /** Returns a thread's next task, or null if none is left to start. */
-  take(thread: number): HuntTask | null {
-    const hunt = this.#pick(this.#threads.get(thread))
-    const progress = hunt === null ? undefined : this.#progress[hunt]
-    if (hunt === null || progress === undefined) return null
-    this.#threads.set(thread, hunt)
+  take(thread: number): SearchTask | null {
+    const search = this.#pick(this.#threads.get(thread))
+    const progress = search === null ? undefined : this.#progress[search]
+    if (search === null || progress === undefined) return null
+    this.#threads.set(thread, search)
     progress.running += 1
     progress.next += 1
-    return { hunt, attempt: progress.next - 1 }
+    return { search, attempt: progress.next - 1 }
   }
 
-  done({ hunt, attempt }: HuntTask, { violation, check }: Finding): void {
-    const progress = this.#progress[hunt]
+  done({ search, attempt }: SearchTask, { violation, check }: Finding): void {
+    const progress = this.#progress[search]
     if (progress === undefined) return
     progress.running -= 1
     if (violation !== null && attempt < progress.end) {
@@ -71,15 +71,15 @@ export class HuntPlan {
     }
     if (progress.running > 0 || progress.next < progress.end || progress.isReported) return
     progress.isReported = true
-    this.#onResult(this.#resultOf(hunt, progress))
+    this.#onResult(this.#resultOf(search, progress))
   }
 
-  seedOf({ hunt, attempt }: HuntTask): bigint {
-    return (this.#hunts[hunt]?.firstSeed ?? 0n) + BigInt(attempt)
+  seedOf({ search, attempt }: SearchTask): bigint {
+    return (this.#hunts[search]?.firstSeed ?? 0n) + BigInt(attempt)
   }
 
-  bugOf({ hunt }: HuntTask): string {
-    return this.#hunts[hunt]?.bug ?? ''
+  bugOf({ search }: SearchTask): string {
+    return this.#hunts[search]?.bug ?? ''
   }
 
   /**
@@ -95,8 +95,8 @@ export class HuntPlan {
     return open === -1 ? null : open
   }
 
-  #resultOf(hunt: number, { end, found }: Progress): HuntResult {
-    const { bug, firstSeed } = this.#hunts[hunt] as Hunt
+  #resultOf(search: number, { end, found }: Progress): SearchResult {
+    const { bug, firstSeed } = this.#hunts[search] as BugSearch
     if (found === null) return { bug, firstSeed, seeds: null, check: null, violation: null }
     return { bug, firstSeed, seeds: end + 1, ...found }
   }

@@ -4,21 +4,21 @@ import { runSeedGuarded } from '../sim/guarded-run.js'
 import type { Finding } from './hunt-plan.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 
-export interface HuntRequest {
+export interface SearchRequest {
   readonly bug: string
   readonly seed: bigint
 }
 
-export type HuntResponse = Finding
+export type SearchResponse = Finding
 
-parentPort?.on('message', (order: HuntRequest | null) => {
+parentPort?.on('message', (order: SearchRequest | null) => {
   if (order === null) {
     parentPort?.close()
     return
   }
   const { bug, seed } = order
   void runSeedGuarded(seed, { bug, profile: BUGS[bug]?.profile }).then(({ violation, check }) => {
-    const answer: HuntResponse = { violation, check }
+    const answer: SearchResponse = { violation, check }
     parentPort?.postMessage(answer)
   })
 })

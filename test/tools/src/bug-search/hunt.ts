@@ -1,33 +1,33 @@
 // Runs the hunts on worker threads, one seed per thread at a time.
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
-import { type Hunt, HuntPlan, type HuntResult, type HuntTask } from './hunt-plan.js'
-import type { HuntResponse, HuntRequest } from './hunt-worker.js'
+import { type BugSearch, SearchPlan, type SearchResult, type SearchTask } from './hunt-plan.js'
+import type { SearchResponse, SearchRequest } from './hunt-worker.js'
 
 /** Maximum number of threads, regardless of the core count. */
 const MAX_THREADS = 8
 
 /** Runs all hunts, and calls `onResult` as each one finishes. */
 export async function runHunts(
-  hunts: readonly Hunt[],
+  hunts: readonly BugSearch[],
   maxSeeds: number,
-  onResult: (result: HuntResult) => void,
+  onResult: (result: SearchResult) => void,
 ): Promise<void> {
-  const plan = new HuntPlan(hunts, maxSeeds, onResult)
+  const plan = new SearchPlan(hunts, maxSeeds, onResult)
   const threads = Math.min(MAX_THREADS, availableParallelism())
   await Promise.all(Array.from({ length: threads }, (_, thread) => runThread(plan, thread)))
 }
 
-function runThread(plan: HuntPlan, thread: number): Promise<void> {
+function runThread(plan: SearchPlan, thread: number): Promise<void> {
   const worker = new Worker(new URL('./hunt-worker.js', import.meta.url))
-  let task: HuntTask | null = null
+  let task: SearchTask | null = null
   const give = (): void => {
     task = plan.take(thread)
-    const order: HuntRequest | null = task === null ? null : { bug: plan.bugOf(task), seed: plan.seedOf(task) }
+    const order: SearchRequest | null = task === null ? null : { bug: plan.bugOf(task), seed: plan.seedOf(task) }
     worker.postMessage(order)
   }
   return new Promise((resolve, reject) => {
-    worker.on('message', (answer: HuntResponse) => {
+    worker.on('message', (answer: SearchResponse) => {
       if (task !== null) plan.done(task, answer)
       give()
     })

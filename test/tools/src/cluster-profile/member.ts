@@ -152,15 +152,15 @@ export class Member {
   }
 
   async #once(): Promise<void> {
-    const { aliveMs, timeline, held: judge, coverage } = this.#world
+    const { aliveMs, timeline, held: checker, coverage } = this.#world
     const job = this.#random.integer(0, JOBS.length - 1)
     const forMs = Math.max(3_000, 4 * aliveMs) * (job + 1)
     const askedAt = timeline.nowMs
     const hasRun = await this.cluster.once(JOBS[job] as string, { forMs }, async (held) => {
       const given = this.#recordGrant(`job ${JOBS[job]}`, held)
-      judge.beginsJob(given, { askedAt, forMs, aliveMs, restoredAt: this.#restoredAt })
+      checker.beginsJob(given, { askedAt, forMs, aliveMs, restoredAt: this.#restoredAt })
       await this.#work()
-      judge.ends(given)
+      checker.ends(given)
     })
     if (!hasRun) coverage.count('layer.once.elsewhere')
   }
@@ -179,10 +179,10 @@ export class Member {
     }
   }
 
-  #userOf(judge: QueueChecker): QueueUser {
+  #userOf(checker: QueueChecker): QueueUser {
     const { held, isOver, replace } = this.#world
     return new QueueUser({
-      ...{ engine: this.#engine, queue: this.cluster.queue(judge.name), judge, isOver },
+      ...{ engine: this.#engine, queue: this.cluster.queue(checker.name), checker, isOver },
       random: this.#random.fork('queue'),
       holds: (job) => {
         const given = this.#recordGrant(`queued ${job.id}`, job)

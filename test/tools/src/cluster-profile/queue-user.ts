@@ -15,7 +15,7 @@ const IDS = ['j1', 'j2', 'j3', 'j4']
 export interface QueueUserOptions {
   readonly engine: Engine
   readonly queue: Queue<Kind, void>
-  readonly judge: QueueChecker
+  readonly checker: QueueChecker
   readonly random: SimulationRandom
   readonly isOver: () => boolean
   /** Reports the start of a run to the checker. Returns a function that reports its end. */
@@ -94,7 +94,7 @@ export class QueueUser {
   }
 
   async #run(job: RunningJob<Kind>): Promise<void> {
-    const { judge, random, isOver, holds, work, kill } = this.#options
+    const { checker, random, isOver, holds, work, kill } = this.#options
     const { id, token, data, signal } = job
     const ends = holds(job)
     if (data === 'poison' && kill !== null && !isOver()) {
@@ -108,7 +108,7 @@ export class QueueUser {
     if (data === 'hopeless')
       throw withoutStack(new JobError('this job fails on purpose', { retry: random.chance(0.7) }))
     if (data === 'flaky' && random.chance(0.5)) throw withoutStack(new Error('this run fails on purpose'))
-    if (!signal.aborted) judge.returned(token)
+    if (!signal.aborted) checker.returned(token)
   }
 }
 

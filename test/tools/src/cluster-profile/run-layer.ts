@@ -62,7 +62,7 @@ class LayerRun {
       stateMachine: () => new LayerMachine((entry) => this.#application.applied(entry)),
       internals: options.internals,
       wrappers: options.wrappers,
-      onLife: (incarnation) => this.#onIncarnation(incarnation),
+      onIncarnation: (incarnation) => this.#onIncarnation(incarnation),
       random,
       traceWriter: options.writerOf(shape),
     })

@@ -27,7 +27,7 @@ export class FaultBudget {
     const fleet = this.#fleet
     const { newest } = fleet.cluster.invariants.configurations
     const knowsVoters = ({ id }: Pod): boolean =>
-      fleet.cluster.process(id)?.current?.witness.configuration?.index === newest?.index
+      fleet.cluster.process(id)?.current?.observer.configuration?.index === newest?.index
     const asked = fleet.running.filter((pod) => this.#serves(pod) && knowsVoters(pod))
     const health = asked.length === 0 ? undefined : this.#random.pick(asked).cluster?.health()
     if (health === undefined) return -1
@@ -50,7 +50,7 @@ export class FaultBudget {
     }
     // During joint consensus both the old and the new voters need a quorum, but `health()` reports only on the new
     // ones.
-    const inForce = [fleet.configuration, fleet.cluster.leader?.current?.witness.configuration?.configuration]
+    const inForce = [fleet.configuration, fleet.cluster.leader?.current?.observer.configuration?.configuration]
     return this.bears() >= 1 && inForce.every((each) => each === undefined || isQuorumOf(each, isLeft))
   }
 
@@ -77,7 +77,7 @@ export class FaultBudget {
   }
 
   get #isChanging(): boolean {
-    return this.#fleet.cluster.leader?.current?.witness.isChanging ?? true
+    return this.#fleet.cluster.leader?.current?.observer.isChanging ?? true
   }
 
   #serves(pod: Pod): boolean {

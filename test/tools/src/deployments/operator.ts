@@ -20,10 +20,10 @@ export class Operator {
   readonly #checker: VotesChecker
   readonly #random: SimulationRandom
 
-  constructor(fleet: Fleet, parts: { allowance: FaultBudget; judge: VotesChecker; random: SimulationRandom }) {
+  constructor(fleet: Fleet, parts: { allowance: FaultBudget; checker: VotesChecker; random: SimulationRandom }) {
     this.#fleet = fleet
     this.#budget = parts.allowance
-    this.#checker = parts.judge
+    this.#checker = parts.checker
     this.#random = parts.random
   }
 

@@ -50,16 +50,16 @@ export async function runChurn(seed: bigint, options: LayerRunOptions): Promise<
 
 async function run(fleet: Fleet, random: SimulationRandom): Promise<LayerCluster> {
   await bootstrapFleet(fleet)
-  const judge = new VotesChecker(fleet)
-  fleet.onEvent = () => judge.look()
+  const checker = new VotesChecker(fleet)
+  fleet.onEvent = () => checker.look()
   const writer = new Writer(fleet, random.fork('writer'))
   writer.begin()
-  await operate(fleet, judge, random.fork('operations'))
+  await operate(fleet, checker, random.fork('operations'))
   fleet.recordEvent('world', 'settle')
   await settle(fleet)
-  await expectRest(fleet, judge, random.fork('rest'))
+  await expectRest(fleet, checker, random.fork('rest'))
   writer.end()
-  await expectApplication(fleet, judge)
+  await expectApplication(fleet, checker)
   await expectService(fleet, writer)
   const loss = random.fork('loss')
   if (!fleet.hasFailed && loss.chance(TOTAL_LOSS_RATIO)) await loseAllInitialMembers(fleet, loss)
@@ -73,9 +73,9 @@ async function bootstrapFleet(fleet: Fleet): Promise<void> {
   fleet.cluster.invariants.fail('liveness', `no liveness: the founders are not ready: ${unsettled(fleet)}`)
 }
 
-async function operate(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
+async function operate(fleet: Fleet, checker: VotesChecker, random: SimulationRandom): Promise<void> {
   const allowance = new FaultBudget(fleet, random.fork('allowance'))
-  const operator = new Operator(fleet, { allowance, judge, random })
+  const operator = new Operator(fleet, { allowance, checker, random })
   const deploymentFaults = new DeploymentFaults(fleet, allowance, random)
   const acts: Readonly<Record<Operation, () => Promise<void>>> = {
     oneMore: () => operator.roll('oneMore'),
@@ -128,18 +128,18 @@ async function settle(fleet: Fleet): Promise<void> {
  * Transfers leadership and expects no membership change: a new leader with the same information must choose the same
  * voters.
  */
-async function expectRest(fleet: Fleet, judge: VotesChecker, random: SimulationRandom): Promise<void> {
-  judge.isQuiet = true
+async function expectRest(fleet: Fleet, checker: VotesChecker, random: SimulationRandom): Promise<void> {
+  checker.isQuiet = true
   fleet.recordEvent('world', 'rest')
   const others = fleet.running.filter((pod) => fleet.votes(pod) && pod.id !== fleet.cluster.leader?.id)
   if (others.length > 0) fleet.cluster.inject({ type: 'transfer', node: 'leader', to: random.pick(others).id })
   await fleet.run(random.chance(LONG_REST_RATIO) ? random.pick([1.2, 1.2, GONE + 0.2]) : 0.2)
 }
 
-async function expectApplication({ application, running }: Fleet, judge: VotesChecker): Promise<void> {
+async function expectApplication({ application, running }: Fleet, checker: VotesChecker): Promise<void> {
   if (application === null) return
   // This can take long enough for the leader to give up on a silent voter.
-  judge.isQuiet = false
+  checker.isQuiet = false
   application.end()
   const ids = running.map(({ id }) => id)
   await application.expectService(ids, 'the members had settled')

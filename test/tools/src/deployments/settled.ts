@@ -12,7 +12,7 @@ export function unsettled(fleet: Fleet): string | null {
   const members = configuration.members.flatMap(({ id }) => fleet.pods.get(id) ?? [])
   const outside = running.find((pod) => !members.includes(pod) || !fleet.isSound(pod) || pod.heardAtMs === null)
   if (outside !== undefined) return `${outside.id} runs, and is no member that is heard`
-  if (cluster.leader?.current?.witness.isChanging !== false) return 'nobody leads, or a change is under way'
+  if (cluster.leader?.current?.observer.isChanging !== false) return 'nobody leads, or a change is under way'
   const stale = members.find((pod) => pod.state === 'down' && !fleet.votes(pod) && isGivenUp(fleet, pod))
   if (stale !== undefined) return `${stale.id} is gone, and still listed`
   const voters = members.filter((pod) => fleet.votes(pod))

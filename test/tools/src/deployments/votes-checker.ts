@@ -101,8 +101,8 @@ export class VotesChecker {
 
   #maySeemAlive(pod: Pod, index: number): boolean {
     const { cluster, settings } = this.#fleet
-    const hasSaidSo = pod.byeIndex !== null && pod.byeIndex < index
-    return this.#fleet.isSound(pod) || (!hasSaidSo && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
+    const hasReported = pod.byeIndex !== null && pod.byeIndex < index
+    return this.#fleet.isSound(pod) || (!hasReported && cluster.nowMs - pod.changedAtMs < UNNOTICED * settings.aliveMs)
   }
 
   /** @param before - the previous configuration. If the change removed the pod, only this records which store it had */

@@ -42,7 +42,7 @@ export async function expectLease<Command, Result, SM extends StateMachine<Comma
   const hasLease = (): boolean => current.node.status().leaseRemainingMs > 0
   await cluster.run(cluster.nowMs + timeoutMs, hasLease)
   // A leader that started a leadership transfer has no lease for the rest of its term.
-  const mayHaveNone = current.witness.coreState?.hasEndedLease === true || invariants.leaderChanges !== changes
+  const mayHaveNone = current.observer.coreState?.hasEndedLease === true || invariants.leaderChanges !== changes
   if (!mayHaveNone && !hasLease())
     invariants.fail(
       'liveness',

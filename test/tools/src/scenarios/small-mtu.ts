@@ -43,7 +43,7 @@ export async function expectWritesDespiteSmallMtu<Result, SM extends StateMachin
   const others = ids.filter((id) => id !== narrow.id)
   if (!canMakeProgress(cluster, others)) return
   const writer = narrow === leader && random.chance(0.5) ? random.pick(followers) : leader
-  const { escape = null, testedAt = 0 } = leader.current?.witness.coreState ?? {}
+  const { escape = null, testedAt = 0 } = leader.current?.observer.coreState ?? {}
   const boundMs = SMALL_MTU_TIMEOUTS * electionTimeoutMs + (escape !== null || testedAt > 0 ? 2 * COOLDOWN_MS : 0)
   const [changes, untilMs] = [invariants.leaderChanges, cluster.nowMs + boundMs]
   cluster.coverage.count('point.narrowPort')

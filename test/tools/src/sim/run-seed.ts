@@ -111,7 +111,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   if (isLayerProfile(profile)) return runLayerSeed(seed, options)
   const random = new SimulationRandom(seed)
   const settings = plan ? swarmSettingsOf(plan) : drawSwarm(new SimulationRandom(like).fork('swarm'), profile)
-  const { cluster, judge } = createCluster(settings, random, options, writerOf(seed, settings, options))
+  const { cluster, checker } = createCluster(settings, random, options, writerOf(seed, settings, options))
   const caller = createCaller(cluster, recorder)
   recorder?.begin({ seed, settings, cluster })
   const workload =
@@ -123,7 +123,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   const sessions =
     settings.sessions === undefined
       ? []
-      : [new SessionClients(cluster, judge, settings.sessions, random.fork('sessions'))]
+      : [new SessionClients(cluster, checker, settings.sessions, random.fork('sessions'))]
   await runFaults(cluster, settings, random.fork('start'), [workload, ...injectors, ...sessions])
   recorder?.end()
   const { electionTimeoutMs, limits } = settings.shape.options
@@ -162,7 +162,7 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
   await settleCalls(cluster, 2 * settings.workload.timeoutMs[1])
   await expectAgreement(cluster, { withinMs: 4 * electionTimeoutMs, query: queryState })
   await stopAll(cluster)
-  judge.check()
+  checker.check()
   if (cluster.invariants.violation === null) cluster.history.checkOutcomes()
   const result = resultOf(seed, cluster)
   return options.wantsHistory === true ? { ...result, history: countHistory(cluster.history.records) } : result
@@ -215,21 +215,21 @@ function createCluster(
   random: SimulationRandom,
   { bug, internals }: SeedOptions,
   traceWriter: TraceWriter | null,
-): { readonly cluster: ChainCluster; readonly judge: SessionChecker } {
+): { readonly cluster: ChainCluster; readonly checker: SessionChecker } {
   const seeded = bug === undefined ? undefined : BUGS[bug]
   const usesWireFormat = random.fork('wire').chance(0.25)
   const storedAs = drawStore(random, settings)
   const pace = drawPace(random.fork('pace'), settings.shape.options.electionTimeoutMs)
   const { mixesVersions = false } = settings
-  const tellsDigest = random.fork('digests').chance(0.25)
-  let judge: SessionChecker | null = null
-  const onApply = (command: Uint8Array, { index }: ApplyContext): void => judge?.applies(command, index)
+  const hasDigest = random.fork('digests').chance(0.25)
+  let checker: SessionChecker | null = null
+  const onApply = (command: Uint8Array, { index }: ApplyContext): void => checker?.applies(command, index)
   const cluster: ChainCluster = new Cluster({
     shape: settings.shape,
     stateMachine: (host) => {
       // Each process is upgraded to the newer version on its first restart.
       const version = mixesVersions && host.incarnation > 1 ? 2 : 1
-      return new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, tellsDigest })
+      return new ChainMachine(pace === null ? null : { host, ...pace }, onApply, { version, hasDigest })
     },
     codec: seeded?.codec ?? bytesCodec,
     internals: internals ?? seeded?.internals,
@@ -241,14 +241,14 @@ function createCluster(
     carry: usesWireFormat ? (message) => decodeMessage(encodeMessage(message)) : undefined,
     traceWriter,
   })
-  judge = new SessionChecker(cluster.invariants)
+  checker = new SessionChecker(cluster.invariants)
   if (storedAs !== 'entries') cluster.coverage.count(`point.${storedAs}Store`)
   if (usesWireFormat) cluster.coverage.count('point.wireFormat')
   if (mixesVersions) cluster.coverage.count('point.mixedVersions')
-  if (tellsDigest) cluster.coverage.count('point.comparedStates')
+  if (hasDigest) cluster.coverage.count('point.comparedStates')
   cluster.setLinks(settings.links)
   cluster.setDisks(settings.disk)
-  return { cluster, judge }
+  return { cluster, checker }
 }
 
 /**

@@ -34,12 +34,12 @@ export class ChainMachine implements StateMachine<Uint8Array, ChainState> {
   constructor(
     pace: ChainLatency | null = null,
     onApply?: OnApply,
-    { version = 1, tellsDigest = false }: { version?: number; tellsDigest?: boolean } = {},
+    { version = 1, hasDigest = false }: { version?: number; hasDigest?: boolean } = {},
   ) {
     this.#pace = pace
     this.#onApply = onApply
     this.version = version
-    if (tellsDigest) this.digest = () => `${this.#state.hash}/${this.#state.count}`
+    if (hasDigest) this.digest = () => `${this.#state.hash}/${this.#state.count}`
   }
 
   get state(): ChainState {

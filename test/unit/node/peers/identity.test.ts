@@ -249,16 +249,16 @@ describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49
   })
 })
 
-describe('isTakenForStranger', () => {
+describe('isSeenAsForeign', () => {
   /** Has `b` add a node with an empty log to its cluster, whose configuration then lists the stores of `known`. */
   const joins = (identity: StoreIdentity, ...known: string[]) => {
     const runtime = runtimeOf()
     const own = new Identity(runtime, identity)
     hears(own, member)
-    const before = own.isTakenForStranger
+    const before = own.isSeenAsForeign
     own.adoptFrom('b')
     runtime.configuration = voters(...known)
-    return [before, own.isTakenForStranger]
+    return [before, own.isSeenAsForeign]
   }
 
   test('isTakenForStranger is true for a wiped bootstrapping node that rejoins, until the members know its store', () => {
@@ -270,7 +270,7 @@ describe('isTakenForStranger', () => {
     expect(joins(waitingIdentity, 'b')).toEqual([false, false])
     const own = identityOf(bootstrappingIdentity, { inForce: voters('b') })
     own.founded()
-    expect(own.isTakenForStranger).toBe(false)
+    expect(own.isSeenAsForeign).toBe(false)
   })
 })
 

@@ -20,7 +20,7 @@ function follower(maxMessageBytes = 1_000_000) {
   state.currentTerm = 1
   state.leaderId = 'b'
   state.leaderContactAt = 0
-  const peers = { isTakenForStranger: false }
+  const peers = { isSeenAsForeign: false }
   const budget = new LogBudget(DEFAULTS)
   const calls = { pending: new PendingCalls(clock, NODE_RULES), awaitsCondition: false }
   const proposals = new Proposals(runtime, { calls, budget, peers })
@@ -57,13 +57,13 @@ describe('forwarded proposals', () => {
 
   test('a follower holds back forwards while the leader takes it for a node of another cluster, then sends them', () => {
     const { peers, pushed, proposals, propose, forwardAll } = follower()
-    peers.isTakenForStranger = true
+    peers.isSeenAsForeign = true
     void propose(bytes(1))
     expect(forwardAll()).toBe(0)
     pushed.length = 0
     proposals.endTurn()
     expect(pushed).toEqual([])
-    peers.isTakenForStranger = false
+    peers.isSeenAsForeign = false
     proposals.endTurn()
     expect(pushed).toEqual([{ type: 'proposals' }])
     expect(forwardAll()).toBe(1)

@@ -14,7 +14,7 @@ import { heldAt } from '../configurations.js'
 
 interface Process {
   readonly id: string
-  current: { readonly witness: { readonly configuration: IndexedConfiguration | null } } | null
+  current: { readonly observer: { readonly configuration: IndexedConfiguration | null } } | null
   readonly disk: {
     readonly entries: LogEntry[]
     readonly wasWiped: boolean
@@ -41,7 +41,7 @@ class FakeCluster {
   }
 
   holds(id: string, held: IndexedConfiguration): this {
-    this.process(id).current = { witness: { configuration: held } }
+    this.process(id).current = { observer: { configuration: held } }
     return this
   }
 

@@ -57,7 +57,7 @@ describe('checkHelloOutcome', () => {
   ) => {
     const disk = await wiped()
     const processes = {
-      a: { current: { witness: { configuration: { index: 1, configuration: inForce } } } },
+      a: { current: { observer: { configuration: { index: 1, configuration: inForce } } } },
       b: { disk },
     } as const
     const cluster = { coverage, process: (id: 'a' | 'b') => processes[id] }

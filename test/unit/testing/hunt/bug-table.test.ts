@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { markdownTable, rowsOf, summaryLine, textTable, withTable } from '../../../tools/src/bug-search/bug-table.js'
-import type { HuntResult } from '../../../tools/src/bug-search/hunt-plan.js'
+import type { SearchResult } from '../../../tools/src/bug-search/hunt-plan.js'
 import { BUGS, bugNames } from '../../../../src/testing/bugs/index.js'
 
-const result = (bug: string, seeds: number | null): HuntResult => {
+const result = (bug: string, seeds: number | null): SearchResult => {
   const isFound = seeds !== null
   return { bug, firstSeed: 1n, seeds, check: isFound ? 'liveness' : null, violation: isFound ? 'it stood still' : null }
 }

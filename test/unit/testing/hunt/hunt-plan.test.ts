@@ -1,5 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { type Finding, HuntPlan, type HuntResult, type HuntTask } from '../../../tools/src/bug-search/hunt-plan.js'
+import {
+  type Finding,
+  SearchPlan,
+  type SearchResult,
+  type SearchTask,
+} from '../../../tools/src/bug-search/hunt-plan.js'
 
 const NOTHING: Finding = { check: null, violation: null }
 const VIOLATION: Finding = { check: 'liveness', violation: 'it stood still' }
@@ -12,10 +17,10 @@ function run(
   truth: Truth,
   { maxSeeds, threads, pick }: { maxSeeds: number; threads: number; pick(open: number): number },
 ) {
-  const results: HuntResult[] = []
-  const hunts = Object.keys(truth).map((hunt) => ({ bug: `bug-${hunt}`, firstSeed: 100n * BigInt(hunt) }))
-  const plan = new HuntPlan(hunts, maxSeeds, (result) => results.push(result))
-  const running = new Map<number, HuntTask>()
+  const results: SearchResult[] = []
+  const hunts = Object.keys(truth).map((search) => ({ bug: `bug-${search}`, firstSeed: 100n * BigInt(search) }))
+  const plan = new SearchPlan(hunts, maxSeeds, (result) => results.push(result))
+  const running = new Map<number, SearchTask>()
   const give = (thread: number): void => {
     const task = plan.take(thread)
     if (task === null) running.delete(thread)
@@ -24,9 +29,9 @@ function run(
   for (let thread = 0; thread < threads; thread++) give(thread)
   let taskCount = 0
   while (running.size > 0) {
-    const [thread, task] = [...running][pick(running.size)] as [number, HuntTask]
+    const [thread, task] = [...running][pick(running.size)] as [number, SearchTask]
     taskCount += 1
-    plan.done(task, truth[task.hunt]?.includes(task.attempt) === true ? VIOLATION : NOTHING)
+    plan.done(task, truth[task.search]?.includes(task.attempt) === true ? VIOLATION : NOTHING)
     give(thread)
   }
   return { results: results.sort((one, other) => (one.bug < other.bug ? -1 : 1)), taskCount }
@@ -56,16 +61,16 @@ describe('HuntPlan', () => {
   })
 
   it('HuntPlan lets an idle thread help with an unfinished search', () => {
-    const plan = new HuntPlan([{ bug: 'slow', firstSeed: 5n }], 10, () => {})
+    const plan = new SearchPlan([{ bug: 'slow', firstSeed: 5n }], 10, () => {})
     const [one, other] = [plan.take(0), plan.take(1)]
     expect([one?.attempt, other?.attempt]).toEqual([0, 1])
-    expect(plan.seedOf(other ?? { hunt: 0, attempt: 0 })).toBe(6n)
+    expect(plan.seedOf(other ?? { search: 0, attempt: 0 })).toBe(6n)
   })
 
   it('HuntPlan waits for all earlier seeds before it reports a violation as the first', () => {
-    const results: HuntResult[] = []
-    const plan = new HuntPlan([{ bug: 'one', firstSeed: 1n }], 10, (result) => results.push(result))
-    const [early, late] = [plan.take(0) as HuntTask, plan.take(1) as HuntTask]
+    const results: SearchResult[] = []
+    const plan = new SearchPlan([{ bug: 'one', firstSeed: 1n }], 10, (result) => results.push(result))
+    const [early, late] = [plan.take(0) as SearchTask, plan.take(1) as SearchTask]
     plan.done(late, VIOLATION)
     expect(results).toEqual([])
     plan.done(early, NOTHING)
