@@ -20,7 +20,7 @@ const REAL = `${TEST}/integration/**/*.test.ts`
  * Files that replace a clock, a global or a module get a process each. In a shared one they would meet what earlier files left
  * running or had loaded, and which those are differs from run to run. The BullMQ tests do it through a helper.
  */
-const MOCKS = /\bvi\s*\.(?:useFakeTimers|setSystemTime|spyOn|stub|mock|doMock|resetModules)|\/on-stage\.js'/
+const MOCKS = /\bvi\s*\.(?:useFakeTimers|setSystemTime|spyOn|stub|mock|doMock|resetModules)|\/bullmq-cluster\.js'/
 const mocking = ['test', 'examples/atlas-kv/test']
   .flatMap((folder) =>
     readdirSync(inProject(folder), { recursive: true, encoding: 'utf8' }).map((file) => `${folder}/${file}`),

@@ -15,7 +15,7 @@ import {
   wantedMembers,
   withNewLearners,
 } from './membership-change.js'
-import { respondToChange } from './membership-answers.js'
+import { respondToChange } from './membership-responses.js'
 import type { ChangeEndReason } from './messages.js'
 import { heardAt } from './progress.js'
 import { isVoter } from './quorum.js'

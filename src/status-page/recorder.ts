@@ -10,7 +10,7 @@ import { changesBetween } from './member-changes.js'
 import { PeerWatch } from './peer-watch.js'
 import { Series } from './series.js'
 import { type EventKind, Timeline } from './timeline.js'
-import { count } from './view/words.js'
+import { count } from './view/format.js'
 
 /** The part of a RaftNode that the page needs. */
 export type PageNode = Pick<AnyRaftNode, 'id' | 'status' | 'on'>

@@ -3,7 +3,7 @@ import type { ReadOptions } from 'helios-raft'
 import type { Held } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'
 import type { Machine } from './machine.js'
-import { WalCluster } from './world.js'
+import { WalCluster } from './wal-cluster.js'
 
 const LEASE = { consistency: 'lease', timeoutMs: 1_000 } as const
 const LINEARIZABLE = { consistency: 'linearizable', timeoutMs: 1_000 } as const

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { stampBatch, sizeOfBatch } from '../../src/stores/wal/batch.js'
 import { SEGMENT_HEADER_BYTES } from '../../src/stores/wal/segment-header.js'
-import { SETTLE_MS, ListWithDigest, IDS, WalCluster } from './world.js'
+import { SETTLE_MS, ListWithDigest, IDS, WalCluster } from './wal-cluster.js'
 
 const SEGMENT = '0000000001.wal'
 const SECTOR_BYTES = 512

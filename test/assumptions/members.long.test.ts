@@ -2,7 +2,7 @@
 // docs/explanation/assumptions.md.
 import type { Message } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
-import { SETTLE_MS, ListWithDigest, IDS, List, WalCluster } from './world.js'
+import { SETTLE_MS, ListWithDigest, IDS, List, WalCluster } from './wal-cluster.js'
 
 /** Waits until leader a reports b as the divergent member. */
 async function expectOutvoted(cluster: WalCluster): Promise<void> {

@@ -7,7 +7,7 @@ export const AREAS = {
     judges: ['test/unit/core/**/*.test.ts', 'test/paper/**/*.test.ts', 'test/scenarios/**/*.test.ts'],
     leftOut: [
       '**/*.long.test.ts',
-      'test/unit/core/{schedules,old-disk-runs}.test.ts',
+      'test/unit/core/{schedules,disk-rollback-runs}.test.ts',
       'test/scenarios/parity.test.ts',
       'test/scenarios/**/nodes.test.ts',
       'test/scenarios/replication/proposals.test.ts',
@@ -18,7 +18,7 @@ export const AREAS = {
     judges: [
       'test/unit/cluster/state/**/*.test.ts',
       'test/unit/cluster/{cluster-state,golden,large-numbers,maps-model,queue-state,rate-state}.test.ts',
-      'test/unit/bullmq/{bounds,random-commands}.test.ts',
+      'test/unit/bullmq/{limits,random-commands}.test.ts',
     ],
     leftOut: [],
   },

@@ -2,7 +2,7 @@
 // and flapping links.
 import { describe, expect, it } from 'vitest'
 import { sized } from '../support/sized.js'
-import { ELECTION_TIMEOUT_MS, type Process, ScriptedCluster } from './stage.js'
+import { ELECTION_TIMEOUT_MS, type Process, ScriptedCluster } from './scripted-cluster.js'
 
 const SIZES = sized({ quick: [3, 4], long: [3, 4, 5, 6, 7] })
 

@@ -2,7 +2,7 @@
 // meanwhile, the run ends with one log, one command order, and one sender of AppendEntries per term.
 import { describe, expect, it } from 'vitest'
 import { sized } from '../support/sized.js'
-import { ELECTION_TIMEOUT_MS, ScriptedCluster } from './stage.js'
+import { ELECTION_TIMEOUT_MS, ScriptedCluster } from './scripted-cluster.js'
 
 const SEEDS = sized({ quick: [1n], long: [1n, 2n, 3n, 4n] })
 

@@ -6,7 +6,7 @@ import { replay } from '../../src/testing/flight/replay.js'
 import { traceHeader } from '../../src/testing/trace/format.js'
 import { TraceWriter } from '../../src/testing/trace/trace-writer.js'
 import { sized } from '../support/sized.js'
-import { type Process, ScriptedCluster } from './stage.js'
+import { type Process, ScriptedCluster } from './scripted-cluster.js'
 
 type Changes = Parameters<NonNullable<Process['current']>['node']['reconfigure']>[0]
 

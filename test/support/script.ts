@@ -5,7 +5,7 @@ import type { Message, NodeId } from 'helios-raft/core'
 import { both, between, CoreCluster, diskOf, type Match, ofType } from './core-cluster.js'
 import type { SimulatedNode } from './core-node.js'
 import { stallStorage } from './stall-storage.js'
-import { describeOutput, describePacket, describeState, options } from './script-words.js'
+import { describeOutput, describePacket, describeState, options } from './script-format.js'
 
 /** Runs a script and returns it with each command's output regenerated. */
 export function runScript(script: string): string {

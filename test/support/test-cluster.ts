@@ -1,6 +1,6 @@
 // A small test cluster with a manually advanced clock, an inspectable network, and stores whose writes a test can
 // block, release or fail. Nothing here waits on real time.
-import { preBootstrapped } from './founded.js'
+import { preBootstrapped } from './pre-bootstrapped.js'
 import { type CoreOptions, type RestoredState, termRunsOf } from 'helios-raft/core'
 import {
   bytesCodec,

@@ -3,7 +3,7 @@ import type { Recorder } from '../recorder.js'
 import type { PageEvent } from '../timeline.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
-import { duration, moment } from './words.js'
+import { duration, moment } from './format.js'
 
 interface EventsOptions {
   /** Id of the node that recorded the events. */

@@ -3,7 +3,7 @@ import type { Overview } from '../overview.js'
 import type { Recorder } from '../recorder.js'
 import { curve } from './curve.js'
 import { html, type Markup } from './markup.js'
-import { count, counted, duration } from './words.js'
+import { count, counted, duration } from './format.js'
 
 /** The rate is averaged over this many seconds. */
 const RECENT_SECONDS = 5

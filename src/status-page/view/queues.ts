@@ -1,7 +1,7 @@
 // The queues of a cluster as a table. It never shows job data.
 import { html, type Markup } from './markup.js'
 import { type Cell, table, tableRow } from './table.js'
-import { count, counted } from './words.js'
+import { count, counted } from './format.js'
 
 /** A queue, as `cluster.queues()` lists it. */
 export interface PageQueue {

@@ -3,7 +3,7 @@ import type { Finding } from '../../node/diagnosis/finding.js'
 import type { Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
-import { counted } from './words.js'
+import { counted } from './format.js'
 
 type Tone = 'good' | 'warn' | 'bad'
 

@@ -3,7 +3,7 @@
 import type { MemberHealth } from '../../cluster/members/member-health.js'
 import { type ClusterRules, clusterRules } from '../../cluster/rules.js'
 import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
-import type { ClusterLayerBug } from './layer-bug.js'
+import type { ClusterLayerBug } from './cluster-layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
 /** Demotes the voters that match `isDropped` whenever the correct rule would change nothing. */

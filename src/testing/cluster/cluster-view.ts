@@ -1,7 +1,7 @@
 // A read-only view of a simulated cluster: its nodes, their stored state, and the leader.
 import type { NodeId } from '../../core/types.js'
 import type { ConfigurationChecker } from '../checkers/configuration-checker.js'
-import type { DiskHistory } from '../disk/disk-past.js'
+import type { DiskHistory } from '../disk/disk-history.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 import type { NodeObserver } from '../checkers/node-observer.js'
 

@@ -2,7 +2,7 @@
 import type { LogIndex } from '../../core/types.js'
 import type { LogStore } from '../../interfaces/log-store.js'
 import type { SimulationRandom } from '../base/prng.js'
-import type { DiskHit } from './disk-watch.js'
+import type { DiskHit } from './disk-listener.js'
 
 /** A write that takes time on the disk, and may fail there. */
 export interface MediumChange {

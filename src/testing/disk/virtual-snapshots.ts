@@ -6,7 +6,7 @@ import { RaftError } from '../../errors.js'
 import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
 import { MemorySnapshotStore } from '../../stores/memory/index.js'
 import type { ProcessGate } from '../world/process-gate.js'
-import type { DiskListener } from './disk-watch.js'
+import type { DiskListener } from './disk-listener.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 

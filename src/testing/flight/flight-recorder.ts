@@ -8,7 +8,7 @@ import type { Logger } from '../../interfaces/logger.js'
 import { checkBoolean, checkGivenKeys, checkObject, refuse, show } from '../../option-checks.js'
 import { coreBuild } from './build.js'
 import { FlightFile } from './flight-file.js'
-import { IncarnationRecorder } from './flight-life.js'
+import { IncarnationRecorder } from './incarnation-recorder.js'
 import type { FlightSink } from './flight-sink.js'
 import { MemoryRing } from './memory-ring.js'
 

@@ -7,7 +7,7 @@ import { type ReplayOptions, type ReplayResult, statusOf } from './replayed-stat
 import { eventOf, FRAME, type FlightOrigin, optionsAfter, originOf, RECORD } from './flight-format.js'
 import { damagedAt, type FlightFrame, framesOf, splitSegment } from './flight-reader.js'
 import { PlainReader } from './plain-reader.js'
-import { stepFingerprint } from './step-mark.js'
+import { stepFingerprint } from './step-fingerprint.js'
 
 /**
  * @throws RaftError RAFT_VERSION for a recording of another build; RAFT_CORRUPTION, which names the first damaged byte

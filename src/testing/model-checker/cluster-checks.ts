@@ -11,7 +11,7 @@ import {
   type Holder,
   type SecondFailure,
   secondFailureOfElection,
-} from './old-disk-checks.js'
+} from './rollback-checks.js'
 import type { Packet } from './packet.js'
 import { LEASED_READ } from './node-run.js'
 import { hasRolledBackDisk, type NodeFacts, type Tables, type Transition } from './tables.js'

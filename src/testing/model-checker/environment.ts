@@ -17,11 +17,11 @@ import { type BrokenInvariant, checkDisk } from './invariants.js'
 import { type Model, nodeNumber, type StartDisk } from './model.js'
 import { coreOptions, isReported, keptTimes, NodeRun, type StepResult } from './node-run.js'
 import type { NodeState } from './node-state.js'
-import { secondFailureOfStep } from './old-disk-checks.js'
+import { secondFailureOfStep } from './rollback-checks.js'
 import { deadFromTerm, type Packet } from './packet.js'
 import { recovered } from './snapshots.js'
 import { NO_REPORTED_VERSIONS } from './versions.js'
-import { EMPTY_GHOST_STATE, ghostAfterRollback, ghostAfterRestart, ghostAfterStep } from './witness.js'
+import { EMPTY_GHOST_STATE, ghostAfterRollback, ghostAfterRestart, ghostAfterStep } from './ghost-state.js'
 
 const NO_GUARD: Partial<RemovedGuard> = {}
 

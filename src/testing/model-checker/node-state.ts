@@ -11,7 +11,7 @@ import { messageText } from './packet.js'
 import { snapshotText, termsHeld } from './snapshots.js'
 import type { Permutation } from './symmetry.js'
 import { type ReportedVersions, versionsText } from './versions.js'
-import { type GhostState, ghostText } from './witness.js'
+import { type GhostState, ghostText } from './ghost-state.js'
 
 export interface NodeState {
   /** Position of the node. */

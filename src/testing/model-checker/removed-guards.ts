@@ -10,7 +10,7 @@ import { BUGS } from '../bugs/index.js'
 import type { HeldConfiguration } from './configurations.js'
 import type { AnswersWait, Disk } from './disk.js'
 import type { Invariant } from './invariants.js'
-import type { SecondFailure } from './old-disk-checks.js'
+import type { SecondFailure } from './rollback-checks.js'
 import { recovered } from './snapshots.js'
 
 export interface RemovedGuard {

@@ -1,7 +1,7 @@
 // Builds the error for a failed simulation: the full trace of a second run with the same seed, and the smallest failing
 // input as a call to paste. A passing run pays nothing for this.
 import type { Check } from '../checkers/checks.js'
-import { shrinkPass } from '../base/leave-out.js'
+import { shrinkPass } from '../base/shrink-pass.js'
 import { literalOf } from '../base/literal.js'
 import { SimulationFailure } from './failure.js'
 import type { SimulationOptions } from './report.js'

@@ -6,7 +6,7 @@ import { textOf } from '../../errors.js'
 import { isSet } from '../../values.js'
 import type { AnyStateMachine } from '../../interfaces/state-machine-types.js'
 import { type Contrast, differenceOf, print } from './difference.js'
-import { detectImpurity } from './impurity-watch.js'
+import { detectImpurity } from './impurity-detector.js'
 import { isAlike, isNothing, ownStateOf, partsOf, textOfState } from './own-state.js'
 import { ContractViolation, type LoggedCommand, Replica, UntestableError } from './replica.js'
 

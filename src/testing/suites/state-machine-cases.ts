@@ -2,7 +2,7 @@
 // apply the same log produce the same bytes, snapshots and restores are complete, and apply doesn't retain its input.
 import { isDeepStrictEqual } from 'node:util'
 import { findFault } from '../states/find-fault.js'
-import { warnOnce } from '../states/tell.js'
+import { warnOnce } from '../states/warn-once.js'
 import { rule, type StateMachineCase } from './state-machine-rule.js'
 import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'

@@ -6,7 +6,7 @@ import { RaftError, textOf } from '../../errors.js'
 import type { Codec } from '../../interfaces/codec.js'
 import type { ApplyContext, SnapshotMeta, StateMachine } from '../../interfaces/state-machine.js'
 import type { MachineUnderTest } from '../states/find-fault.js'
-import { detectImpurity, withPatchedSources } from '../states/impurity-watch.js'
+import { detectImpurity, withPatchedSources } from '../states/impurity-detector.js'
 import type { Arbitrary, FastCheck } from '../base/fast-check.js'
 import { isBytes, kindOf } from '../../values.js'
 

@@ -3,7 +3,7 @@
 import { type Run, runCases, checkSuite } from './conformance.js'
 import { TransportFixture, type TransportFactory } from './transport-fixture.js'
 import { TRANSPORT_MESSAGE_CASES } from './transport-cases.js'
-import { TRANSPORT_LIFECYCLE_CASES } from './transport-life-cases.js'
+import { TRANSPORT_LIFECYCLE_CASES } from './transport-lifecycle-cases.js'
 
 /**
  * Tests your own Transport against the contract that RaftNode relies on: one test for each rule.

@@ -7,10 +7,10 @@ import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 import type { TcpPlatform } from '../../transports/tcp/platform.js'
 import { copyMessage } from './copy-message.js'
 import { type AddressFault, HEALTHY_LINKS, type LinkFaults } from './link-faults.js'
-import { MtuLimits } from './narrow-ports.js'
+import { MtuLimits } from './mtu-limits.js'
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
-import { BandwidthLimits } from './slow-lines.js'
+import { BandwidthLimits } from './bandwidth-limits.js'
 import type { Timeline } from './timeline.js'
 
 /** Response types. A node must not mistake a late response for the response to a different request. */

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { recordRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/check-report.js'
 import { cleanUp, root, run, samplesOf } from './samples.js'
 
 const FOLDER = 'docs/reference/api'

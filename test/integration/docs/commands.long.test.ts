@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { expectNoFaults } from '../../unit/docs/checked.js'
+import { expectNoFaults } from '../../unit/docs/check-report.js'
 import { pages, locationOf } from '../../unit/docs/pages.js'
 import { root } from './samples.js'
 

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { recordRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/check-report.js'
 import { cleanUp, freePorts, removeLater, root, run } from './samples.js'
 
 afterEach(cleanUp)

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
-import { recordRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/check-report.js'
 import { cleanUp, commandsOf, freePorts, root, run, samplesOf, runShell } from './samples.js'
 
 const FOLDER = 'docs/tutorial/learn-raft'

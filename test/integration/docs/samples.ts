@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { delimiter, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect } from 'vitest'
-import { recordCheck } from '../../unit/docs/checked.js'
+import { recordCheck } from '../../unit/docs/check-report.js'
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []

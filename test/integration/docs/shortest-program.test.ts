@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/free-addresses.js'
-import { recordRun } from '../../unit/docs/checked.js'
+import { recordRun } from '../../unit/docs/check-report.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []

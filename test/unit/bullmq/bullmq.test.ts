@@ -4,7 +4,7 @@ import { FlowProducer, type Job, QueueEvents } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { bullmqBackend } from '../../../src/bullmq/index.js'
 import { SUPPORTED_BULLMQ_VERSION } from '../../../src/bullmq/newer-bullmq.js'
-import type { Process } from '../cluster/stage.js'
+import type { Process } from '../cluster/engine-cluster.js'
 import {
   a,
   add,
@@ -21,7 +21,7 @@ import {
   sim,
   useCluster,
   work,
-} from './on-stage.js'
+} from './bullmq-cluster.js'
 
 useCluster()
 

@@ -1,7 +1,7 @@
 // Every BullMQ command type with every field it can have, for test/unit/cluster/golden.test.ts.
 import { type ClusterCommand, THIRD_VERSION_REQUEST } from '../../../src/cluster/state/cluster-state.js'
 import type { BullRequest } from '../../../src/cluster/state/bullmq/commands.js'
-import { jobOf, OPEN_CLIENT, STARTED } from './state.js'
+import { jobOf, OPEN_CLIENT, STARTED } from './replica.js'
 
 const parent = { queue: 'q', id: 'parent', onFailure: 'ignores' } as const
 const key = { id: 'k', ttlMs: 60_000, extends: true, replaces: false, reschedules: true, keepsLast: false }

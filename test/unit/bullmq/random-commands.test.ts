@@ -4,7 +4,7 @@ import type { ClusterCommand } from '../../../src/cluster/state/cluster-state.js
 import { type BullRequest, type NewJob, ON_FAILURE } from '../../../src/cluster/state/bullmq/commands.js'
 import { RECORD_SIZE } from '../../../src/cluster/state/bullmq/limits.js'
 import { sized } from '../../support/sized.js'
-import { jobOf, OPEN_CLIENT, Replica } from './state.js'
+import { jobOf, OPEN_CLIENT, Replica } from './replica.js'
 
 const SEEDS = sized({ quick: 12, long: 300 })
 const STEPS = 400

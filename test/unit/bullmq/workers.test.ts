@@ -1,8 +1,8 @@
 // BullMQ workers that are killed, partitioned, paused or closed.
 import type { Job } from 'bullmq'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import type { Process } from '../cluster/stage.js'
-import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, sim, useCluster, work } from './on-stage.js'
+import type { Process } from '../cluster/engine-cluster.js'
+import { a, add, b, c, errors, jobOf, never, produceIn, queue, sleep, sim, useCluster, work } from './bullmq-cluster.js'
 
 useCluster()
 

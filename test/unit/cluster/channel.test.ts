@@ -6,7 +6,7 @@ import type { Delivery } from '../../../src/cluster/index.js'
 import { decodeHello, encodeHello } from '../../../src/codec/hello.js'
 import type { ChannelBatch } from '../../../src/core/channel-messages.js'
 import { CHANNEL_LIMITS, weightOf } from '../../../src/node/channels/limits.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 const { windowBytes, waitingBytes, batchBytes, messageBytes, names } = CHANNEL_LIMITS
 

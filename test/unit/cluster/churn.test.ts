@@ -1,7 +1,7 @@
 // Processes that start and close at awkward moments, including long after the cluster was bootstrapped.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ProcessCluster, GONE_MS } from './fleet.js'
+import { ProcessCluster, GONE_MS } from './process-cluster.js'
 
 let sim: ProcessCluster
 

@@ -1,7 +1,7 @@
 // Behaviour and warnings of `close()`, with and without `leave`, and the result of `health()`.
 import { RaftNode } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ALIVE_MS, ProcessCluster, GONE_MS } from './fleet.js'
+import { ALIVE_MS, ProcessCluster, GONE_MS } from './process-cluster.js'
 
 const DISKLESS = { storage: undefined }
 let sim: ProcessCluster

@@ -1,7 +1,7 @@
 // Deploys one cluster repeatedly in virtual time, each time with three processes under new ids.
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
-import { ProcessCluster } from './fleet.js'
+import { ProcessCluster } from './process-cluster.js'
 
 const DEPLOYMENTS = Number(process.env['DEPLOYMENTS'] ?? sized({ quick: 3, long: 30 }))
 /** Three voters, plus the eight most recently departed members. */

@@ -2,8 +2,8 @@
 import { diagnose, type Finding, memoryStorage, type RaftStatus } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { errorOf } from '../../support/test-cluster.js'
-import { type PageResult, renderPage } from '../status-page/reader.js'
-import { ProcessCluster, GONE_MS } from './fleet.js'
+import { type PageResult, renderPage } from '../status-page/page-client.js'
+import { ProcessCluster, GONE_MS } from './process-cluster.js'
 
 const DISKLESS = { storage: undefined }
 /** Time after which the leader considers a member unresponsive. */

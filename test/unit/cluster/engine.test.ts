@@ -1,7 +1,7 @@
 // The engine that the cluster layer is built on: log time advances without writes, and commands are validated.
 import { RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
 let all: Process[]

@@ -3,7 +3,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../src/cluster/rules.js'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 interface Scenario {
   readonly rules?: Partial<ClusterRules>

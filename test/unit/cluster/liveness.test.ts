@@ -1,6 +1,6 @@
 // Process liveness: what callers observe when the session expires, the node stops or the cluster closes.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
 let all: Process[]

@@ -2,7 +2,7 @@
 import { isRaftError, type RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
 let [a, b, c]: Process[] = []

@@ -3,7 +3,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { RaftError, restoreBackup } from '../../../src/index.js'
 import type { Change, ReplicatedMap } from '../../../src/cluster/index.js'
 import { MapProcesses } from '../../support/map-processes.js'
-import { EngineCluster } from './stage.js'
+import { EngineCluster } from './engine-cluster.js'
 
 /** Reads the next `count` changes and returns them in compact form. */
 async function next(changes: AsyncIterable<Change<unknown>>, count: number): Promise<unknown[]> {

@@ -1,7 +1,7 @@
 // Automatic membership under `openCluster`: which processes vote, and which are removed.
 import { memoryStorage } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { ALIVE_MS, ProcessCluster, GONE_MS, LONG_GONE_MS } from './fleet.js'
+import { ALIVE_MS, ProcessCluster, GONE_MS, LONG_GONE_MS } from './process-cluster.js'
 
 const DISKLESS = { storage: undefined }
 let sim: ProcessCluster

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Runs } from '../../../src/cluster/adapters/node-cron-runs.js'
 import { type RunCoordinator, runCoordinator } from '../../../src/cluster/adapters/node-cron.js'
 import { RaftError } from '../../../src/errors.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 const TTL_MS = 3_000
 const MINUTE_MS = 60_000

@@ -1,7 +1,7 @@
 // Job queues on full clusters in virtual time.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { JobError, type JobInfo, type Queue, type RunningJob } from '../../../src/cluster/index.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
 let all: Process[]

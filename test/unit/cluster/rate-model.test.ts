@@ -6,7 +6,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { Rates } from '../../../src/cluster/state/rates.js'
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
 import { sized } from '../../support/sized.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 const IDS = ['a', 'b', 'c']
 const LIMIT = 100

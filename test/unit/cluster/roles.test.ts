@@ -1,7 +1,7 @@
 // Roles on full clusters: which process holds them, and when they move.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Held } from '../../../src/cluster/types.js'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
 let all: Process[]

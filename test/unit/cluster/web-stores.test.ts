@@ -3,7 +3,7 @@ import { inspect, promisify } from 'node:util'
 import { RaftError } from 'helios-raft'
 import { keyvStore, type OutageOptions, type RateLimitStore, rateLimitStore, sessionStore } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type Process, EngineCluster } from './stage.js'
+import { type Process, EngineCluster } from './engine-cluster.js'
 
 const HOUR = 3_600_000
 let sim: EngineCluster

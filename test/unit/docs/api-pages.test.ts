@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { expectNoFaults } from './checked.js'
+import { expectNoFaults } from './check-report.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const FOLDER = join(root, 'docs/reference/api')

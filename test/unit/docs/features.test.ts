@@ -1,6 +1,6 @@
 // The features page links each feature to its page, and names an alternative for everything that is not offered.
 import { describe, expect, it } from 'vitest'
-import { read } from './named-places.js'
+import { read } from './references.js'
 
 const LINK = /\[[^\]]+\]\([^)]+\)/g
 

@@ -1,8 +1,8 @@
 // Every performance figure must be reproducible: its section names the command that measures it.
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { expectNoFaults } from './checked.js'
-import { read } from './named-places.js'
+import { expectNoFaults } from './check-report.js'
+import { read } from './references.js'
 import { pages, locationOf, sectionsOf } from './pages.js'
 
 /**

@@ -1,6 +1,6 @@
 // The glossary covers every term that the tutorial introduces, and every name that appears in a status or an error.
 import { describe, expect, it } from 'vitest'
-import { filesIn, read } from './named-places.js'
+import { filesIn, read } from './references.js'
 
 describe('the glossary', () => {
   const words = [...read('docs/reference/glossary.md').matchAll(/^\| \[([^\]]+)\]\(/gm)].map(([, word = '']) => word)

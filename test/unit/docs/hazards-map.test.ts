@@ -1,7 +1,7 @@
 // Checks the hazards map against the code: every hazard has a row, and no row names a missing file, function or test.
 // Reads sources as text, as links.test.ts does.
 import { describe, expect, it } from 'vitest'
-import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, textOf } from './named-places.js'
+import { brokenReferencesIn, declares, filesIn, isSimulatorName, read, textOf } from './references.js'
 
 const PAGE = 'docs/internals/hazards-map.md'
 /** Hazards are numbered consecutively from H1. Raise this when adding one. */

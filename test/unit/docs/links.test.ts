@@ -6,7 +6,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { DEFAULTS } from '../../../src/node/options/options.js'
-import { expectNoFaults } from './checked.js'
+import { expectNoFaults } from './check-report.js'
 import { pages, locationOf } from './pages.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))

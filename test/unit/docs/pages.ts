@@ -1,5 +1,5 @@
 // The list of documentation pages, and helpers that locate text in them.
-import { filesIn, read } from './named-places.js'
+import { filesIn, read } from './references.js'
 
 export const pages: readonly string[] = [
   ...[

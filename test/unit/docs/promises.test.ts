@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { read } from './named-places.js'
+import { read } from './references.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../scripts/verify.mjs', import.meta.url))
 

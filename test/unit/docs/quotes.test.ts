@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it } from 'vitest'
-import { filesIn, read } from './named-places.js'
+import { filesIn, read } from './references.js'
 import { quotesOf, withUpdatedQuotes, sourceOf } from './quotes.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))

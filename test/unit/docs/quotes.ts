@@ -1,6 +1,6 @@
 // Source code quoted in a page. A marker such as `<!-- quote: src/core/rules.ts isUpToDate -->` precedes a code block
 // that contains that function or object member verbatim, without its doc comment.
-import { read } from './named-places.js'
+import { read } from './references.js'
 
 const MARKED = /(<!-- quote: (\S+) (\w+) -->\n```ts\n)([^]*?)(```)/g
 

@@ -1,6 +1,6 @@
 // The security page guarantees only what is tested: each guarantee names test files that exist.
 import { describe, expect, it } from 'vitest'
-import { brokenReferencesIn, read } from './named-places.js'
+import { brokenReferencesIn, read } from './references.js'
 
 describe('security guarantees', () => {
   const [, promises = ''] = read('docs/reference/security.md').split('\n## Promises')

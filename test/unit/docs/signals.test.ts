@@ -1,7 +1,7 @@
 // Readers copy whole programs. A program that doesn't close on a signal leaves its locks and roles orphaned at every
 // deployment.
 import { expect, it } from 'vitest'
-import { read } from './named-places.js'
+import { read } from './references.js'
 import { pages, locationOf } from './pages.js'
 
 it('every documented program that opens a networked cluster sets the signals option', () => {

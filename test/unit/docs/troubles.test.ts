@@ -1,6 +1,6 @@
 // The page on failure modes claims only what is tested: each row names an existing test.
 import { describe, expect, it } from 'vitest'
-import { brokenReferencesIn, isSimulatorName, read } from './named-places.js'
+import { brokenReferencesIn, isSimulatorName, read } from './references.js'
 
 describe('troubles.md', () => {
   const rows = [...read('docs/reference/troubles.md').matchAll(/^\| (?!-|failure)([^|]+) \|[^|]+\|([^|]*)\|$/gm)]

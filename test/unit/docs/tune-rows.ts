@@ -1,5 +1,5 @@
 // Parses the table of all settings in the tuning guide.
-import { read } from './named-places.js'
+import { read } from './references.js'
 
 const page = read('docs/how-to/tune.md')
 export const rows = [...page.slice(page.indexOf('## All settings')).matchAll(/^\| (?!option)(.+) \|$/gm)].map(

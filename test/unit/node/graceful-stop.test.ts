@@ -1,7 +1,7 @@
 // Calls in flight when stop() is called: on every kind of node each one completes, or fails with the reason if it can't
 // complete in time. A node without such calls stops without delay.
 import { afterEach, describe, expect, test } from 'vitest'
-import { collect } from './backup-stage.js'
+import { collect } from './backup-helpers.js'
 import { bytes, errorOf, TestCluster, type TestNode } from '../../support/test-cluster.js'
 
 const WRITES = 200

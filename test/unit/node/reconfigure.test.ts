@@ -3,7 +3,7 @@ import { MemoryNetwork, MemorySnapshotStore, presets, RaftNode, type RaftNodeOpt
 import { describe, expect, test } from 'vitest'
 import { bytes, errorOf, TestCluster, TestLogStore } from '../../support/test-cluster.js'
 import { createSingleVoter } from './single-voter.js'
-import { SingleNodeServer } from './snapshot-stage.js'
+import { SingleNodeServer } from './single-node-server.js'
 
 type Changes = Parameters<RaftNode['reconfigure']>[0]
 

@@ -3,9 +3,9 @@
 import { MemoryLogStore, type MemorySnapshotStore, memoryStorage, restoreBackup, type RaftStorage } from 'helios-raft'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { BackupEncoder } from '../../../src/codec/backup-format.js'
-import { backupOf, CrashingLogStore, CrashingSnapshotStore, CrashPlan, joined, stream } from './backup-stage.js'
+import { backupOf, CrashingLogStore, CrashingSnapshotStore, CrashPlan, joined, stream } from './backup-helpers.js'
 import { errorOf } from '../../support/test-cluster.js'
-import { SingleNodeServer } from './snapshot-stage.js'
+import { SingleNodeServer } from './single-node-server.js'
 
 const member = { id: 'n', address: 'n:1', metadata: { zone: 'b' } }
 type Stores = { readonly logStore: MemoryLogStore; readonly snapshotStore: MemorySnapshotStore }

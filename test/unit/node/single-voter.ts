@@ -1,6 +1,6 @@
 // A single-node cluster whose stores and network the test controls.
 import { MemorySnapshotStore, RaftNode, type RaftNodeOptions } from 'helios-raft'
-import { preBootstrapped } from '../../support/founded.js'
+import { preBootstrapped } from '../../support/pre-bootstrapped.js'
 import { Adder, TestClock, TestLogStore, TestNetwork } from '../../support/test-cluster.js'
 
 /** Builds a single voter and returns its parts, so that a test can inject faults. */

@@ -7,10 +7,10 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { PageHandler } from '../../../src/status-page/handler.js'
 import { StatusPoller } from '../../../src/status-page/status-poller.js'
 import { Recorder } from '../../../src/status-page/recorder.js'
-import { moment } from '../../../src/status-page/view/words.js'
-import { startCluster, stopAllClusters } from '../node/diagnosis/stage.js'
+import { moment } from '../../../src/status-page/view/format.js'
+import { startCluster, stopAllClusters } from '../node/diagnosis/clusters.js'
 import { bytes, type TestCluster } from '../../support/test-cluster.js'
-import { type PageResult, requestPage, renderPage } from './reader.js'
+import { type PageResult, requestPage, renderPage } from './page-client.js'
 
 afterEach(stopAllClusters)
 

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto'
 import type { RaftStatus } from 'helios-raft'
 import { type PageNode, statusPage } from 'helios-raft/status-page'
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { startCluster, stopAllClusters } from '../node/diagnosis/stage.js'
+import { startCluster, stopAllClusters } from '../node/diagnosis/clusters.js'
 import { bytes, type TestCluster } from '../../support/test-cluster.js'
-import { requestPage, asBrowser, renderPage } from './reader.js'
+import { requestPage, asBrowser, renderPage } from './page-client.js'
 
 afterEach(stopAllClusters)
 

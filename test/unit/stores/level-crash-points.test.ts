@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest'
 import { BYTES } from '../../../src/stores/level/database.js'
 import { LevelLogStore } from '../../../src/stores/level/index.js'
-import { checkRestoredLog } from '../../tools/src/crash/log-judge.js'
+import { checkRestoredLog } from '../../tools/src/crash/log-checker.js'
 import { NumberedLog } from '../../tools/src/crash/numbered-log.js'
 import {
   keyText,

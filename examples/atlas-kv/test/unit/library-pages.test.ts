@@ -1,6 +1,6 @@
 // Library pages that mention Atlas KV flags and metrics: these exist, and each flag sets the option it is listed with.
 import { describe, expect, it } from 'vitest'
-import { read } from '../../../../test/unit/docs/named-places.js'
+import { read } from '../../../../test/unit/docs/references.js'
 import { rows } from '../../../../test/unit/docs/tune-rows.js'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { SETTINGS } from '../../src/config/settings.js'

@@ -1,6 +1,6 @@
 // For each promise, the promises page names tests that exist under exactly those titles.
 import { expect, it } from 'vitest'
-import { brokenReferencesIn, read } from '../../../../test/unit/docs/named-places.js'
+import { brokenReferencesIn, read } from '../../../../test/unit/docs/references.js'
 
 const page = read('examples/atlas-kv/docs/promises.md')
 const rows = [...page.matchAll(/^\| (?!-|promise|what goes wrong)(.+) \| ([^|]+) \|$/gm)]

@@ -1,7 +1,7 @@
 // Formats the results of the seeded-bug hunts as a table, for the terminal and for the docs: for each bug, how many
 // seeds it took and which checks found it.
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
-import type { SearchResult } from './hunt-plan.js'
+import type { SearchResult } from './search-plan.js'
 import { BUGS } from '../../../../dist/testing/bugs/index.js'
 
 /** The combined results of all hunts for one bug. */

@@ -7,8 +7,8 @@ import { textOf } from '../../../../dist/errors.js'
 import { UsageError } from '../base/command-line.js'
 import { markdownTable, rowsOf, summaryLine, TABLE_BEGIN, TABLE_END, textTable, withTable } from './bug-table.js'
 import { BUGS_USAGE, type BugsArguments, parseBugsArguments } from './bugs-arguments.js'
-import { runHunts } from './hunt.js'
-import type { BugSearch, SearchResult } from './hunt-plan.js'
+import { runHunts } from './search.js'
+import type { BugSearch, SearchResult } from './search-plan.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const options = parseBugsArguments(argv)

@@ -9,7 +9,7 @@ import { runDamage } from './damage-run.js'
 import { damageTable } from './damage-table.js'
 import { runFlips } from './flip-run.js'
 import { runKills } from './kill-run.js'
-import { runRollbacks } from './put-back-run.js'
+import { runRollbacks } from './rollback-run.js'
 
 async function main(argv: readonly string[]): Promise<number> {
   const { stores, task, count, seed, directory = tmpdir(), wantsHelp } = parseCrashArguments(argv)

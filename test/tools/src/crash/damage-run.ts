@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline'
 import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { copyDirectory } from './copied-directory.js'
-import type { Verdict } from './crash-judge-main.js'
+import type { Verdict } from './crash-checker-main.js'
 import { DAMAGE_TARGETS, type DamageTarget } from './damage-targets.js'
 import { type Damage, type DamagedFile, DAMAGES } from './damages.js'
 
@@ -37,7 +37,7 @@ export interface DamageRow {
 const OLDER_WRITES = 38
 const WRITES = 45
 const WRITER = fileURLToPath(new URL('../../dist/crash/crash-writer-main.js', import.meta.url))
-const CHECKER = fileURLToPath(new URL('../../dist/crash/crash-judge-main.js', import.meta.url))
+const CHECKER = fileURLToPath(new URL('../../dist/crash/crash-checker-main.js', import.meta.url))
 
 export async function runDamage(options: DamageRunOptions): Promise<readonly DamageRow[]> {
   const { store, onProgress } = options

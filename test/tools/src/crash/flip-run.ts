@@ -7,7 +7,7 @@ import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
 import { flipBit } from './damages.js'
-import { checkRestoredLog } from './log-judge.js'
+import { checkRestoredLog } from './log-checker.js'
 import { lastNumber, NumberedLog } from './numbered-log.js'
 
 interface FlipRunOptions {

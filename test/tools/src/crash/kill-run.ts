@@ -11,7 +11,7 @@ import { isRaftError } from '../../../../dist/errors.js'
 import { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import { copyDirectory } from './copied-directory.js'
 import { CRASH_STORES, type StorageMaker } from './crash-stores.js'
-import { type LogCheckResult, checkRestoredLog, type Range } from './log-judge.js'
+import { type LogCheckResult, checkRestoredLog, type Range } from './log-checker.js'
 
 interface KillRunOptions {
   readonly store: string

@@ -2,7 +2,7 @@
 // operations.
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { FaultBudget } from './fault-budget.js'
-import { Clone } from './copy.js'
+import { Clone } from './clone.js'
 import type { Fleet } from './fleet.js'
 import type { Pod } from './pod.js'
 

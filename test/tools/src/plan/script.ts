@@ -5,7 +5,7 @@ import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { MAX_SEED } from '../../../../dist/testing/base/prng.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
 import { PLAN_DEFAULTS, type PlannedCall, type PlanSettings, type SimulationPlan } from './plan.js'
-import { parseCall, parseFault, parseTime, printCall, printFault, ScriptWordError } from './script-words.js'
+import { parseCall, parseFault, parseTime, printCall, printFault, ScriptWordError } from './script-syntax.js'
 
 /** A script that can't be parsed. The message gives the line number and what was expected. */
 export class ScriptError extends Error {

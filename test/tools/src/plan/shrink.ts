@@ -4,7 +4,7 @@
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { HEALTHY_DISK } from '../../../../dist/testing/disk/virtual-disk.js'
 import type { Fault } from '../../../../dist/testing/cluster/fault-plan.js'
-import { shrinkPass } from '../../../../dist/testing/base/leave-out.js'
+import { shrinkPass } from '../../../../dist/testing/base/shrink-pass.js'
 import { PLAN_DEFAULTS, type PlannedCall, type SimulationPlan } from './plan.js'
 
 /** Outcome of one run of a plan. */

@@ -10,7 +10,7 @@ import { decodeMessage, encodeMessage } from '../../../../dist/codec/message-cod
 import { type CountOperation, countHistory } from './count-history.js'
 import type { Check } from '../../../../dist/testing/checkers/checks.js'
 import { Cluster } from '../../../../dist/testing/cluster/cluster.js'
-import { expectAgreement, settleCalls, stopAll } from '../../../../dist/testing/liveness/conclusion.js'
+import { expectAgreement, settleCalls, stopAll } from '../../../../dist/testing/liveness/final-checks.js'
 import {
   expectLiveness,
   expectSettledMembership,

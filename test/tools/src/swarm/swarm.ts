@@ -2,7 +2,7 @@
 // fault kind enabled rarely reach deep states, while runs with only a few often do (swarm testing).
 import { NEMESIS_KINDS, type NemesisKind, type NemesisSettings } from './nemesis-kinds.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
-import { drawRestartBias } from './return-bias.js'
+import { drawRestartBias } from './restart-bias.js'
 import { BIASES } from './swarm-biases.js'
 import type { Bias, SwarmLimits, SwarmSettings } from './swarm-settings.js'
 import type { DiskSpeed } from '../../../../dist/testing/disk/virtual-disk.js'

@@ -6,7 +6,7 @@ import {
   THIRD_VERSION_REQUEST,
 } from '../../../../src/cluster/state/cluster-state.js'
 import { decodeRecords, encodeRecords } from '../../../../src/cluster/state/records.js'
-import { bytes, STARTED, StateReplica } from './subject.js'
+import { bytes, STARTED, StateReplica } from './state-replica.js'
 
 let replica: StateReplica
 beforeEach(() => void (replica = new StateReplica()))

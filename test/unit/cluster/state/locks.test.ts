@@ -2,7 +2,7 @@
 // limit.
 import { beforeEach, expect, it } from 'vitest'
 import { Locks } from '../../../../src/cluster/state/locks.js'
-import { STARTED, StateReplica } from './subject.js'
+import { STARTED, StateReplica } from './state-replica.js'
 
 let replica: StateReplica
 beforeEach(() => void (replica = new StateReplica()))

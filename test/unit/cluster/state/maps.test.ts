@@ -5,7 +5,7 @@ import { MapEntry } from '../../../../src/cluster/state/maps/entry.js'
 import { HISTORY_BYTES, type MapChange, MapHistory } from '../../../../src/cluster/state/maps/history.js'
 import { MAP_LIMITS } from '../../../../src/cluster/state/maps/limits.js'
 import { bytesOfValue } from '../../../../src/cluster/state/stored-value.js'
-import { bytes, STARTED, StateReplica, withLimits } from './subject.js'
+import { bytes, STARTED, StateReplica, withLimits } from './state-replica.js'
 
 let replica: StateReplica
 beforeEach(() => void (replica = new StateReplica()))

@@ -1,7 +1,7 @@
 // The state behind `once`: claiming a key, recording the outcome, and evicting the key.
 import { beforeEach, expect, it } from 'vitest'
 import { OnceJobs } from '../../../../src/cluster/state/once.js'
-import { STARTED, StateReplica } from './subject.js'
+import { STARTED, StateReplica } from './state-replica.js'
 
 let replica: StateReplica
 beforeEach(() => void (replica = new StateReplica()))

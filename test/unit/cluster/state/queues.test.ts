@@ -2,8 +2,8 @@
 import { beforeEach, expect, it } from 'vitest'
 import { idOf } from '../../../../src/cluster/state/queues/job.js'
 import { QUEUE_LIMITS } from '../../../../src/cluster/state/queues/limits.js'
-import { QueueReplica } from './queue-subject.js'
-import { bytes, STARTED, withLimits } from './subject.js'
+import { QueueReplica } from './queue-replica.js'
+import { bytes, STARTED, withLimits } from './state-replica.js'
 
 const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
 const full = (limit: string) => ({ type: 'full', limit })

@@ -1,7 +1,7 @@
 // Rate limit counters: refunds, expiry order, and which limiter loses a counter at the limit.
 import { beforeEach, expect, it } from 'vitest'
 import { RATE_LIMITS } from '../../../../src/cluster/state/rates.js'
-import { StateReplica, withLimits } from './subject.js'
+import { StateReplica, withLimits } from './state-replica.js'
 
 let replica: StateReplica
 beforeEach(() => void (replica = new StateReplica()))

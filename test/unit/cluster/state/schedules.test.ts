@@ -1,7 +1,7 @@
 // Schedules of `cluster.queue`: fixed intervals, and custom rules that only the processes can evaluate.
 import { beforeEach, expect, it } from 'vitest'
-import { QueueReplica } from './queue-subject.js'
-import { bytes, STARTED } from './subject.js'
+import { QueueReplica } from './queue-replica.js'
+import { bytes, STARTED } from './state-replica.js'
 
 const [YES, NO] = [{ type: 'yes' }, { type: 'no' }]
 

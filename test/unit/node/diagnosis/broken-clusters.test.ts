@@ -3,7 +3,7 @@
 import { diagnose, type Finding } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { bytes, type TestNode } from '../../../support/test-cluster.js'
-import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './clusters.js'
 
 afterEach(stopAllClusters)
 

@@ -2,7 +2,7 @@
 import { diagnose } from 'helios-raft'
 import { afterEach, expect, test } from 'vitest'
 import { bytes, type TestNode } from '../../../support/test-cluster.js'
-import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './clusters.js'
 
 afterEach(stopAllClusters)
 

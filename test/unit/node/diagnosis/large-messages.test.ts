@@ -1,7 +1,7 @@
 // H132: what the log, the status and `diagnose` report when heartbeats get through but entries don't.
 import { afterEach, describe, expect, it } from 'vitest'
 import type { TestCluster } from '../../../support/test-cluster.js'
-import { startCluster, stopAllClusters, findingsOf, nodesOf } from './stage.js'
+import { startCluster, stopAllClusters, findingsOf, nodesOf } from './clusters.js'
 
 afterEach(stopAllClusters)
 

@@ -2,7 +2,7 @@
 // until the log is as large as the last snapshot.
 import { describe, expect, it } from 'vitest'
 import { isDueBySize, resolveSnapshotPolicy } from '../../../../src/node/options/snapshot-policy.js'
-import { SingleNodeServer } from '../snapshot-stage.js'
+import { SingleNodeServer } from '../single-node-server.js'
 
 const MIB = 1024 * 1024
 

@@ -4,7 +4,7 @@ import type { Session } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { MAX_ANSWERS } from '../../../../src/node/replicated/session-table.js'
 import { bytes, errorOf, type Sent, type TestNode } from '../../../support/test-cluster.js'
-import { SessionCluster } from './session-stage.js'
+import { SessionCluster } from './session-cluster.js'
 
 const FORGETTING = { forgetAbandonedCalls: true }
 

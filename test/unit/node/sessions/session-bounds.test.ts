@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { bytes, errorOf } from '../../../support/test-cluster.js'
 import { createSingleVoter } from '../single-voter.js'
-import { SessionCluster } from './session-stage.js'
+import { SessionCluster } from './session-cluster.js'
 
 let cluster: SessionCluster
 afterEach(async () => cluster?.stop())

@@ -3,8 +3,8 @@ import { bytesCodec, type Codec, jsonCodec } from 'helios-raft'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Adder, bytes, errorOf } from '../../../support/test-cluster.js'
 import { createSingleVoter } from '../single-voter.js'
-import { SessionCluster } from './session-stage.js'
-import { SingleNodeServer } from '../snapshot-stage.js'
+import { SessionCluster } from './session-cluster.js'
+import { SingleNodeServer } from '../single-node-server.js'
 
 let cluster: SessionCluster
 afterEach(async () => cluster?.stop())

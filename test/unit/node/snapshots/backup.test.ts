@@ -2,9 +2,9 @@
 import { RaftError, restoreBackup, memoryStorage } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { MAX_BACKUPS } from '../../../../src/node/snapshots/backups.js'
-import { collect, joined, startServerWith, stream, WatchedSnapshotStore } from '../backup-stage.js'
+import { collect, joined, startServerWith, stream, WatchedSnapshotStore } from '../backup-helpers.js'
 import { bytes, errorOf, TestCluster } from '../../../support/test-cluster.js'
-import { ByteList, SingleNodeServer } from '../snapshot-stage.js'
+import { ByteList, SingleNodeServer } from '../single-node-server.js'
 
 /** Returns the ByteList values that a backup contains. */
 async function valuesIn(backup: Uint8Array): Promise<number[]> {

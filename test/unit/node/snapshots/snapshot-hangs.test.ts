@@ -2,7 +2,7 @@
 // compacted later.
 import { describe, expect, it } from 'vitest'
 import { CHUNK_TIMEOUT_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
-import { SingleNodeServer } from '../snapshot-stage.js'
+import { SingleNodeServer } from '../single-node-server.js'
 
 const POLICY = { everyEntries: 3, everyBytes: Number.POSITIVE_INFINITY, trailingEntries: 0 }
 

@@ -3,7 +3,7 @@
 import { RaftError } from 'helios-raft'
 import { describe, expect, it } from 'vitest'
 import { WINDOW_CHUNKS } from '../../../../src/node/snapshots/snapshot-streams.js'
-import { SnapshotTransferCluster } from '../transfer-stage.js'
+import { SnapshotTransferCluster } from '../snapshot-transfer-cluster.js'
 
 describe('a follower that needs compacted entries', () => {
   it('a follower catches up from a snapshot and the entries after it while writes continue', async () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { MAX_SNAPSHOT_CALLS } from '../../../../src/node/snapshots/snapshot-calls.js'
 import { MAX_SNAPSHOT_RETRY_MS, SNAPSHOT_RETRY_MS } from '../../../../src/node/snapshots/snapshotter.js'
 import { errorOf } from '../../../support/test-cluster.js'
-import { ByteList, SingleNodeServer } from '../snapshot-stage.js'
+import { ByteList, SingleNodeServer } from '../single-node-server.js'
 
 const NEVER = { everyEntries: Number.POSITIVE_INFINITY, everyBytes: Number.POSITIVE_INFINITY, trailingEntries: 0 }
 

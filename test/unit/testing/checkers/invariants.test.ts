@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import type { Configuration } from '../../../../src/core/types.js'
 import { RaftError } from '../../../../src/errors.js'
 import { CommittedLog, type ChainedEntry } from '../../../../src/testing/checkers/committed-log.js'
-import { entry, CheckedDisks, logOf } from '../lab.js'
+import { entry, CheckedDisks, logOf } from '../checked-disks.js'
 
 describe('CommittedLog', () => {
   it('CommittedLog rejects a different entry at a committed index', () => {

@@ -10,7 +10,7 @@ import type { SimulatedProcess } from '../../../../src/testing/cluster/simulated
 import { runTurns } from '../../../../src/testing/world/timeline.js'
 import { commitAll, configuration } from '../configurations.js'
 import { type Counter } from '../../../support/counter.js'
-import { CheckedDisks } from '../lab.js'
+import { CheckedDisks } from '../checked-disks.js'
 
 const ELECTION_TIMEOUT_MS = 100
 

@@ -9,7 +9,7 @@ import { runTurns } from '../../../../src/testing/world/timeline.js'
 import type { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 import { hasLostStore, checkHelloOutcome } from '../../../../src/testing/cluster/wiped-disk.js'
 import { configuration } from '../configurations.js'
-import { CheckedDisks } from '../lab.js'
+import { CheckedDisks } from '../checked-disks.js'
 
 /** Returns a configuration that records `storeId` as the store of `b`. */
 function knowing(storeId: string): Configuration {

@@ -5,7 +5,7 @@ import { ProcessGate } from '../../../../src/testing/world/process-gate.js'
 import { metaAt, collect } from '../../../../src/testing/suites/snapshot-fixture.js'
 import { testSnapshotStore } from '../../../../src/testing/suites/snapshot-store-suite.js'
 import { Timeline } from '../../../../src/testing/world/timeline.js'
-import type { DiskHit } from '../../../../src/testing/disk/disk-watch.js'
+import type { DiskHit } from '../../../../src/testing/disk/disk-listener.js'
 import { VirtualDisk } from '../../../../src/testing/disk/virtual-disk.js'
 
 /** A virtual disk whose timeline runs automatically, so that the store's promises settle without manual stepping. */

@@ -5,7 +5,7 @@ import { setImmediate as turn } from 'node:timers/promises'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type FlightRecorder, flightRecorder, replay, type ReplayedStep } from '../../../../src/testing/index.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
-import { recordSolo, soloStart, WatchedCore } from './flights.js'
+import { recordSolo, soloStart, WatchedCore } from './recordings.js'
 
 const maxBytes = 64 * 1024
 const [HALF, nothing] = [maxBytes / 2, (): void => {}]

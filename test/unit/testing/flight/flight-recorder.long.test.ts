@@ -1,7 +1,7 @@
 // Flight recordings of every node of simulated clusters, in several profiles.
 import { describe, expect, it } from 'vitest'
 import { replay } from '../../../../src/testing/index.js'
-import { recordSeed } from './flights.js'
+import { recordSeed } from './recordings.js'
 
 describe('flightRecorder', () => {
   it.each(['default', 'snapshots', 'membership', 'sessions', 'storage'] as const)(

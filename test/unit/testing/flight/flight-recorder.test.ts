@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { isRaftError } from '../../../../src/errors.js'
 import { type FlightRecorder, flightRecorder, replay, type ReplayedStep } from '../../../../src/testing/index.js'
 import { frameOf } from '../../../../src/testing/flight/flight-format.js'
-import { attach, recordSeed, recordSolo, soloStart, WatchedCore } from './flights.js'
+import { attach, recordSeed, recordSolo, soloStart, WatchedCore } from './recordings.js'
 
 async function refusalOf(trace: Uint8Array): Promise<string> {
   const error: unknown = await replay(trace).then(

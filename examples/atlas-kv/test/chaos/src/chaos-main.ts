@@ -8,7 +8,7 @@ import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
 import { isFaultless, reportOf } from './chaos-report.js'
 import { runChaos } from './chaos-run.js'
 import { buildEarlierServer, EARLIER_RELEASE } from './cluster/earlier-release.js'
-import { openRunResources } from './cluster/stage.js'
+import { openRunResources } from './cluster/run-resources.js'
 import type { FaultKind } from './faults/plan.js'
 import { isIsolated, runIsolated, whyNotIsolated } from './network/isolation.js'
 

@@ -2,8 +2,8 @@
 import { beforeEach, expect, it } from 'vitest'
 import type { Deduplication } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
-import { STARTED, withLimits } from '../subject.js'
-import { BullReplica } from './subject.js'
+import { STARTED, withLimits } from '../state-replica.js'
+import { BullReplica } from './bull-replica.js'
 
 const RULE = { id: 'k', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: false }
 

@@ -1,7 +1,7 @@
 // The BullMQ event log, which each node derives locally.
 import { beforeEach, expect, it } from 'vitest'
 import { EventLog } from '../../../../../src/cluster/state/bullmq/event-log.js'
-import { BullReplica } from './subject.js'
+import { BullReplica } from './bull-replica.js'
 
 let q: BullReplica
 beforeEach(() => void (q = new BullReplica()))

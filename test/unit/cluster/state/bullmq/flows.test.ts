@@ -2,9 +2,9 @@
 import { beforeEach, expect, it } from 'vitest'
 import type { Parent } from '../../../../../src/cluster/state/bullmq/commands.js'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
-import { jobOf } from '../../../bullmq/state.js'
-import { STARTED, withLimits } from '../subject.js'
-import { BullReplica, childOf, refused } from './subject.js'
+import { jobOf } from '../../../bullmq/replica.js'
+import { STARTED, withLimits } from '../state-replica.js'
+import { BullReplica, childOf, refused } from './bull-replica.js'
 
 let q: BullReplica
 beforeEach(() => void (q = new BullReplica()))

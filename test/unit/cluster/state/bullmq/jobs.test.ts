@@ -1,9 +1,9 @@
 // BullMQ job commands that need no worker: adding and changing jobs, and queue settings.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS, RECORD_SIZE } from '../../../../../src/cluster/state/bullmq/limits.js'
-import { jobOf } from '../../../bullmq/state.js'
-import { STARTED, withLimits } from '../subject.js'
-import { BullReplica, childOf, refused } from './subject.js'
+import { jobOf } from '../../../bullmq/replica.js'
+import { STARTED, withLimits } from '../state-replica.js'
+import { BullReplica, childOf, refused } from './bull-replica.js'
 
 const RULE = { id: 'key', ttlMs: 0, extends: false, replaces: false, reschedules: false, keepsLast: false }
 

@@ -1,8 +1,8 @@
 // BullMQ job schedulers: the due time and id of each job, and what an upsert replaces.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
-import { STARTED, withLimits } from '../subject.js'
-import { BullReplica, refused } from './subject.js'
+import { STARTED, withLimits } from '../state-replica.js'
+import { BullReplica, refused } from './bull-replica.js'
 
 const PLAIN = { id: 's', name: 'n', data: '{}', opts: '{}', shown: '{}', everyMs: 0, dueAt: 0, offsetMs: 0, startAt: 0 }
 

@@ -1,8 +1,8 @@
 // BullMQ worker commands: job dispatch, finishing a run, rate limits and stalls.
 import { beforeEach, expect, it } from 'vitest'
 import { BULL_LIMITS } from '../../../../../src/cluster/state/bullmq/limits.js'
-import { STARTED, withLimits } from '../subject.js'
-import { BullReplica, refused } from './subject.js'
+import { STARTED, withLimits } from '../state-replica.js'
+import { BullReplica, refused } from './bull-replica.js'
 
 const MINUTE = 60_000
 

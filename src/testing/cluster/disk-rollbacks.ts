@@ -1,0 +1,137 @@
+// Rolls disks back to an earlier state, and ensures that this remains the only failure (H131). No rule can compensate
+// for a rollback combined with certain other failures: see "A disk that goes back in time" in
+// docs/explanation/durability.md. Some rollbacks are therefore skipped, and the network drops messages that would
+// amount to a second failure. Every message that the core's rules must reject is still delivered.
+import type { Message, PreVote, RequestVote } from '../../core/messages.js'
+import type { NodeId, Term } from '../../core/types.js'
+import { nextBootCount } from '../../node/peers/store-identity.js'
+import type { DurableStore } from '../disk/durable-store.js'
+import type { VirtualDisk } from '../disk/virtual-disk.js'
+import { type CommittedLog, configurationIn } from '../checkers/committed-log.js'
+import { describe } from '../checkers/configuration-checker.js'
+import type { Coverage } from '../checkers/coverage.js'
+import type { NodeObserver } from '../checkers/node-observer.js'
+import type { ClusterView } from './cluster-view.js'
+import { canMakeProgress } from './quorum-view.js'
+
+interface Machine {
+  readonly id: NodeId
+  readonly disk: VirtualDisk
+  readonly current: { readonly observer: Pick<NodeObserver, 'configuration' | 'leaderClaims'> } | null
+}
+
+interface Machines extends ClusterView {
+  readonly processes: readonly Machine[]
+  readonly soundIds: readonly NodeId[]
+  readonly coverage: Coverage
+  readonly invariants: ClusterView['invariants'] & { readonly committed: CommittedLog }
+  process(id: NodeId): Machine | null
+}
+
+/** Message types that only the leader of a term sends. */
+const LEADER_MESSAGES: ReadonlySet<Message['type']> = new Set([
+  'appendEntries',
+  'heartbeat',
+  'installSnapshot',
+  'timeoutNow',
+])
+
+export class DiskRollbacks {
+  readonly #cluster: Machines
+  /** For each node whose disk was rolled back, the latest term in which it may have lost its vote; 0 if none. */
+  readonly #forgottenTerms = new Map<NodeId, Term>()
+
+  constructor(cluster: Machines) {
+    this.#cluster = cluster
+  }
+
+  /**
+   * Rolls the disk of a stopped node back to its copy, unless there is no copy or the rollback would be a second
+   * failure.
+   * @param wallMs - the earliest wall time that the node can see at its next start
+   */
+  putBack({ id, disk }: Machine, wallMs: number): void {
+    if (disk.past.copy === null) return
+    const [{ held: copy }, { held }] = [disk.past.copy, disk]
+    const skipReason = this.#skipReasonOf(id, { copy, held, wallMs })
+    if (skipReason !== null) return this.#cluster.coverage.count(`oldDisk.spared.${skipReason}`)
+    const forgottenTerm = forgottenTermOf(copy, held)
+    this.#forgottenTerms.set(id, Math.max(forgottenTerm, this.#forgottenTerms.get(id) ?? 0))
+    disk.putBack(disk.past.copy)
+    const { coverage } = this.#cluster
+    coverage.count('hit.oldDisk')
+    if (held.log.isAheadOf(copy.log.end)) coverage.count('oldDisk.forgot.entries')
+    if (forgottenTerm > 0) coverage.count('oldDisk.forgot.vote')
+    if (copy.identity?.bootCount !== held.identity?.bootCount) coverage.count('oldDisk.forgot.boot')
+  }
+
+  /** Returns whether the network must drop a message that is about to be delivered. */
+  loses(from: NodeId, to: NodeId, message: Message): boolean {
+    if (this.#forgottenTerms.size === 0) return false
+    const isLost = this.#usesForgottenTerm(to, message) || this.#usesForgottenEntries(from, to, message)
+    if (isLost) this.#cluster.coverage.count('oldDisk.spared.message')
+    return isLost
+  }
+
+  #skipReasonOf(
+    id: NodeId,
+    { copy, held, wallMs }: { copy: DurableStore; held: DurableStore; wallMs: number },
+  ): string | null {
+    const cluster = this.#cluster
+    if (cluster.processes.some(({ disk }) => disk.past.forgotten !== null)) return 'oneAtATime'
+    const term = forgottenTermOf(copy, held)
+    const hasTerm = (other: NodeId): boolean => (cluster.process(other)?.disk.hardState.currentTerm ?? 0) >= term
+    const others = cluster.soundIds.filter((other) => other !== id && hasTerm(other))
+    if (!cluster.soundIds.includes(id) || !canMakeProgress(cluster, others)) return 'needed'
+    if (copy.identity === null || held.identity === null || this.#wasSoleVoter(id, copy, held)) return 'alone'
+    // A real restore takes longer than a lease, and than the seconds by which a boot count may be ahead of the clock.
+    const isBootNew = nextBootCount(copy.identity, wallMs) > held.identity.bootCount
+    return isBootNew && copy.identity.leasePromiseMs === held.identity.leasePromiseMs ? null : 'tooSoon'
+  }
+
+  /**
+   * Returns whether the node was the sole voter at any point since the copy. It would then elect itself without
+   * contacting a peer.
+   */
+  #wasSoleVoter(id: NodeId, copy: DurableStore, held: DurableStore): boolean {
+    const { committed } = this.#cluster.invariants
+    const isInCopy = (index: number): boolean =>
+      index <= copy.baseIndex || copy.entryAt(index)?.term === committed.at(index)?.entry.term
+    const first = committed.configurations.findLast(({ index }) => isInCopy(index))?.index ?? 0
+    const logged = [...copy.log.entries, ...held.log.entries].flatMap((entry) => configurationIn(entry) ?? [])
+    const all = [...committed.configurations, ...logged]
+    return all.some(({ index, configuration }) => index >= first && describe(configuration) === id)
+  }
+
+  /**
+   * Returns whether the message comes from a deposed leader or an unfinished election, and would reach the node before
+   * it has heard from that term's leader.
+   */
+  #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
+    const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
+    if (term > forgottenTerm || machine === null) return false
+    if (type === 'requestVote') return machine.current?.observer.leaderClaims.knowsLeaderOf(term) !== true
+    if (type === 'requestVoteResponse') return true
+    return LEADER_MESSAGES.has(type) && term < forgottenTerm && machine.disk.hardState.currentTerm < forgottenTerm
+  }
+
+  /**
+   * Returns whether the message is part of an election that an intact disk would have prevented, between two nodes that
+   * have not been informed of the missing entries.
+   */
+  #usesForgottenEntries(from: NodeId, to: NodeId, message: Message): boolean {
+    if (message.type !== 'preVote' && message.type !== 'requestVote') return false
+    const pair = [this.#cluster.process(from), this.#cluster.process(to)]
+    const lacksForgotten = pair.some((machine) => machine?.disk.past.forgotten?.log.isAheadOf(message) === true)
+    return lacksForgotten && !pair.some((machine) => knowsLaterCommit(machine, message))
+  }
+}
+
+/** Returns the current term if the copy lacks that term or its vote, otherwise 0. */
+function forgottenTermOf({ hardState: then }: DurableStore, { hardState: now }: DurableStore): Term {
+  return then.currentTerm === now.currentTerm && then.votedFor === now.votedFor ? 0 : now.currentTerm
+}
+
+function knowsLaterCommit(machine: Machine | null, candidate: PreVote | RequestVote): boolean {
+  return machine?.current?.observer.leaderClaims.isAheadOf(candidate) === true
+}

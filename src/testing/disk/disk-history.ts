@@ -1,0 +1,61 @@
+// The history of one simulated disk: its contents before each wipe or rollback, and the copy that it can be rolled back
+// to.
+import type { StoredSnapshot } from '../../interfaces/snapshot-store.js'
+import type { DurableStore } from './durable-store.js'
+import type { LogMedium } from './medium.js'
+
+/** The durable contents of a disk at one point in time. */
+export interface DiskCopy {
+  readonly held: DurableStore
+  readonly medium: LogMedium | null
+  readonly snapshot: StoredSnapshot | null
+}
+
+export class DiskHistory {
+  /** The latest copy taken since the last wipe; null if there is none. */
+  copy: DiskCopy | null = null
+  readonly #disk: { readonly held: DurableStore }
+  /** Lost contents, oldest first. */
+  readonly #lost: DurableStore[] = []
+  /** Number of lost contents that predate the last wipe. */
+  #wipedCount = 0
+
+  constructor(disk: { readonly held: DurableStore }) {
+    this.#disk = disk
+  }
+
+  /** Records contents that the disk has lost. */
+  add(lost: DurableStore): void {
+    this.#lost.push(lost)
+  }
+
+  /** Records that the disk now holds an empty store. */
+  wiped(): void {
+    this.#wipedCount = this.#lost.length
+    this.copy = null
+  }
+
+  get wasWiped(): boolean {
+    return this.#wipedCount > 0
+  }
+
+  /** Every version of the disk's contents, starting with the current one. */
+  get stores(): readonly DurableStore[] {
+    return [this.#disk.held, ...this.#lost]
+  }
+
+  /**
+   * Returns every version of the store with this id, including lost ones, whose acknowledgements still counted.
+   * Defaults to the current store.
+   */
+  storesOf(storeId: string | undefined): readonly DurableStore[] {
+    if (storeId === undefined || !this.wasWiped) return [this.#disk.held, ...this.#lost.slice(this.#wipedCount)]
+    return this.stores.filter(({ identity }) => identity?.storeId === storeId)
+  }
+
+  /** The contents before the last rollback, until the disk has caught up again; otherwise null. */
+  get forgotten(): DurableStore | null {
+    const last = this.#lost.length > this.#wipedCount ? this.#lost.at(-1) : undefined
+    return last !== undefined && this.#disk.held.isBehind(last) ? last : null
+  }
+}

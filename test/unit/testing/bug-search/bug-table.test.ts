@@ -1,0 +1,78 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { markdownTable, rowsOf, summaryLine, textTable, withTable } from '../../../tools/src/bug-search/bug-table.js'
+import type { SearchResult } from '../../../tools/src/bug-search/search-plan.js'
+import { BUGS, bugNames } from '../../../../src/testing/bugs/index.js'
+
+const result = (bug: string, seeds: number | null): SearchResult => {
+  const isFound = seeds !== null
+  return { bug, firstSeed: 1n, seeds, check: isFound ? 'liveness' : null, violation: isFound ? 'it stood still' : null }
+}
+
+describe('the table of seeded bugs', () => {
+  it('every seeded bug has a unique name, a description and a hazard', () => {
+    expect(new Set(bugNames()).size).toBe(bugNames().length)
+    for (const [name, { description, hazard }] of Object.entries(BUGS)) {
+      expect(name).toMatch(/^[a-z0-9]+(-[a-z0-9]+)*$/)
+      expect(description.length).toBeGreaterThan(20)
+      expect(hazard).toMatch(/^H\d+(, H\d+)*$/)
+    }
+  })
+
+  it('BUGS includes the bugs of every file, with no name collisions', async () => {
+    const folder = new URL('../../../../src/testing/bugs/', import.meta.url)
+    const files = readdirSync(folder).filter((file) => file.endsWith('.ts'))
+    const modules: object[] = await Promise.all(files.map((file) => import(fileURLToPath(new URL(file, folder)))))
+    const tables = modules.flatMap((module) => Object.entries(module)).filter(([name]) => name.endsWith('_BUGS'))
+    expect(tables.flatMap(([, table]) => Object.keys(table)).sort()).toEqual(bugNames().toSorted())
+  })
+
+  it('markdownTable has a row for each bug, including one that was not found', () => {
+    const table = markdownTable(
+      rowsOf(
+        bugNames(),
+        bugNames().map((bug, at) => result(bug, at || null)),
+      ),
+      'Here.',
+    )
+    expect([...table.matchAll(/^\| `([^`]+)` \|/gm)].map(([, name]) => name)).toEqual(bugNames())
+    expect(table).toContain(`Found ${bugNames().length - 1} of ${bugNames().length} bugs.`)
+  })
+
+  it('seeded-bugs.md lists exactly the bugs in BUGS, with the same descriptions and hazards', () => {
+    const page = readFileSync(
+      fileURLToPath(new URL('../../../../docs/internals/seeded-bugs.md', import.meta.url)),
+      'utf8',
+    )
+    const rows = [...page.matchAll(/^\| `([a-z0-9-]+)` \| (.+?) \| (H[H\d, ]+) \| \w+ \| (\d+|not found) \|/gm)]
+    expect(rows.map(([, name]) => name)).toEqual(bugNames())
+    for (const [, name = '', description, hazard] of rows) {
+      expect({ description, hazard }).toEqual({ description: BUGS[name]?.description, hazard: BUGS[name]?.hazard })
+    }
+  })
+
+  it("a bug's row shows the median and worst seed count, and the detecting checks by frequency", () => {
+    const [bug = ''] = bugNames()
+    const results = [result(bug, 9), { ...result(bug, 1), check: 'step' as const }, result(bug, 4)]
+    const [row] = rowsOf([bug], results)
+    expect(row).toEqual({ bug, isFound: true, seeds: [1, 4, 9], checks: ['liveness', 'step'] })
+    expect(textTable(row === undefined ? [] : [row])).toMatch(/4 \(worst 9\)\s+liveness, step/)
+    expect(markdownTable(row === undefined ? [] : [row], 'Here.')).toContain('| 4 | 9 | liveness, step |')
+  })
+
+  it('a bug counts as found only if every repeated search found it', () => {
+    const [one = '', other = ''] = bugNames()
+    const rows = rowsOf([one, other], [result(one, 3), result(one, null), result(other, 7)])
+    expect(rows.map(({ isFound }) => isFound)).toEqual([false, true])
+    expect(summaryLine(rows)).toBe('bugs=2 found=1 worstSeeds=7')
+    expect(markdownTable(rows, 'Here.')).toContain('| not found | not found |')
+  })
+
+  it('withTable replaces only the text between the markers, and returns null without them', () => {
+    const page = 'before\n<!-- begin: npm run bugs -->\nold\n<!-- end: npm run bugs -->\nafter\n'
+    expect(withTable(page, 'new')).toBe(page.replace('old', 'new'))
+    expect(withTable('before\n<!-- end: npm run bugs -->\n', 'new')).toBeNull()
+    expect(withTable('nothing', 'new')).toBeNull()
+  })
+})

@@ -1,0 +1,47 @@
+// Recordings with intact frames whose content no recorder would write.
+import { expect, test } from 'vitest'
+import { FRAME, flightHeader, frameOf, RECORD } from '../../../../src/testing/flight/flight-format.js'
+import { PlainReader } from '../../../../src/testing/flight/plain-reader.js'
+import { TAG } from '../../../../src/testing/flight/plain-tags.js'
+import { PlainWriter } from '../../../../src/testing/flight/plain-writer.js'
+import { replay } from '../../../../src/testing/index.js'
+import { soloStart } from './recordings.js'
+
+const { options, ...start } = soloStart()
+const ORIGIN = { options, start, state: null, steps: 0 }
+
+/** Builds a recording of one segment that starts at `origin` and has one step with `event`. */
+function flightOf(origin: unknown, event: unknown): Uint8Array {
+  const writer = new PlainWriter(false)
+  writer.value(origin)
+  const line = new TextEncoder().encode(`${JSON.stringify(flightHeader('a'))}\n`)
+  const head = frameOf(FRAME.segment, line, writer.take())
+  writer.byte(RECORD.step)
+  writer.value(event)
+  writer.uint32(0)
+  return Buffer.concat([head, frameOf(FRAME.records, writer.take())])
+}
+
+test.each([
+  ['a null origin', null, { type: 'tick', now: 2_000 }],
+  ['no state and no start', { ...ORIGIN, start: null }, { type: 'tick', now: 2_000 }],
+  ['an undefined event', ORIGIN, undefined],
+  ['an event without a time', ORIGIN, { type: 'tick' }],
+])('replay rejects a recording with %s as corrupt, and names the byte offset', async (_what, origin, event) => {
+  const damage = { name: 'RaftError', code: 'RAFT_CORRUPTION', message: /damaged at byte \d+/ }
+  await expect(replay(flightOf(origin, event))).rejects.toMatchObject({
+    ...damage,
+    message: expect.stringMatching(damage.message),
+  })
+})
+
+test('redacted byte arrays share one buffer, and cannot be larger than a frame', () => {
+  const reader = new PlainReader()
+  const count = [0x80, 0x80, 0x40] // 1 MiB as a varint
+  reader.open(Uint8Array.of(TAG.zeros, ...count, TAG.zeros, ...count))
+  const [one, other] = [reader.value(), reader.value()] as Uint8Array[]
+  expect(one).toHaveLength(1024 * 1024)
+  expect(one?.buffer).toBe(other?.buffer)
+  reader.open(Uint8Array.of(TAG.zeros, 0xff, 0xff, 0xff, 0xff, 0x07))
+  expect(() => reader.value()).toThrow(TypeError)
+})
