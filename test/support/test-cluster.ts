@@ -28,6 +28,14 @@ export function settle(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve))
 }
 
+/** How `TestClock` advances while it waits. */
+interface Stepping {
+  /** Time between two checks. Tests depend on it, because a wait ends only after a whole step. */
+  readonly stepMs: number
+  /** The wait fails at the first check after this time. */
+  readonly withinMs: number
+}
+
 export class TestClock implements Clock {
   #now: number
   #sequence = 0
@@ -75,6 +83,29 @@ export class TestClock implements Clock {
       next.fire()
     }
     this.#now = until
+  }
+
+  /** Advances the clock until `condition` holds. `description` names the condition in the timeout error. */
+  async runUntil(condition: () => boolean, options: Stepping & { readonly description?: string }): Promise<void> {
+    const { stepMs, withinMs, description = String(condition) } = options
+    const deadline = this.#now + withinMs
+    while (!condition()) {
+      if (this.#now > deadline) throw new Error(`not within ${withinMs} ms: ${description}`)
+      await this.run(stepMs)
+    }
+  }
+
+  /**
+   * Advances the clock until the promise settles, then returns its value or throws its error. With `flushFirst`, work
+   * that is already due runs before the first step, so a promise that needs no time takes none.
+   */
+  async settled<T>(promise: Promise<T>, options: Stepping & { readonly flushFirst?: boolean }): Promise<T> {
+    let isSettled = false
+    const onSettled = (): void => void (isSettled = true)
+    promise.then(onSettled, onSettled)
+    if (options.flushFirst === true) await this.run(0)
+    await this.runUntil(() => isSettled, options)
+    return promise
   }
 }
 
@@ -323,23 +354,13 @@ export class TestCluster {
     return [...this.nodes.values()].filter((node) => !node.isLeader && node.status().role !== 'stopped')
   }
 
-  async runUntil(condition: () => boolean, withinMs = 5_000): Promise<void> {
-    const until = this.clock.now() + withinMs
-    while (!condition()) {
-      if (this.clock.now() > until) throw new Error(`not within ${withinMs} ms: ${condition.toString()}`)
-      await this.clock.run(1)
-    }
+  runUntil(condition: () => boolean, withinMs = 5_000): Promise<void> {
+    return this.clock.runUntil(condition, { stepMs: 1, withinMs })
   }
 
   /** Advances the clock until the promise settles, then returns its value or throws its error. */
-  async settled<T>(promise: Promise<T>, withinMs = 10_000): Promise<T> {
-    let isSettled = false
-    promise.then(
-      () => void (isSettled = true),
-      () => void (isSettled = true),
-    )
-    await this.runUntil(() => isSettled, withinMs)
-    return promise
+  settled<T>(promise: Promise<T>, withinMs = 10_000): Promise<T> {
+    return this.clock.settled(promise, { stepMs: 1, withinMs })
   }
 
   async stop(): Promise<void> {

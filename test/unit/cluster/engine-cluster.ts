@@ -194,21 +194,13 @@ export class EngineCluster {
     await this.clock.run(ms)
   }
 
-  async runUntil(condition: () => boolean, withinMs = 30_000): Promise<void> {
-    const until = this.clock.now() + withinMs
-    while (!condition()) {
-      if (this.clock.now() > until) throw new Error(`not within ${withinMs} ms: ${condition.toString()}`)
-      await this.clock.run(5)
-    }
+  runUntil(condition: () => boolean, withinMs = 30_000): Promise<void> {
+    return this.clock.runUntil(condition, { stepMs: 5, withinMs })
   }
 
   /** Advances the clock until the promise settles, then returns its value or throws its error. */
-  async settled<T>(promise: Promise<T>, withinMs?: number): Promise<T> {
-    let isSettled = false
-    const note = (): void => void (isSettled = true)
-    promise.then(note, note)
-    await this.runUntil(() => isSettled, withinMs)
-    return promise
+  settled<T>(promise: Promise<T>, withinMs = 30_000): Promise<T> {
+    return this.clock.settled(promise, { stepMs: 5, withinMs })
   }
 
   async stop(): Promise<void> {

@@ -122,24 +122,20 @@ export class ProcessCluster {
   }
 
   /** Advances the clock until `condition` holds. A condition that throws counts as false. */
-  async until(condition: () => boolean, withinMs = 10_000): Promise<void> {
-    for (const end = this.clock.now() + withinMs; ; await this.run(10)) {
+  until(condition: () => boolean, withinMs = 10_000): Promise<void> {
+    const holds = (): boolean => {
       try {
-        if (condition()) return
+        return condition()
       } catch {
         // There is no leader yet.
+        return false
       }
-      if (this.clock.now() > end) throw new Error(`not within ${withinMs} ms: ${condition.toString()}`)
     }
+    return this.clock.runUntil(holds, { stepMs: 10, withinMs, description: String(condition) })
   }
 
-  async settled<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false
-    const note = (): void => void (isSettled = true)
-    promise.then(note, note)
-    await this.run(0)
-    await this.until(() => isSettled)
-    return promise
+  settled<T>(promise: Promise<T>): Promise<T> {
+    return this.clock.settled(promise, { stepMs: 10, withinMs: 10_000, flushFirst: true })
   }
 
   async stop(): Promise<void> {

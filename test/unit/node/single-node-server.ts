@@ -124,14 +124,9 @@ export class SingleNodeServer {
     await proposed
   }
 
-  /** Advances the clock until the promise settles. */
-  async settled<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false
-    const settle = () => void (isSettled = true)
-    promise.then(settle, settle)
-    for (let round = 0; !isSettled && round < 1_000; round++) await this.clock.run(1)
-    if (!isSettled) throw new Error('it does not settle')
-    return promise
+  /** Advances the clock until the promise settles, for at most 1,000 steps. */
+  settled<T>(promise: Promise<T>): Promise<T> {
+    return this.clock.settled(promise, { stepMs: 1, withinMs: 999 })
   }
 
   /** Returns the bytes of the latest snapshot. */

@@ -112,20 +112,12 @@ export class SnapshotTransferCluster {
     }
   }
 
-  async until(condition: () => boolean, withinMs = 10_000): Promise<void> {
-    const end = this.clock.now() + withinMs
-    while (!condition()) {
-      if (this.clock.now() > end) throw new Error(`not within ${withinMs} ms: ${condition.toString()}`)
-      await this.clock.run(1)
-    }
+  until(condition: () => boolean, withinMs = 10_000): Promise<void> {
+    return this.clock.runUntil(condition, { stepMs: 1, withinMs })
   }
 
-  async settled<T>(promise: Promise<T>): Promise<T> {
-    let isSettled = false
-    const settle = () => void (isSettled = true)
-    promise.then(settle, settle)
-    await this.until(() => isSettled)
-    return promise
+  settled<T>(promise: Promise<T>): Promise<T> {
+    return this.clock.settled(promise, { stepMs: 1, withinMs: 10_000 })
   }
 
   /** Returns the chunks sent to `id`, excluding empty probes. */
