@@ -7,7 +7,7 @@ import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/clus
 import { walStorage } from 'helios-raft/wal'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 
 const open: Cluster[] = []
 let said: string[] = []

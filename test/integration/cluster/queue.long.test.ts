@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from './deployments/fleet.mjs'
 import { buildRelease, hasRevision, ROOT } from '../upgrade/release.mjs'
 

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 import { afterEach, describe, expect, it } from 'vitest'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 import { cleanUp, killOnCleanUp } from '../docs/samples.js'
 
 afterEach(cleanUp)

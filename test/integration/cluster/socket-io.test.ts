@@ -10,7 +10,7 @@ import { Adapter, ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 import { io as dial, type Socket } from 'socket.io-client'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 
 const next = (socket: Socket, event: string): Promise<unknown[]> =>
   new Promise((resolve) => socket.once(event, (...values: unknown[]) => resolve(values)))
@@ -38,7 +38,7 @@ async function serve(place: ClusterOptions, options?: SocketIoAdapterOptions) {
   return { cluster, io, port, client: await clientAt(port) }
 }
 
-const knows = (io: Server, count: number): Promise<void> =>
+const knows = (io: Server, count: number): Promise<unknown> =>
   poll(async () => (await io.of('/').adapter.serverCount()) === count)
 
 /**

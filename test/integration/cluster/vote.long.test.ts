@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { RaftStatus } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 import { cleanUp, removeLater, root } from '../docs/samples.js'
 import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
 

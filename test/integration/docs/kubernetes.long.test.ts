@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 import { cleanUp, removeLater, root } from './samples.js'
 import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
 

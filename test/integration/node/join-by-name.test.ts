@@ -8,7 +8,7 @@ import { type Logger, memoryStorage } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { poll } from '../../support/poll.js'
+import { poll } from '../../support/poll.mjs'
 import { hasMachines } from '../support/machines/machine.js'
 import { makeAuthority, tlsFor } from '../tcp/certificates.js'
 

@@ -6,6 +6,7 @@ import { RaftError, type Message, type TransportLocal } from 'helios-raft'
 import { TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 // eslint-disable-next-line helios/public-only -- no public option replaces the timers of a transport
 import { platformOf, TCP_PLATFORM, type TcpPlatform } from '../../../src/transports/tcp/platform.js'
+import { poll } from '../../support/poll.mjs'
 
 export const KIND = { controlHello: 0, bulkHello: 1, message: 2, ping: 3, pong: 4, refused: 5 } as const
 
@@ -40,15 +41,11 @@ export function helloWithBootCount(id: string, bootCount: number): Buffer {
   return frame(KIND.controlHello, Buffer.concat([Buffer.from('HELR'), versions, Buffer.from(texts.join('')), numbers]))
 }
 
-const now = performance.now.bind(performance)
-
 /** Polls until the condition holds; throws after ten seconds. */
 export async function until(condition: () => boolean, what: string): Promise<void> {
-  const deadline = now() + 10_000
-  while (!condition()) {
-    if (now() > deadline) throw new Error(`waited in vain until ${what}`)
-    await new Promise((resolve) => setImmediate(resolve))
-  }
+  // These tests may fake `setTimeout`.
+  const pause = () => new Promise((resolve) => setImmediate(resolve))
+  await poll(condition, { description: what, timeoutMs: 10_000, pause, retryOnError: false })
 }
 
 /** Options of a transport whose timers fire only when the test advances its fake ones, and never because real time has passed. */

@@ -3,6 +3,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../support/node-process.mjs'
+import { poll } from '../../support/poll.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const IDS = ['a', 'b', 'c']
@@ -116,17 +117,17 @@ export class Cluster {
    */
   async newWrite() {
     const goal = this.writes + CLIENTS + 1
-    await this.#until('no write succeeds', () => this.writes >= goal)
+    await this.#until('a successful write', () => this.writes >= goal)
   }
 
   async leader() {
-    return await this.#until('nobody leads', async () => {
+    return await this.#until('a leader', async () => {
       for (const process of this.processes) if ((await process.ask('status')).role === 'leader') return process
     })
   }
 
   async makeLeader(process) {
-    await this.#until(`${process.id} doesn't become the leader`, async () => {
+    await this.#until(`${process.id} to become the leader`, async () => {
       const leader = await this.leader()
       // An election may interfere; then retry with the next leader.
       if (leader !== process) await leader.ask('transfer', { to: process.id }).catch(() => {})
@@ -177,15 +178,12 @@ export class Cluster {
     this.#startCount = Math.max(this.#startCount, count)
   }
 
-  async #until(complaint, find) {
-    for (
-      const limit = performance.now() + PATIENCE_MS;
-      performance.now() < limit && !this.hasEnded;
-      await this.pause(5)
-    ) {
-      const found = await find()
-      if (found) return found
+  #until(description, find) {
+    const check = () => {
+      if (this.hasEnded) throw new Error(`the cluster ended while waiting for ${description}`)
+      return find()
     }
-    throw new Error(`${complaint} for ${PATIENCE_MS / 1_000} s`)
+    const pause = (ms) => this.pause(ms)
+    return poll(check, { description, timeoutMs: PATIENCE_MS, intervalMs: 5, pause, retryOnError: false })
   }
 }

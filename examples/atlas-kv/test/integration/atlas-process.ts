@@ -11,7 +11,7 @@ import { dial, type Trust } from '../../src/doors/outbound.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { fillDirectory } from '../../../certificates/src/directory.js'
 import { freePorts } from '../../../../test/support/free-addresses.js'
-import { poll } from '../../../../test/support/poll.js'
+import { poll } from '../../../../test/support/poll.mjs'
 
 export { poll }
 

@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../../support/node-process.mjs'
 import { ROOT } from '../../upgrade/release.mjs'
+import { poll } from '../../../support/poll.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./program.mjs', import.meta.url))
 /** Interval between a client's writes, and between polls. */
@@ -208,12 +209,12 @@ export class AppProcesses {
     }
   }
 
-  async #until(what, find) {
-    for (const limit = performance.now() + PATIENCE_MS; performance.now() < limit && !this.#hasEnded; ) {
-      const found = await find()
-      if (found) return found
-      await pause(PACE_MS)
+  #until(what, find) {
+    const description = () => `${what()}\n${this.warnings.slice(-10).join('\n')}`
+    const check = () => {
+      if (this.#hasEnded) throw new Error(`the processes ended while waiting for ${description()}`)
+      return find()
     }
-    throw new Error(`waited ${PATIENCE_MS / 1_000} s for ${what()}\n${this.warnings.slice(-10).join('\n')}`)
+    return poll(check, { description, timeoutMs: PATIENCE_MS, intervalMs: PACE_MS, retryOnError: false })
   }
 }

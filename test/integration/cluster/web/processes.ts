@@ -4,13 +4,14 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
-import { expect, onTestFinished, vi } from 'vitest'
+import { onTestFinished } from 'vitest'
+import { poll } from '../../../support/poll.mjs'
 
 export const IDS = ['a', 'b', 'c'] as const
 const TRY = fileURLToPath(new URL('../../../../dist/try-out/try-main.js', import.meta.url))
 
 export async function until(condition: () => Promise<boolean> | boolean, what: string): Promise<void> {
-  await vi.waitFor(async () => expect(await condition(), what).toBe(true), { timeout: 60_000, interval: 20 })
+  await poll(condition, { description: what, timeoutMs: 60_000, intervalMs: 20 })
 }
 
 export class Processes {

@@ -1,8 +1,8 @@
 // A cluster of five processes, with helpers to find its leader. Every wait polls for a condition; bounded waits report
 // whether it was met.
-import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../../support/node-process.mjs'
+import { poll } from '../../../support/poll.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const POLL_MS = 5
@@ -83,19 +83,20 @@ function isSuspendable({ id }) {
   return id === 'e'
 }
 
-/** Polls until `ask` returns something other than undefined or false. */
-export async function settled(ask) {
-  for (;;) {
-    const answer = await ask()
-    if (answer !== undefined && answer !== false) return answer
-    await pause(POLL_MS)
-  }
+/** Polls until `ask` returns a truthy value. */
+export function settled(ask) {
+  return poll(ask, { intervalMs: POLL_MS, retryOnError: false })
 }
 
 /** Polls until `ask` returns a truthy value; resolves with null on timeout. */
 export async function settledWithin(limitMs, ask) {
   const endsAt = performance.now() + limitMs
-  return await settled(async () => (await ask()) || (performance.now() >= endsAt ? null : undefined))
+  let answer
+  await settled(async () => {
+    answer = await ask()
+    return answer || performance.now() >= endsAt
+  })
+  return answer || null
 }
 
 /** Returns the status of a process, or a placeholder if it was killed. */

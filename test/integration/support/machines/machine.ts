@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { existsSync, mkdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { onTestFailed } from 'vitest'
-import { poll } from '../../../support/poll.js'
+import { poll } from '../../../support/poll.mjs'
 
 const PRELOAD = new URL('hosts.mjs', import.meta.url).href
 
