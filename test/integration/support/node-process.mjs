@@ -20,6 +20,11 @@ export class NodeProcess {
     Object.assign(this, { id, directory: join(directory, id), program, args })
   }
 
+  /** An object that identifies the current child process, and changes with each restart. */
+  get incarnation() {
+    return this.#child
+  }
+
   get pendingCalls() {
     return this.#calls.size
   }

@@ -4,53 +4,14 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { NodeProcess } from '../support/node-process.mjs'
 import { poll } from '../../support/poll.mjs'
+import { SessionClient } from '../support/session-client.mjs'
 
 const PROGRAM = fileURLToPath(new URL('./node.mjs', import.meta.url))
 const IDS = ['a', 'b', 'c']
 const CLIENTS = 8
-const ATTEMPT_MS = 500
+const CLIENT_TIMINGS = { openMs: 500, writeMs: 500, retryMs: 5, idleMs: 5 }
 /** Only a stalled cluster takes this long, even on a slow machine. */
 const PATIENCE_MS = 60_000
-
-class Client {
-  acknowledged = 0
-  #opened = new WeakMap()
-  #openedAt = 0
-
-  constructor(id, cluster) {
-    Object.assign(this, { id, cluster })
-  }
-
-  /** Writes until `isOver` returns true and the last sequence number is acknowledged. */
-  async work(isOver) {
-    while (!isOver()) {
-      const sequence = this.acknowledged + 1
-      while (!(await this.#attempt(sequence))) if (this.cluster.hasEnded) return
-      this.acknowledged = sequence
-      this.cluster.noteWrite()
-    }
-  }
-
-  async #attempt(sequence) {
-    const up = this.cluster.processes.filter(({ isUp }) => isUp)
-    const process = up[Math.floor(Math.random() * up.length)]
-    if (process === undefined) return await pause(5, false)
-    const { id } = this
-    const life = process.life
-    try {
-      if (this.#opened.get(life) !== true) {
-        this.#openedAt = await process.ask('open', { id, openedAt: this.#openedAt, timeoutMs: ATTEMPT_MS })
-        this.#opened.set(life, true)
-      }
-      const count = await process.ask('write', { id, sequence, timeoutMs: ATTEMPT_MS })
-      if (count !== sequence) this.cluster.wrongResults += 1
-      return true
-    } catch (error) {
-      if (error.code === 'RAFT_SESSION_EXPIRED') throw error
-      return await pause(5, false)
-    }
-  }
-}
 
 export class Cluster {
   /** Number of acknowledged writes. */
@@ -63,7 +24,7 @@ export class Cluster {
   wrongResults = 0
   longestGapMs = 0
   hasEnded = false
-  #clients = Array.from({ length: CLIENTS }, (_, at) => new Client(`client-${at}`, this))
+  #clients
   #settings
   #work
   #isOver = false
@@ -74,6 +35,13 @@ export class Cluster {
   constructor({ directory, release, settings = {} }) {
     this.processes = IDS.map((id) => new NodeProcess({ id, directory, program: PROGRAM, args: [release] }))
     this.#settings = settings
+    const options = {
+      ...CLIENT_TIMINGS,
+      processes: this.processes,
+      hasEnded: () => this.hasEnded,
+      onWrite: (write) => this.#recordWrite(write),
+    }
+    this.#clients = Array.from({ length: CLIENTS }, (_, at) => new SessionClient(`client-${at}`, options))
   }
 
   /** Bootstraps the cluster and starts the clients. */
@@ -97,13 +65,6 @@ export class Cluster {
     await process.stop()
     process.args = [release]
     await this.start(process)
-  }
-
-  noteWrite() {
-    const now = performance.now()
-    this.longestGapMs = Math.max(this.longestGapMs, now - (this.#lastWriteAt ?? now))
-    this.#lastWriteAt = now
-    this.writes += 1
   }
 
   /** Rejects as soon as a client fails. */
@@ -164,7 +125,6 @@ export class Cluster {
 
   async #listen(process) {
     if (this.hasEnded) throw new Error('the cluster has ended')
-    process.life = {}
     await process.listen()
   }
 
@@ -176,6 +136,14 @@ export class Cluster {
     if (count === null) return
     if (count <= before) this.wrongResults += 1
     this.#startCount = Math.max(this.#startCount, count)
+  }
+
+  #recordWrite({ sequence, result }) {
+    if (result !== sequence) this.wrongResults += 1
+    const now = performance.now()
+    this.longestGapMs = Math.max(this.longestGapMs, now - (this.#lastWriteAt ?? now))
+    this.#lastWriteAt = now
+    this.writes += 1
   }
 
   #until(description, find) {

@@ -4,6 +4,7 @@ import { RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { flightRecorder } from 'helios-raft/testing'
+import { answerCalls } from '../../support/answer-calls.mjs'
 
 /** Adds 1 for each command; its result is the sum. */
 class Counter {
@@ -48,7 +49,7 @@ const handlers = {
     sessions.set(id, session)
     return session.openedAt
   },
-  async increment({ id, sequence, timeoutMs }) {
+  async write({ id, sequence, timeoutMs }) {
     const session = sessions.get(id)
     session.acknowledge(Math.min(session.lastSequence, sequence - 1))
     const { result } = await session.propose(null, { sequence, timeoutMs })
@@ -71,11 +72,4 @@ const handlers = {
   },
 }
 
-process.on('message', ({ call, type, ...args }) => {
-  handlers[type](args).then(
-    (value) => process.send({ call, value }),
-    (error) =>
-      process.send({ call, error: { code: error.code ?? 'ERROR', message: error.message, outcome: error.outcome } }),
-  )
-})
-process.on('disconnect', () => process.exit(1))
+answerCalls(handlers)
