@@ -5,10 +5,10 @@
 // time is that of all processes together. ROUNDS, LONE_WRITES and LOAD_SECONDS in the environment make a run shorter or longer.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
-import { createServer } from 'node:net'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { freePorts } from './dist/cluster/free-ports.js'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5)
 const LONE_WRITES = Number(process.env.LONE_WRITES ?? 60)
@@ -80,11 +80,7 @@ async function serve(setup) {
 }
 
 async function freeAddresses(ids) {
-  const servers = ids.map(() => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const members = Object.fromEntries(ids.map((id, at) => [id, `127.0.0.1:${servers[at].address().port}`]))
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return members
+  return Object.fromEntries((await freePorts(ids.length)).map((port, at) => [ids[at], `127.0.0.1:${port}`]))
 }
 
 async function ask(child, call, request) {

@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { freePorts } from './compat/free-ports.mjs'
 
 const IDS = ['a', 'b', 'c']
 /** A page and a route handler for each kind of cache. */
@@ -60,14 +60,6 @@ for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exi
 function write(name, text) {
   mkdirSync(dirname(join(folder, name)), { recursive: true })
   writeFileSync(join(folder, name), text)
-}
-
-async function freePorts(count) {
-  const held = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(held.map((server) => once(server, 'listening')))
-  const ports = held.map((server) => server.address().port)
-  await Promise.all(held.map((server) => once(server.close(), 'close')))
-  return ports
 }
 
 /** The files of the guide, with addresses of loopback, and with `extra` in the configuration. */

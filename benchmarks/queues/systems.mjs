@@ -3,9 +3,9 @@
 import { execFileSync, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { cpus, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
+import { freePorts } from '../dist/cluster/free-ports.js'
 import { familyOf } from './processes.mjs'
 
 const PACKAGES = ['bullmq@6.7.12', 'ioredis@5', 'pg@8']
@@ -149,12 +149,4 @@ function killFamily(child) {
       if (error.code !== 'ESRCH') throw error
     }
   }
-}
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => server.address().port)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return ports
 }

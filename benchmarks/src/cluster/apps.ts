@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
+import { freePorts } from './free-ports.js'
 import type { Reached } from './app-process.js'
-import { freePorts } from './lock-cluster.js'
 import { running } from './running.js'
 
 const APP = fileURLToPath(new URL('./app-process.js', import.meta.url))

@@ -2,10 +2,10 @@
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { freePorts } from './free-ports.js'
 import type { LockNews, LockOrder, LockSetup } from './lock-calls.js'
 
 const PROGRAM = fileURLToPath(new URL('./lock-process.js', import.meta.url))
@@ -129,12 +129,4 @@ function heard<Name extends LockNews['news']>(child: ChildProcess, name: Name): 
     child.on('message', onNews)
     child.once('exit', onEnd)
   })
-}
-
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => once(server, 'listening')))
-  const ports = servers.map((server) => (server.address() as { readonly port: number }).port)
-  await Promise.all(servers.map((server) => once(server.close(), 'close')))
-  return ports
 }

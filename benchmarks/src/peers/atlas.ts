@@ -1,8 +1,9 @@
 // Atlas KV, the server among the examples, with its defaults: three processes, with redis-benchmark on the leader.
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { freePorts } from '../cluster/free-ports.js'
 import type { Program } from './program.js'
-import { freePorts, startPrograms } from './program-group.js'
+import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'
 import { found, serverInfo } from './server-info.js'
 import { NODES, type Place, type System } from './system.js'

@@ -1,7 +1,8 @@
 // etcd with its defaults, loaded through its own client.
 import type { Workload } from './comparisons.js'
+import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'
-import { freePorts, startPrograms } from './program-group.js'
+import { startPrograms } from './program-group.js'
 import { COMMAND_BYTES, KEYS, type Measurement, NODES, type Place, type System } from './system.js'
 
 export function startEtcd(place: Place): Promise<System> {

@@ -1,7 +1,8 @@
 // hashicorp/raft, with the load in the leader's process, like ours. The first member bootstraps the cluster and leads it.
 import type { Workload } from './comparisons.js'
+import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'
-import { freePorts, startPrograms } from './program-group.js'
+import { startPrograms } from './program-group.js'
 import { COMMAND_BYTES, type Measurement, NODES, type Place, type System } from './system.js'
 
 export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: Place): Promise<System> {

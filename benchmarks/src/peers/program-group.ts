@@ -1,7 +1,6 @@
 // The programs of one measured system, and the directory of their files. They end together and leave nothing behind,
 // also when this process is told to end.
 import { mkdirSync, rmSync } from 'node:fs'
-import { type AddressInfo, createServer } from 'node:net'
 import { join, resolve } from 'node:path'
 import { errorText } from '../base/error-text.js'
 import { Program, type ProgramOptions } from './program.js'
@@ -111,13 +110,4 @@ export async function startPrograms(
     await group[Symbol.asyncDispose]()
     throw error
   }
-}
-
-/** Ports that are free on loopback now. All are held open at the same time, so that they differ. */
-export async function freePorts(count: number): Promise<readonly number[]> {
-  const servers = Array.from({ length: count }, () => createServer())
-  await Promise.all(servers.map((server) => new Promise<void>((done) => server.listen(0, '127.0.0.1', done))))
-  const ports = servers.map((server) => (server.address() as AddressInfo).port)
-  await Promise.all(servers.map((server) => new Promise((done) => server.close(done))))
-  return ports
 }

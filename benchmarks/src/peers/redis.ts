@@ -1,7 +1,8 @@
 // Redis with every write on disk before it is answered, and two replicas in memory that no write waits for. This is the
 // fastest setting that a Redis client can call durable.
 import { spawnSync } from 'node:child_process'
-import { freePorts, startPrograms } from './program-group.js'
+import { freePorts } from '../cluster/free-ports.js'
+import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'
 import { found, serverInfo } from './server-info.js'
 import { NODES, type Place, type System } from './system.js'

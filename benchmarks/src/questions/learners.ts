@@ -3,11 +3,11 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child } from '../cluster/child.js'
-import { freePorts } from '../cluster/lock-cluster.js'
 import type { MapCalls, Written } from '../cluster/map-process.js'
 import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
+import { freePorts } from '../cluster/free-ports.js'
 import type { OptionsOf } from './options.js'
 
 const PROGRAM = new URL('../cluster/map-process.js', import.meta.url)

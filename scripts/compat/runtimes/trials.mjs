@@ -1,9 +1,9 @@
 // One feature on one runtime: the processes that it takes, in a folder where the packages are installed.
 import { execFile, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join, sep } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
+import { freePorts } from '../free-ports.mjs'
 
 const PATIENCE_MS = 60_000
 const ERROR = /^(?:error: )?(?:Uncaught )?(?:\(in promise\) )?(?:error: )?((?:\w*Error\b|error:).*)$/im
@@ -88,12 +88,4 @@ function writtenBy(children) {
       child.once('close', (code, signal) => settle(reasonIn(said, { code, signal })))
     }
   })
-}
-
-async function freePorts(count) {
-  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.once('listening', resolve))))
-  const ports = servers.map((server) => server.address().port)
-  await Promise.all(servers.map((server) => new Promise((resolve) => server.close(resolve))))
-  return ports
 }
