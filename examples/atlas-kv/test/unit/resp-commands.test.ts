@@ -153,7 +153,7 @@ describe('hashSlot', () => {
     expect(hashSlot('123456789')).toBe(12_739)
     expect(hashSlot('foo')).toBe(12_182)
     expect(hashSlot('{foo}bar')).toBe(12_182)
-    expect(hashSlot('{}foo')).toBe(hashSlot('{}foo'))
+    expect(hashSlot('{}foo')).toBe(9_500)
     expect(hashSlot('')).toBe(0)
   })
 })

@@ -93,7 +93,7 @@ describe('a leader whose disk hangs', () => {
       await clock.run(1_000)
       expect(leader.status().role).toBe('leader')
       expect(leader.status().explanation).toMatch(explanation)
-      expect(stalls()).toMatchObject([{ message: /nobody can take over from this leader$/ }])
+      expect(stalls()).toMatchObject([{ message: expect.stringMatching(/nobody can take over from this leader$/) }])
     },
   )
 
