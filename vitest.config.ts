@@ -70,7 +70,7 @@ export default defineConfig({
     hookTimeout: 90_000,
     ...schedule,
     dangerouslyIgnoreUnhandledErrors: false,
-    setupFiles: ['test/support/same-inputs.ts'],
+    setupFiles: ['test/support/same-inputs.ts', 'test/support/temp-directory-setup.ts'],
     // Each file belongs to one of them. `npm test` runs all but the last, `.ci/run` a part of that, too.
     projects: isForTutorial
       ? [{ extends: true, test: { name: 'quick', include: [TUTORIAL] } }]

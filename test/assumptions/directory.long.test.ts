@@ -1,11 +1,11 @@
 // Two real processes that share one log, using the built package. See docs/explanation/assumptions.md.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { link, mkdir, mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { link, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { describe, expect, it, onTestFinished } from 'vitest'
+import { tempDirectory } from '../support/temp-directory.js'
 
 const built = (path: string): string => JSON.stringify(new URL(`../../dist/${path}index.js`, import.meta.url).href)
 
@@ -61,15 +61,9 @@ async function start(directory: string): Promise<Process> {
   return { atStart: await next(), write, kill }
 }
 
-async function temporary(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-assumptions-'))
-  onTestFinished(() => rm(directory, { recursive: true, force: true }))
-  return directory
-}
-
 /** Links the log files but not the lock files, like a shared file system on which new files appear late. */
 async function viewWithoutLock(directory: string): Promise<string> {
-  const view = await temporary()
+  const view = tempDirectory('helios-assumptions-')
   await mkdir(join(view, 'wal'))
   for (const name of await readdir(join(directory, 'wal'))) {
     if (!/^(owner|lock)-/.test(name)) await link(join(directory, 'wal', name), join(view, 'wal', name))
@@ -80,7 +74,7 @@ async function viewWithoutLock(directory: string): Promise<string> {
 describe('failed-lock', () => {
   /** Writes through both processes, `count` times through the first. Resolves with the state after a restart. */
   async function writeInBoth(count: number): Promise<string> {
-    const directory = await temporary()
+    const directory = tempDirectory('helios-assumptions-')
     const first = await start(directory)
     await first.write('shared')
     const second = await start(await viewWithoutLock(directory))
@@ -99,7 +93,7 @@ describe('failed-lock', () => {
   })
 
   it('control: a second process that sees the directory lock fails with RAFT_LOCKED', async () => {
-    const directory = await temporary()
+    const directory = tempDirectory('helios-assumptions-')
     const first = await start(directory)
     await first.write('shared')
     expect((await start(directory)).atStart).toBe('RAFT_LOCKED')

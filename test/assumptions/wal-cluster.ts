@@ -1,12 +1,11 @@
 // Real nodes with real log files, on virtual time. SimulatedCluster keeps its faults within what the library tolerates
 // and fails at the first violation. This fixture instead lets a test break an assumption and observe the consequences.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { type RaftError, RaftNode, type RaftNodeOptions, type ReadOptions, type StateMachine } from 'helios-raft'
 import { type Cluster, openCluster } from 'helios-raft/cluster'
 import { onTestFinished } from 'vitest'
+import { tempDirectory } from '../support/temp-directory.js'
 import { Machine } from './machine.js'
 
 export const IDS = ['a', 'b', 'c'] as const
@@ -75,7 +74,7 @@ export class WalCluster {
   }
 
   static async empty(defaults: StartOptions = {}): Promise<WalCluster> {
-    return new WalCluster(await mkdtemp(join(tmpdir(), 'helios-assumptions-')), defaults)
+    return new WalCluster(tempDirectory('helios-assumptions-'), defaults)
   }
 
   /** Starts voters a, b and c with the default timings, and makes a the leader. */
@@ -218,6 +217,5 @@ export class WalCluster {
     this.partition()
     for (const machine of this.#machines) machine.rate = 1
     await this.settle(Promise.allSettled(this.#stops.map((stop) => stop())))
-    await rm(this.#root, { recursive: true, force: true })
   }
 }

@@ -1,10 +1,10 @@
 // Runs the type-aware lint rules with this project's configuration on a small project with deliberate mistakes.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../support/temp-directory.js'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const LATER = 'export async function later(): Promise<void> {}\n'
@@ -24,7 +24,7 @@ let project = ''
 let refused: readonly (readonly [file: string, rule: string])[] = []
 
 beforeAll(() => {
-  project = mkdtempSync(join(tmpdir(), 'typed-rules-test-'))
+  project = tempDirectory('typed-rules-test-')
   cpSync(join(root, '.oxlintrc.json'), join(project, '.oxlintrc.json'))
   const compilerOptions = { strict: true, target: 'esnext', module: 'nodenext', types: [] }
   writeFileSync(join(project, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
@@ -41,8 +41,6 @@ beforeAll(() => {
   const { diagnostics } = JSON.parse(stdout) as { diagnostics: { filename: string; code: string }[] }
   refused = diagnostics.map(({ filename, code }) => [filename.replaceAll('\\', '/'), code] as const)
 })
-
-afterAll(() => rmSync(project, { recursive: true, force: true }))
 
 describe('type-aware lint rules', () => {
   it('the type-aware lint rules report each deliberate mistake and nothing else', () => {

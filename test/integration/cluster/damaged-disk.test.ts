@@ -1,6 +1,5 @@
 // How `openCluster` handles a corrupt data directory (H88), over TCP and with real files.
-import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, open, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MemoryNetwork, RaftError } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
@@ -8,6 +7,7 @@ import { WalLogStore, walStorage } from 'helios-raft/wal'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Counter } from '../../support/counter.js'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 type Opened = Awaited<ReturnType<typeof openCluster>>
 
@@ -18,15 +18,14 @@ let warnings: string[] = []
 let directory = ''
 let members: Readonly<Record<string, string>> | undefined
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-damaged-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-damaged-')
   members = undefined
   warnings = []
 })
 afterEach(async () => {
   vi.restoreAllMocks()
   await stop(...running.keys())
-  await rm(directory, { recursive: true, force: true })
 })
 
 async function start(id: string, options: Partial<ClusterOptions> = {}): Promise<Opened> {

@@ -1,21 +1,15 @@
 // Deploys, restarts and kills an `openCluster` application while clients write, with real processes, sockets and disks.
 // Timings are printed but never asserted.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { describe, expect, onTestFinished, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { AppProcesses } from './deployments/fleet.mjs'
 
 const INITIAL_MEMBERS = ['a', 'b', 'c']
 
 async function startDeployment(options: { readonly aliveMs?: number } = {}): Promise<AppProcesses> {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-deployments-'))
+  const directory = tempDirectory('helios-deployments-')
   const fleet = new AppProcesses(directory, options)
-  onTestFinished(async () => {
-    fleet.end()
-    // A killed process may still write its last file.
-    await rm(directory, { recursive: true, force: true, maxRetries: 5 })
-  })
+  onTestFinished(() => fleet.end())
   await fleet.bootstrap(INITIAL_MEMBERS)
   await fleet.newWrite()
   return fleet

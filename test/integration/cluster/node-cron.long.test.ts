@@ -2,14 +2,12 @@
 // lost runs are reported.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, killOnCleanUp, freePorts, removeLater } from '../docs/samples.js'
+import { cleanUp, killOnCleanUp, freePorts } from '../docs/samples.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 interface Event {
   readonly id: string
@@ -32,7 +30,7 @@ class CronProcesses {
   readonly events: Event[] = []
   readonly #children = new Map<string, ChildProcess>()
   readonly #members: string
-  readonly #directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-node-cron-')))
+  readonly #directory = tempDirectory('helios-node-cron-')
   #onEvent: () => void = () => undefined
 
   constructor(ports: readonly number[]) {

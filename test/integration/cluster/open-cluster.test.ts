@@ -1,14 +1,14 @@
 // Opens clusters the way applications do: over TCP, with data on disk.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { consoleLogger, memoryStorage } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 type Opened = Awaited<ReturnType<typeof openCluster>>
 
@@ -16,13 +16,12 @@ const secret = 'known to the processes of these tests'
 const open = new Set<Opened>()
 let directory = ''
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-open-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-open-')
 })
 afterEach(async () => {
   await Promise.all([...open].map((cluster) => cluster.close()))
   open.clear()
-  await rm(directory, { recursive: true, force: true })
 })
 
 async function start(options: ClusterOptions): Promise<Opened> {

@@ -1,25 +1,24 @@
 // `openCluster` when the directory or port is already in use: by the previous process during a restart, by another
 // instance, or by this process itself.
-import { mkdir, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { walStorage } from 'helios-raft/wal'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { poll } from '../../support/poll.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const open: Cluster[] = []
 let said: string[] = []
 let directory = ''
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-predecessor-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-predecessor-')
   said = []
 })
 afterEach(async () => {
   await Promise.all(open.splice(0).map((cluster) => cluster.close()))
-  await rm(directory, { recursive: true, force: true })
 })
 
 /** Unless `aliveMs` is given, it waits longer than the test timeout. */

@@ -1,12 +1,12 @@
 // Jobs in real worker threads, in a cluster of one process.
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster, type Queue } from 'helios-raft/cluster'
 import { expect, it, onTestFinished } from 'vitest'
 import { sized } from '../../support/sized.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const JOBS = new URL('./queue-threads.mjs', import.meta.url)
 
@@ -86,9 +86,8 @@ it.runIf(sized({ quick: false, long: true }))(
 )
 
 it('a worker whose module has no default export takes no jobs, and logs why', async () => {
+  const directory = tempDirectory('helios-threads-')
   const { cluster, queue, logged } = await opened()
-  const directory = await mkdtemp(join(tmpdir(), 'helios-threads-'))
-  onTestFinished(() => rm(directory, { recursive: true }))
   await writeFile(join(directory, 'job.mjs'), 'export function run() {}')
   const { id } = await queue.add({})
   queue.work(pathToFileURL(join(directory, 'job.mjs')))

@@ -1,13 +1,12 @@
 // A queue in real processes with sockets and disks, which are killed, redeployed and upgraded. Timings are printed but
 // never asserted.
 import { readFileSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { poll } from '../../support/poll.mjs'
 import { AppProcesses } from './deployments/fleet.mjs'
 import { buildRelease, hasRevision, ROOT } from '../upgrade/release.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const INITIAL_MEMBERS = ['a', 'b', 'c']
 const JOBS = 10_000
@@ -17,13 +16,9 @@ const EARLIER = 'c9dd51dd'
 async function startDeployment(
   options: { readonly release?: string } = {},
 ): Promise<{ fleet: AppProcesses; file: string }> {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-queue-'))
+  const directory = tempDirectory('helios-queue-')
   const fleet = new AppProcesses(directory)
-  onTestFinished(async () => {
-    fleet.end()
-    // A killed process may still write its last file.
-    await rm(directory, { recursive: true, force: true, maxRetries: 5 })
-  })
+  onTestFinished(() => fleet.end())
   await fleet.bootstrap(INITIAL_MEMBERS, options)
   return { fleet, file: join(directory, 'runs') }
 }

@@ -1,12 +1,12 @@
 // An `openCluster` process that starts while the others are down can read its maps from real files.
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, rm } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { consoleLogger, MemoryNetwork, type RaftStorage } from 'helios-raft'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const MEMBERS = { a: 'a:1', b: 'b:1' }
 
@@ -24,8 +24,7 @@ describe.each([
 
   /** Starts two processes and sets a flag. */
   async function withFlag() {
-    const root = await mkdtemp(join(tmpdir(), 'helios-alone-'))
-    onTestFinished(() => rm(root, { recursive: true, force: true }))
+    const root = tempDirectory('helios-alone-')
     const network = new MemoryNetwork()
     const start = (id: string) => open(id, storageIn(join(root, id)), { transport: network.transport(id) })
     const [a] = await Promise.all([start('a'), start('b')])

@@ -1,12 +1,13 @@
 // Runs `helios-raft try` as a user would: three processes start, one is killed, and nothing is left behind.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setTimeout as wait } from 'node:timers/promises'
 import { afterEach, describe, expect, it } from 'vitest'
 import { root } from '../docs/samples.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = `
 import { openCluster } from 'helios-raft/cluster'
@@ -28,7 +29,6 @@ afterEach(async () => {
     running.kill('SIGKILL')
     await once(running, 'exit')
   }
-  rmSync(folder, { recursive: true, force: true })
 })
 
 /** Starts the command. `next` resolves with the next JSON line from a child process that has the given key. */
@@ -39,9 +39,8 @@ function start(
   child: ChildProcess
   next: (name: string) => Promise<Record<string, unknown>>
 } {
-  mkdirSync(join(root, 'data'), { recursive: true })
   // Inside the package, so that importing its name resolves to the built package.
-  folder = mkdtempSync(join(root, 'data', 'try-'))
+  folder = tempDirectory('try-', { parent: join(root, 'data') })
   writeFileSync(join(folder, 'app.mjs'), program)
   const main = join(root, 'dist/try-out/try-main.js')
   const [command = '', ...args] = [...runner, process.execPath, main, 'try', 'app.mjs']

@@ -1,12 +1,12 @@
 // Two servers and `helios-raft vote`, each on a machine of its own.
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RaftStatus } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { poll } from '../../support/poll.mjs'
-import { cleanUp, removeLater, root } from '../docs/samples.js'
+import { cleanUp, root } from '../docs/samples.js'
 import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const TWO = { a: 'a:7100', b: 'b:7100' }
 const VOTE = ['node', join(root, 'dist/try-out/try-main.js'), 'vote', '--directory', 'data', '--alive-ms', '2000']
@@ -17,7 +17,7 @@ const secret = 'known to the processes of these tests'
 let machines: Record<'a' | 'b' | 'vote', Machine>
 
 beforeEach(() => {
-  const network = new Network(removeLater(mkdtempSync(join(tmpdir(), 'helios-vote-'))))
+  const network = new Network(tempDirectory('helios-vote-'))
   const folders = { '/secret': join(network.directory, 'secret') }
   const named = (name: string): Machine => {
     const machine = new Machine({ network, name, folders })

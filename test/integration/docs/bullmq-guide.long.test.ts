@@ -1,15 +1,14 @@
 // Tests the migration script of the BullMQ guide, which moves jobs from a real redis-server into a cluster.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createRedisBackend, FlowProducer, Queue, setDefaultBackendFactory, Worker } from 'bullmq'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { bullmqBackend } from 'helios-raft/bullmq'
 import { openCluster } from 'helios-raft/cluster'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
-import { cleanUp, killOnCleanUp, importSample, removeLater } from './samples.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { cleanUp, killOnCleanUp, importSample } from './samples.js'
 
 const HOUR_MS = 3_600_000
 const hasRedis = spawnSync('redis-server', ['--version']).status === 0
@@ -17,7 +16,7 @@ const hasRedis = spawnSync('redis-server', ['--version']).status === 0
 type MoveJobs = (name: string, redis: object) => Promise<Record<string, number>>
 
 async function startRedis(): Promise<{ readonly path: string }> {
-  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-redis-')))
+  const directory = tempDirectory('helios-redis-')
   const path = join(directory, 'socket')
   const server = spawn('redis-server', ['--port', '0', '--save', '', '--dir', directory, '--unixsocket', path])
   killOnCleanUp(server)

@@ -1,10 +1,11 @@
 // Code fragments from the documentation. Each runs unmodified, between the setup that its page assumes and a check of
 // the result.
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { recordRun } from '../../unit/docs/check-report.js'
-import { cleanUp, freePorts, removeLater, root, run } from './samples.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { cleanUp, freePorts, root, run } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -107,8 +108,7 @@ const storage = { ...memoryStorage(), logger }`,
 
 it.each(fragments)('$page: $part', async ({ page, part, before, after, printed }) => {
   // Inside the package, so that importing its name resolves to the built package.
-  mkdirSync(join(root, 'data'), { recursive: true })
-  const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
+  const directory = tempDirectory('docs-', { parent: join(root, 'data') })
   const blocks = readFileSync(join(root, page), 'utf8').matchAll(/^ *```js\n([^]*?)^ *```/gm)
   const [code = '', ...others] = [...blocks].map(([, text = '']) => text).filter((text) => text.includes(part))
   expect(others).toEqual([])

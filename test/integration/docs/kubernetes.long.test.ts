@@ -1,12 +1,12 @@
 // Tests the Kubernetes guide for openCluster: runs its program in simulated pods built from its manifest.
-import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parseAllDocuments } from 'yaml'
 import { poll } from '../../support/poll.mjs'
-import { cleanUp, removeLater, root } from './samples.js'
+import { cleanUp, root } from './samples.js'
 import { hasMachines, Machine, Network, stopMachines } from '../support/machines/machine.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 interface Manifest {
   readonly kind: string
@@ -42,10 +42,9 @@ let network: Network
 let program = ''
 
 beforeAll(() => {
-  network = new Network(removeLater(mkdtempSync(join(tmpdir(), 'helios-pods-'))))
+  network = new Network(tempDirectory('helios-pods-'))
   // Inside the package, so that importing its name resolves to the built package.
-  mkdirSync(join(root, 'data'), { recursive: true })
-  program = removeLater(mkdtempSync(join(root, 'data', 'pods-')))
+  program = tempDirectory('pods-', { parent: join(root, 'data') })
 })
 
 afterAll(async () => {

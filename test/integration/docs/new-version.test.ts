@@ -1,12 +1,10 @@
 // Tests the guide to deploying a new version with its own state machines: three processes are upgraded one by one,
 // while orders arrive and the total is read on every node.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it, onTestFinished } from 'vitest'
 import { cleanUp, samplesOf } from './samples.js'
 import { NodeProcess } from '../support/node-process.mjs'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('./new-version/member.mjs', import.meta.url))
 const LARGE = { cents: 10_000 }
@@ -15,8 +13,7 @@ afterEach(cleanUp)
 
 it('a new state machine version takes effect at the same index on all nodes, and reads stay correct during the upgrade', async () => {
   const samples = samplesOf('docs/how-to/deploy-a-new-version.md')
-  const disks = await mkdtemp(join(tmpdir(), 'helios-version-'))
-  onTestFinished(() => rm(disks, { recursive: true, force: true }))
+  const disks = tempDirectory('helios-version-')
   const members = ['a', 'b', 'c'].map((id) => {
     return new NodeProcess({ id, directory: disks, program: PROGRAM, args: [samples, 'orders-1.mjs'] })
   })

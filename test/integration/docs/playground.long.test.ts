@@ -2,16 +2,16 @@
 // Running this file with `UPDATE_SCREENSHOTS=1 npx vitest run` retakes the screenshots of
 // docs/how-to/use-the-playground.md.
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { CHROMIUM, closeBrowser, closePages, open, type OpenPage } from '../support/browser.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url))
 const PICTURES = new URL('../../../docs/images/', import.meta.url)
@@ -25,7 +25,7 @@ const asked: string[] = []
 
 beforeAll(async () => {
   if (CHROMIUM === null) return
-  directory = await mkdtemp(join(tmpdir(), 'playground-'))
+  directory = tempDirectory('playground-')
   await promisify(execFile)(process.execPath, [join(ROOT, 'playground/build.mjs'), join(directory, 'playground.html')])
   server = createServer((request, response) => {
     const name = (request.url ?? '').slice(1)
@@ -42,7 +42,6 @@ afterEach(closePages)
 afterAll(async () => {
   await closeBrowser()
   await new Promise((resolve) => (server === undefined ? resolve(null) : server.close(resolve)))
-  if (directory !== '') await rm(directory, { recursive: true })
 })
 
 /** With reduced motion, the simulation advances only when stepped. */

@@ -1,16 +1,16 @@
 // Extracts the documentation samples into files, and runs them.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { expect } from 'vitest'
 import { recordCheck } from '../../unit/docs/check-report.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 export const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []
 const groups: ChildProcess[] = []
-const directories: string[] = []
 
 // `npm run docs:check` tracks which samples are run, so every program started from here reports the files it loads.
 if (process.env['DOCS_CHECK_NOTES'] !== undefined) {
@@ -32,7 +32,6 @@ export async function cleanUp(): Promise<void> {
       // The whole process group has already exited.
     }
   }
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
 }
 
 /** Registers a child process for `cleanUp` to kill if it is still running. */
@@ -40,19 +39,11 @@ export function killOnCleanUp(child: ChildProcess): void {
   children.push(child)
 }
 
-/** Registers a directory for `cleanUp` to remove. */
-export function removeLater(directory: string): string {
-  directories.push(directory)
-  return directory
-}
-
 /**
  * Writes a page's samples to a directory inside the package, where importing its name resolves to the built package.
  */
 export function samplesOf(page: string, into?: string): string {
-  mkdirSync(join(root, 'data'), { recursive: true })
-  const directory = into ?? mkdtempSync(join(root, 'data', 'docs-'))
-  if (into === undefined) directories.push(directory)
+  const directory = into ?? tempDirectory('docs-', { parent: join(root, 'data') })
   const blocks = [...readFileSync(join(root, page), 'utf8').matchAll(/```js\n(\/\/ (\S+\.mjs)\n[^]*?)```/g)]
   expect(blocks.length).toBeGreaterThan(0)
   for (const [, body = '', name = ''] of blocks) writeFileSync(join(directory, name), body)

@@ -2,12 +2,13 @@
 // row.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../../support/free-addresses.js'
 import { recordRun } from '../../unit/docs/check-report.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const children: ChildProcess[] = []
@@ -19,14 +20,12 @@ afterEach(async () => {
     child.kill('SIGKILL')
     await once(child, 'exit')
   }
-  if (directory !== '') rmSync(directory, { recursive: true, force: true })
 })
 
 describe('the shortest program with a state machine', () => {
   it('the counter sample forms a three-process cluster and keeps its count across a restart', async () => {
     // Inside the package, so that importing its name resolves to the built package.
-    mkdirSync(join(root, 'data'), { recursive: true })
-    directory = mkdtempSync(join(root, 'data', 'shortest-'))
+    directory = tempDirectory('shortest-', { parent: join(root, 'data') })
     writeFileSync(join(directory, 'main.mjs'), await exampleWithFreePorts())
     const counts: number[] = []
     for (let round = 0; round < 2; round++) {
@@ -43,8 +42,7 @@ describe('the shortest program with a state machine', () => {
   })
 
   it('the counter sample prints the error and exits with 1 when apply throws and the application handles no error', async () => {
-    mkdirSync(join(root, 'data'), { recursive: true })
-    directory = mkdtempSync(join(root, 'data', 'shortest-'))
+    directory = tempDirectory('shortest-', { parent: join(root, 'data') })
     const text = await exampleWithFreePorts()
     const alone = text.replace(/, b: '.*', c: '.*' }/, ' }').replace('(count += by)', 'by.account.add(1)')
     writeFileSync(

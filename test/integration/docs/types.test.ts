@@ -1,9 +1,10 @@
 // Code that readers copy into a strict TypeScript project compiles against the built package. One compiler run covers
 // all of it.
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, removeLater, root, run } from './samples.js'
+import { tempDirectory } from '../../support/temp-directory.js'
+import { cleanUp, root, run } from './samples.js'
 
 afterEach(cleanUp)
 
@@ -49,8 +50,7 @@ it("the guides' TypeScript samples, every documented `restore`, and the map valu
   expect(restores.length).toBeGreaterThan(9)
 
   // Inside the package, so that importing its name resolves to the built package.
-  mkdirSync(join(root, 'data'), { recursive: true })
-  const directory = removeLater(mkdtempSync(join(root, 'data', 'docs-')))
+  const directory = tempDirectory('docs-', { parent: join(root, 'data') })
   for (const [name, code] of samples) writeFileSync(join(directory, name), code)
   for (const [name, body] of restores) writeFileSync(join(directory, name), typedRestore(body))
   cpSync(join(root, 'test/package/fixture/src/map-values.ts'), join(directory, 'map-values.ts'))

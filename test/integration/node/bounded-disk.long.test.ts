@@ -1,12 +1,12 @@
 // Disk usage stays bounded when a small state is overwritten continuously, with default settings and real files.
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { bytesCodec, MemoryNetwork, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { expect, it, onTestFinished } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const MIB = 1024 * 1024
 const KEYS = 20
@@ -41,11 +41,11 @@ it.each([
   'the directory of %s stops growing while twenty large values are overwritten',
   { timeout: 300_000 },
   async (_, storage, boundBytes) => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-bounded-'))
+    const directory = tempDirectory('helios-bounded-')
     const plugins = { ...storage({ directory }), transport: new MemoryNetwork().transport('a'), codec: bytesCodec }
     const bootstrap = [{ id: 'a', address: 'a' }]
     const node = new RaftNode({ id: 'a', bootstrap, ...plugins, stateMachine: new Values() })
-    onTestFinished(() => node.stop().then(() => rm(directory, { recursive: true, force: true })))
+    onTestFinished(() => node.stop())
     await node.start()
     for (let written = 0; written < 1.5 * boundBytes; written += KEYS * VALUE.length) {
       await Promise.all(Array.from({ length: KEYS }, () => node.propose(VALUE, { timeoutMs: 60_000 })))

@@ -1,14 +1,14 @@
 // A member's directory is copied, and the copy is started beside it (H19), with real stores and TCP.
 import { once } from 'node:events'
-import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { cp } from 'node:fs/promises'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type Clock, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 /** Long, so that a busy machine causes no election and no member seems silent. */
 const TIMINGS = { electionTimeoutMs: 2_000, heartbeatIntervalMs: 50 }
@@ -39,7 +39,7 @@ class Machines {
 
   /** @param host - the host name in the members' addresses */
   static async bootstrap(host = '127.0.0.1'): Promise<Machines> {
-    const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-clone-')))
+    const machines = new Machines(tempDirectory('helios-clone-'))
     onTestFinished(() => machines.#end())
     const listening = await Promise.all(['a', 'b', 'c'].map(async (id) => ({ id, ...(await listen()) })))
     for (const { id, transport } of listening) machines.addresses.set(id, transport.address.replace('127.0.0.1', host))
@@ -84,7 +84,6 @@ class Machines {
 
   async #end(): Promise<void> {
     await Promise.all(this.#made.map(({ node }) => node.stop({ transferMs: 0 })))
-    await rm(this.#directory, { recursive: true, force: true })
   }
 }
 

@@ -1,6 +1,5 @@
 // A follower's directory is rolled back to an earlier state (H131), with real stores and TCP.
-import { cp, mkdtemp, rename, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Clock, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
@@ -9,6 +8,7 @@ import { walStorage } from 'helios-raft/wal'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
 import { Counter } from '../../support/counter.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 type Node = RaftNode<number, number>
 type Storage = typeof levelStorage | typeof walStorage
@@ -48,7 +48,7 @@ class Machines {
 
   /** Resolves when a, which bootstraps the cluster, is leader and all nodes are ready. */
   static async bootstrap(storage: Storage): Promise<Machines> {
-    const machines = new Machines(await mkdtemp(join(tmpdir(), 'helios-old-disk-')), storage)
+    const machines = new Machines(tempDirectory('helios-old-disk-'), storage)
     onTestFinished(() => machines.#end())
     const transports = new Map<string, TcpTransport>()
     for (const id of ['a', 'b', 'c']) transports.set(id, await machines.#listen(id))
@@ -85,7 +85,6 @@ class Machines {
 
   async #end(): Promise<void> {
     await Promise.all([...this.#nodes.values()].map((node) => node.stop({ transferMs: 0 })))
-    await rm(this.#directory, { recursive: true, force: true })
   }
 }
 

@@ -1,11 +1,9 @@
 // Clusters inside an application test that uses fake timers. All timers are faked, as Jest does.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { afterEach, expect, it, vi } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const node = { electionTimeoutMs: 200, heartbeatIntervalMs: 40, logger: consoleLogger('silent') }
 const cleanups: (() => unknown)[] = []
@@ -60,8 +58,7 @@ it('an in-memory member accepts writes although the fake timers never advance', 
 })
 
 it('members on disk and TCP accept writes under fake timers, even if one starts after the others dialled it', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-timers-'))
-  cleanups.push(() => rm(directory, { recursive: true }))
+  const directory = tempDirectory('helios-timers-')
   const [a = '', b = '', c = ''] = await freeAddresses(3)
   const members = { a, b, c }
   fakeTimers()

@@ -1,14 +1,14 @@
 // Records and replays an incident with real processes, disks and sockets: leaders are killed under load, then each
 // node's core replays all of its incarnations and reaches the same states.
 import { execFile } from 'node:child_process'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { crc32 } from 'node:zlib'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { sized } from '../../support/sized.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { run } from './session-kill/cluster.mjs'
 
 const FRAME_HEADER_BYTES = 9
@@ -29,8 +29,7 @@ async function replayed(file: string): Promise<Replayed> {
 }
 
 test("each node's recording of leader kills under load replays without divergence", async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-flights-'))
-  onTestFinished(() => rm(directory, { recursive: true, force: true }))
+  const directory = tempDirectory('helios-flights-')
   const incident = sized({
     quick: { seconds: 2, leastKills: 1, killMs: 1_000, clients: 2 },
     long: { seconds: 8, leastKills: 2, killMs: 2_000, clients: 8 },

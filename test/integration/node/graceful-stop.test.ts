@@ -1,12 +1,11 @@
 // A rolling deploy under load, over TCP and on LevelDB: pending writes complete, both on the stopping node and on the
 // other nodes.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { RaftNode, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
 import { afterEach, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const WRITES = 200
 
@@ -21,11 +20,10 @@ let directory = ''
 let nodes: readonly RaftNode<number, number>[] = []
 afterEach(async () => {
   await Promise.all(nodes.map((node) => node.stop({ transferMs: 0 })))
-  await rm(directory, { recursive: true, force: true })
 })
 
 async function start(ids: readonly string[]): Promise<void> {
-  directory = await mkdtemp(join(tmpdir(), 'helios-stop-'))
+  directory = tempDirectory('helios-stop-')
   const transports = ids.map(() => new TcpTransport({ listen: '127.0.0.1:0' }))
   await Promise.all(transports.map((transport) => transport.listen()))
   const bootstrap = ids.map((id, at) => ({ id, address: transports[at]!.address }))

@@ -1,19 +1,17 @@
 // A cluster that has permanently lost its majority continues with one survivor, and the old members can no longer
 // participate (H50, H120).
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { memoryStorage, MemoryNetwork, RaftNode, type RaftStorage, recoverCluster } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { afterEach, describe, expect, it } from 'vitest'
 import { Counter } from '../../support/counter.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const open = new Set<RaftNode<number, number>>()
-const directories: string[] = []
 afterEach(async () => {
   await Promise.all([...open].map((node) => node.stop({ transferMs: 0 })))
   open.clear()
-  for (const directory of directories.splice(0)) await rm(directory, { recursive: true, force: true })
 })
 
 const member = (id: string) => ({ id, address: id })
@@ -51,8 +49,7 @@ async function stop(...nodes: readonly RaftNode<number, number>[]): Promise<void
  * snapshot.
  */
 async function survivorOf(trailingEntries: number, damage: (directory: string, file: string) => Promise<void>) {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-recover-'))
-  directories.push(directory)
+  const directory = tempDirectory('helios-recover-')
   const node = await start(new MemoryNetwork({ seed: 4 }), 'a', levelStorage({ directory }), ['a'], trailingEntries)
   for (let write = 0; write < 20; write++) await node.propose(1)
   await node.takeSnapshot()
@@ -118,8 +115,7 @@ describe('recoverCluster', () => {
   )
 
   it('recoverCluster makes the survivor the only voter; the old majority can neither disrupt it nor join until wiped', async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-recover-'))
-    directories.push(directory)
+    const directory = tempDirectory('helios-recover-')
     const ids = ['a', 'b', 'c']
     const storages = new Map(ids.map((id) => [id, memoryStorage()]))
     const network = new MemoryNetwork({ seed: 1 })
@@ -176,8 +172,7 @@ describe('recoverCluster', () => {
     await expect(recoverCluster({ ...memoryStorage(), member: member('a') })).rejects.toMatchObject({
       code: 'RAFT_IDENTITY',
     })
-    const directory = await mkdtemp(join(tmpdir(), 'helios-recover-'))
-    directories.push(directory)
+    const directory = tempDirectory('helios-recover-')
     const network = new MemoryNetwork({ seed: 3 })
     const node = await start(network, 'a', levelStorage({ directory }), ['a'])
     await node.propose(1)

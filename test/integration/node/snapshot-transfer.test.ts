@@ -1,7 +1,6 @@
 // A node that was down while the others compacted their logs catches up from a snapshot, with real clocks: in one
 // process, and over TCP with LevelDB and files, where the transfer is interrupted halfway and resumed.
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import {
   MemoryNetwork,
@@ -14,8 +13,9 @@ import {
 } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { TcpTransport } from 'helios-raft/tcp'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { freeAddresses } from '../../support/free-addresses.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const IDS = ['a', 'b', 'c'] as const
 const encoder = new TextEncoder()
@@ -98,10 +98,9 @@ describe('snapshot transfer', () => {
 
   describe('over TCP, with LevelDB and files', () => {
     let directory: string
-    beforeEach(async () => {
-      directory = await mkdtemp(join(tmpdir(), 'helios-travel-'))
+    beforeEach(() => {
+      directory = tempDirectory('helios-travel-')
     })
-    afterEach(() => rm(directory, { recursive: true, force: true }))
 
     it('a snapshot transfer resumes from its offset after the receiver restarts', { timeout: 360_000 }, async () => {
       const addresses = await freeAddresses(IDS.length)

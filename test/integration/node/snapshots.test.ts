@@ -1,11 +1,11 @@
 // Snapshots on real disks: three nodes on LevelDB and snapshot files compact their logs during writes, and each
 // restarts from its own files with all acknowledged writes.
-import { mkdtemp, readdir, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { MemoryNetwork, RaftNode, type SnapshotMeta, type StateMachine } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const IDS = ['a', 'b', 'c'] as const
 
@@ -33,10 +33,9 @@ class Sum implements StateMachine<number, number> {
 }
 
 let directory: string
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-snapshots-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-snapshots-')
 })
-afterEach(() => rm(directory, { recursive: true, force: true }))
 
 interface Member {
   readonly node: RaftNode<number, number>

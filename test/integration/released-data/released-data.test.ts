@@ -1,14 +1,14 @@
 // The on-disk data of every release, written by `released-data/make.mjs`, opens intact in the current one. Never change
 // these files; a new format version gets a new directory next to them.
 import { readdirSync, readFileSync } from 'node:fs'
-import { cp, mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { MemoryNetwork, type RaftStorage, RaftNode, restoreBackup } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { Counts } from './counts.mjs'
 
 interface Expected {
@@ -32,7 +32,7 @@ describe.each(readdirSync(RELEASES))('data written by release %s', (release) => 
   const expected = JSON.parse(readFileSync(join(RELEASES, release, 'expected.json'), 'utf8')) as Expected
 
   it("a killed cluster's data from an earlier release opens with its state, session results and members intact", async () => {
-    const disks = await temporaryDirectory()
+    const disks = tempDirectory('helios-released-')
     await cp(join(RELEASES, release), disks, { recursive: true })
     const network = new MemoryNetwork()
     const ids = Object.keys(stores)
@@ -61,7 +61,7 @@ describe.each(readdirSync(RELEASES))('data written by release %s', (release) => 
   })
 
   it.each(Object.keys(stores))('a backup from an earlier release is restored into the %s store', async (kind) => {
-    const directory = await temporaryDirectory()
+    const directory = tempDirectory('helios-released-')
     const member = { id: 'alone', address: 'alone' }
     const backup = chunksOf(readFileSync(join(RELEASES, release, 'backup')))
     await restoreBackup({ backup, member, ...open(kind, directory) })
@@ -95,10 +95,4 @@ function make({ id, bootstrap, network, storage }: StartOptions) {
 
 async function* chunksOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
   yield bytes
-}
-
-async function temporaryDirectory(): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-released-'))
-  onTestFinished(() => rm(directory, { recursive: true, force: true }))
-  return directory
 }

@@ -1,70 +1,52 @@
 // Real file descriptor exhaustion: runs the built package under a low ulimit.
 import { execFile } from 'node:child_process'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('descriptors/node.mjs', import.meta.url))
 
 it.skipIf(process.platform === 'win32')(
   'a node that runs out of file descriptors waits for one, and acknowledges every write',
   async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
-    try {
-      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, PROGRAM, directory]
-      const { stdout } = await promisify(execFile)('sh', limited)
-      expect(JSON.parse(stdout)).toEqual({ answered: 200, missed: true, isSnapshotWhole: true })
-    } finally {
-      await rm(directory, { recursive: true, force: true })
-    }
+    const directory = tempDirectory('helios-descriptors-')
+    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, PROGRAM, directory]
+    const { stdout } = await promisify(execFile)('sh', limited)
+    expect(JSON.parse(stdout)).toEqual({ answered: 200, missed: true, isSnapshotWhole: true })
   },
 )
 
 it.skipIf(process.platform === 'win32')(
   'a LevelDB log that runs out of file descriptors waits for one, and keeps every entry',
   async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
-    try {
-      const program = fileURLToPath(new URL('descriptors/level.mjs', import.meta.url))
-      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
-      const { stdout } = await promisify(execFile)('sh', limited)
-      expect(JSON.parse(stdout)).toEqual({ written: 120, read: 120, opened: 3 })
-    } finally {
-      await rm(directory, { recursive: true, force: true })
-    }
+    const directory = tempDirectory('helios-descriptors-')
+    const program = fileURLToPath(new URL('descriptors/level.mjs', import.meta.url))
+    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
+    const { stdout } = await promisify(execFile)('sh', limited)
+    expect(JSON.parse(stdout)).toEqual({ written: 120, read: 120, opened: 3 })
   },
 )
 
 it.skipIf(process.platform === 'win32')(
   'the owner of a directory lock renews its heartbeat without a free file descriptor, so it can keep writing',
   async () => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
-    try {
-      const program = fileURLToPath(new URL('descriptors/owner.mjs', import.meta.url))
-      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
-      const { stdout } = await promisify(execFile)('sh', limited)
-      const known = { isForeign: true, isMissing: true, names: ['owner-1'] }
-      expect(JSON.parse(stdout)).toEqual({ renewed: [true, true], ...known, isSame: true })
-    } finally {
-      await rm(directory, { recursive: true, force: true })
-    }
+    const directory = tempDirectory('helios-descriptors-')
+    const program = fileURLToPath(new URL('descriptors/owner.mjs', import.meta.url))
+    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory]
+    const { stdout } = await promisify(execFile)('sh', limited)
+    const known = { isForeign: true, isMissing: true, names: ['owner-1'] }
+    expect(JSON.parse(stdout)).toEqual({ renewed: [true, true], ...known, isSame: true })
   },
 )
 
 it.skipIf(process.platform === 'win32').each(['wal', 'level'])(
   'a node on the %s store writes segments and snapshots from its reserve while clients hold all other descriptors',
   async (store) => {
-    const directory = await mkdtemp(join(tmpdir(), 'helios-descriptors-'))
-    try {
-      const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
-      const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
-      const { stdout } = await promisify(execFile)('sh', limited)
-      expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100 })
-    } finally {
-      await rm(directory, { recursive: true, force: true })
-    }
+    const directory = tempDirectory('helios-descriptors-')
+    const program = fileURLToPath(new URL('descriptors/crowded.mjs', import.meta.url))
+    const limited = ['-c', 'ulimit -n 256; exec "$@"', 'sh', process.execPath, program, directory, store]
+    const { stdout } = await promisify(execFile)('sh', limited)
+    expect(JSON.parse(stdout)).toEqual({ answered: 100, restored: 100 })
   },
 )

@@ -2,11 +2,11 @@
 // no stale lock (H85).
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterEach, beforeEach, expect, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 type Storage = 'wal' | 'level'
 
@@ -38,7 +38,6 @@ let directory = ''
 
 afterEach(async () => {
   for (const child of children.splice(0)) await end(child)
-  await rm(directory, { recursive: true, force: true })
 })
 
 async function end(child: ChildProcess): Promise<void> {
@@ -62,8 +61,8 @@ async function owner(
   return { child, said }
 }
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-lock-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-lock-')
 })
 
 test("a second process gets RAFT_LOCKED with the owner's pid until the owner is killed, even while it is suspended", async () => {

@@ -1,12 +1,12 @@
 // Two machines share a log directory. Each runs one process, and neither can see the other's sockets (H85).
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const OTHER_MACHINE = fileURLToPath(new URL('other-machine.mjs', import.meta.url))
 const built = (path: string): string => JSON.stringify(new URL(`../../../dist/${path}`, import.meta.url).href)
@@ -67,13 +67,12 @@ class Node {
   }
 }
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-machines-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-machines-')
 })
 
 afterEach(async () => {
   for (const node of nodes.splice(0)) await node.end()
-  await rm(directory, { recursive: true, force: true })
 })
 
 describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', (storage) => {

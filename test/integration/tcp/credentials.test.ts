@@ -2,12 +2,12 @@
 // cause a disconnect.
 import { execFileSync } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
-import { mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { X509Certificate } from 'node:crypto'
 import { type TcpCredentials, TcpTransport, type TcpTransportOptions } from 'helios-raft/tcp'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { makeAuthority, tlsFor } from './certificates.js'
 import { control, Member, RawServer, until } from './support.js'
 
@@ -105,8 +105,7 @@ describe('TcpTransport credential updates', () => {
   it.skipIf(process.platform === 'win32')(
     'credential files that hang on open block only one thread of the thread pool',
     async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
-      cleanups.push(() => rm(folder, { recursive: true }))
+      const folder = tempDirectory('helios-credentials-')
       const pipes = ['key', 'cert', 'ca', 'secret'].map((name) => join(folder, name))
       // The FIFOs have no writer, so opening one blocks.
       execFileSync('mkfifo', pipes)
@@ -125,8 +124,7 @@ describe('TcpTransport credential updates', () => {
   it.skipIf(process.platform === 'win32')(
     'updateCredentials succeeds while a read of the old credential files hangs',
     async () => {
-      const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
-      cleanups.push(() => rm(folder, { recursive: true }))
+      const folder = tempDirectory('helios-credentials-')
       const [file, pipe] = [join(folder, 'key'), join(folder, 'pipe')]
       await writeFile(file, A.key)
       vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
@@ -157,8 +155,7 @@ describe('TcpTransport credential updates', () => {
   it('changed credential files are reloaded; a half-written set is ignored, with one warning', {
     timeout: 180_000,
   }, async () => {
-    const folder = await mkdtemp(join(tmpdir(), 'helios-credentials-'))
-    cleanups.push(() => rm(folder, { recursive: true }))
+    const folder = tempDirectory('helios-credentials-')
     const write = (pems: Partial<typeof A>): Promise<unknown> =>
       Promise.all(Object.entries(pems).map(([name, pem]) => writeFile(join(folder, name), pem)))
     const fileOf = (name: string): { file: string } => ({ file: join(folder, name) })

@@ -1,9 +1,9 @@
 // Secrets and certificates in the encodings that shells and editors of Windows write.
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type TcpCredentials, TcpTransport } from 'helios-raft/tcp'
 import { afterEach, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { makeAuthority, tlsFor } from './certificates.js'
 import { control, Member, until } from './support.js'
 
@@ -16,8 +16,7 @@ afterEach(async () => {
 })
 
 async function fileWith(bytes: Uint8Array): Promise<{ file: string }> {
-  const folder = await mkdtemp(join(tmpdir(), 'helios-encodings-'))
-  cleanups.push(() => rm(folder, { recursive: true }))
+  const folder = tempDirectory('helios-encodings-')
   await writeFile(join(folder, 'text'), bytes)
   return { file: join(folder, 'text') }
 }

@@ -1,9 +1,7 @@
 // Runs earlier releases alongside the current one, under load. `npm run upgrade-test` does the same for longer, from
 // any commit.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 import { upgradeOpenCluster } from './open-cluster.mjs'
 import { buildRelease, FIRST_RELEASE, FIXED_VOTES_RELEASE, hasRevision } from './release.mjs'
 import { repairEarlier, upgrade } from './run.mjs'
@@ -11,8 +9,7 @@ import { repairEarlier, upgrade } from './run.mjs'
 const NOTHING_WRONG = { lost: 0, doubled: 0, wrongResults: 0 }
 
 async function release(revision: string): Promise<{ directory: string; earlier: string }> {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-upgrade-'))
-  onTestFinished(() => rm(directory, { recursive: true, force: true }))
+  const directory = tempDirectory('helios-upgrade-')
   return { directory, earlier: buildRelease(revision).folder }
 }
 

@@ -1,12 +1,12 @@
 // Checks that the bare baseline programs really do the work that the library is compared with. Nothing is timed.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Duplex } from 'node:stream'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { follow, lead, recycledFile, type Save } from '../../../benchmarks/src/cluster/bare-node.js'
 import { answerOk } from '../../../benchmarks/src/peers/bare-answers.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 function socketTo(receive: (chunk: Buffer) => void): Duplex {
   return new Duplex({
@@ -88,8 +88,7 @@ describe('bare-node', () => {
   })
 
   it('recycledFile wraps around instead of growing the file', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'helios-bare-'))
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+    const directory = tempDirectory('helios-bare-')
     const save = recycledFile(join(directory, 'log'), 8)
     for (const text of ['aaa', 'bbb', 'ccc']) await new Promise<void>((done) => save(Buffer.from(text), done))
     expect(readFileSync(join(directory, 'log'), 'latin1')).toBe('cccbbb\0\0')

@@ -1,9 +1,9 @@
 // Output and exit codes of the benchmark programs.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { checkDirectory, type Program, runProgram, UsageError } from '../../../benchmarks/src/base/command-line.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const HELP = { usage: 'usage: …', command: 'program --help' }
 const failing = (error: Error): Program => ({ ...HELP, run: () => Promise.reject(error) })
@@ -36,8 +36,7 @@ describe('runProgram', () => {
 })
 
 describe('checkDirectory', () => {
-  const root = mkdtempSync(join(tmpdir(), 'helios-bench-'))
-  afterAll(() => rmSync(root, { recursive: true }))
+  const root = tempDirectory('helios-bench-')
 
   it('checkDirectory creates a missing directory and leaves it empty', () => {
     const path = join(root, 'a/b')

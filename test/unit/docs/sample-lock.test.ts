@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
-import { afterAll, describe, expect, it, test } from 'vitest'
-import { cleanUp, importSample } from '../../integration/docs/samples.js'
+import { describe, expect, it, test } from 'vitest'
+import { importSample } from '../../integration/docs/samples.js'
 
 type Command =
   | { readonly type: 'acquire'; readonly lock: string; readonly owner: string; readonly ttlMs: number }
@@ -19,7 +19,6 @@ interface Locks extends StateMachine<Command, Answer> {
 
 const sample = await importSample('docs/how-to/write-a-lock-or-scheduler.md', 'locks.mjs')
 const { Locks, MAX_LOCKS } = sample as { readonly Locks: new () => Locks; readonly MAX_LOCKS: number }
-afterAll(cleanUp)
 
 const START = 1_000
 

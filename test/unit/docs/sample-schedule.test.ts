@@ -2,8 +2,8 @@
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { testStateMachine } from 'helios-raft/testing'
-import { afterAll, describe, expect, it, test } from 'vitest'
-import { cleanUp, importSample } from '../../integration/docs/samples.js'
+import { describe, expect, it, test } from 'vitest'
+import { importSample } from '../../integration/docs/samples.js'
 
 type Command =
   | { readonly type: 'add'; readonly job: string; readonly everyMs: number }
@@ -16,7 +16,6 @@ interface Schedule extends StateMachine<Command, Answer> {
 
 const sample = await importSample('docs/how-to/write-a-lock-or-scheduler.md', 'schedule.mjs')
 const { Schedule, MAX_JOBS } = sample as { readonly Schedule: new () => Schedule; readonly MAX_JOBS: number }
-afterAll(cleanUp)
 
 const START = 1_000
 

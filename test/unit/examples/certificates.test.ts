@@ -1,11 +1,10 @@
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { readFileSync, rmSync, statSync } from 'node:fs'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect, createServer, type TLSSocket } from 'node:tls'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import {
   issueCertificate,
   type KeyAndCertificate,
@@ -13,6 +12,7 @@ import {
 } from '../../../examples/certificates/src/certificates.js'
 import { fillDirectory } from '../../../examples/certificates/src/directory.js'
 import { resolveOptions } from '../../../examples/certificates/src/options.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const DAY_MS = 86_400_000
 
@@ -76,9 +76,8 @@ describe('helios-certs', () => {
     return (await fillDirectory(order)).map(({ name, what }) => `${name} ${what}`)
   }
   beforeEach(() => {
-    directory = join(mkdtempSync(join(tmpdir(), 'helios-certs-')), 'certs')
+    directory = join(tempDirectory('helios-certs-'), 'certs')
   })
-  afterEach(() => rmSync(join(directory, '..'), { recursive: true }))
 
   it("helios-certs creates a CA and each node's key and certificate with owner-only permissions", async () => {
     expect(await run('--nodes', 'node-1,node-2')).toEqual(['ca made', 'node-1 made', 'node-2 made'])

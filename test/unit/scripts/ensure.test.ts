@@ -2,24 +2,13 @@
 // fake compiler that only record their calls.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  chmodSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const scripts = fileURLToPath(new URL('../../../scripts', import.meta.url))
-const trees: string[] = []
 const children: ChildProcess[] = []
 
 /** A fake npm. It is slow on purpose, so that concurrent installs would be detected. */
@@ -35,8 +24,7 @@ setTimeout(() => {
 `
 
 function createTree(): string {
-  const tree = mkdtempSync(join(tmpdir(), 'ensure-test-'))
-  trees.push(tree)
+  const tree = tempDirectory('ensure-test-')
   mkdirSync(join(tree, 'scripts'))
   mkdirSync(join(tree, 'programs'))
   for (const name of [
@@ -77,7 +65,6 @@ const calls = (tree: string) => readFileSync(join(tree, 'calls'), 'utf8').trim()
 
 afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL')
-  for (const tree of trees.splice(0)) rmSync(tree, { recursive: true, force: true })
 })
 
 describe('ensure.mjs', () => {

@@ -1,24 +1,23 @@
 // Tests the script that package managers run to build the package from source. It runs in a temporary tree with a fake
 // compiler that only records its arguments.
 import { spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const scripts = fileURLToPath(new URL('../../../scripts', import.meta.url))
 let tree = ''
 
 beforeEach(() => {
-  tree = realpathSync(mkdtempSync(join(tmpdir(), 'prepare-test-')))
+  tree = realpathSync(tempDirectory('prepare-test-'))
   mkdirSync(join(tree, 'scripts'))
   for (const name of ['prepare.mjs', 'build/compiler.mjs', 'build/installed.mjs'])
     cpSync(join(scripts, name), join(tree, 'scripts', name))
   writeFileSync(join(tree, 'package-lock.json'), '{}')
 })
-
-afterEach(() => rmSync(tree, { recursive: true, force: true }))
 
 function installFakeCompiler(): void {
   mkdirSync(join(tree, 'node_modules/typescript-native/bin'), { recursive: true })

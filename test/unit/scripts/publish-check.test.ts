@@ -1,21 +1,19 @@
 // Tests the check that prevents publishing the package without a repository URL.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const script = fileURLToPath(new URL('../../../scripts/release/publish-check.mjs', import.meta.url))
 let tree = ''
 
 beforeEach(() => {
-  tree = mkdtempSync(join(tmpdir(), 'publish-test-'))
+  tree = tempDirectory('publish-test-')
   mkdirSync(join(tree, 'scripts'))
   cpSync(script, join(tree, 'scripts/release/publish-check.mjs'))
 })
-
-afterEach(() => rmSync(tree, { recursive: true, force: true }))
 
 function check(manifest: object) {
   writeFileSync(join(tree, 'package.json'), JSON.stringify(manifest))

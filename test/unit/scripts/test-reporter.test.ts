@@ -1,18 +1,17 @@
 // Output and exit code of `npm test`, on small sample test trees.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, realpathSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../scripts/test/test.mjs', import.meta.url))
 const CONFIG = "export default { test: { name: 'quick', globals: true, isolate: false } }"
 const PASSING = "test('passes', () => {})"
 
 function npmTest(files: Readonly<Record<string, string>>): { status: number | null; printed: string } {
-  const tree = realpathSync(mkdtempSync(join(tmpdir(), 'reporter-test-')))
-  onTestFinished(() => rmSync(tree, { recursive: true, force: true }))
+  const tree = realpathSync(tempDirectory('reporter-test-'))
   for (const [name, text] of Object.entries({ ...files, 'vitest.config.mjs': CONFIG })) {
     mkdirSync(dirname(join(tree, name)), { recursive: true })
     writeFileSync(join(tree, name), text)

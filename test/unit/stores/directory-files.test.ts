@@ -1,10 +1,10 @@
 // How a WAL write is made durable on each platform: with O_DSYNC, or with an explicit fdatasync (H79).
 import fs, { constants } from 'node:fs'
-import { mkdtemp, readFile, rm, stat } from 'node:fs/promises'
+import { readFile, stat } from 'node:fs/promises'
 import { syncBuiltinESMExports } from 'node:module'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, test, vi } from 'vitest'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 afterEach(() => {
   vi.unstubAllGlobals()
@@ -29,19 +29,15 @@ test.each([
     const fdatasync = vi.spyOn(fs, 'fdatasync')
     syncBuiltinESMExports()
     const { DirectoryFiles } = await loadedOn(platform)
-    const directory = await mkdtemp(join(tmpdir(), 'helios-files-'))
-    try {
-      const files = new DirectoryFiles(directory)
-      await files.create('a', 4096)
-      const file = await files.open('a')
-      expect(open.mock.calls.at(-1)?.[1]).toBe(constants.O_RDWR | flag)
-      await file.write(100, Uint8Array.of(1, 2, 3))
-      expect(fdatasync).toHaveBeenCalledTimes(syncs)
-      await file.close()
-      expect((await readFile(join(directory, 'a'))).subarray(99, 104)).toEqual(Buffer.of(0, 1, 2, 3, 0))
-      expect((await stat(join(directory, 'a'))).size).toBe(4096)
-    } finally {
-      await rm(directory, { recursive: true, force: true })
-    }
+    const directory = tempDirectory('helios-files-')
+    const files = new DirectoryFiles(directory)
+    await files.create('a', 4096)
+    const file = await files.open('a')
+    expect(open.mock.calls.at(-1)?.[1]).toBe(constants.O_RDWR | flag)
+    await file.write(100, Uint8Array.of(1, 2, 3))
+    expect(fdatasync).toHaveBeenCalledTimes(syncs)
+    await file.close()
+    expect((await readFile(join(directory, 'a'))).subarray(99, 104)).toEqual(Buffer.of(0, 1, 2, 3, 0))
+    expect((await stat(join(directory, 'a'))).size).toBe(4096)
   },
 )

@@ -1,22 +1,21 @@
 // A directory has one owner at a time, including within one process, under concurrent attempts, and with long paths
 // (H85).
 import { once } from 'node:events'
-import { link, mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { link, mkdir, readdir, stat, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { DirectoryLock } from '../../../src/stores/files/directory-lock.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 let root: string
 
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-lock-'))
+beforeEach(() => {
+  root = tempDirectory('helios-lock-')
 })
 
-afterEach(async () => {
+afterEach(() => {
   vi.unstubAllGlobals()
-  await rm(root, { recursive: true, force: true })
 })
 
 describe('DirectoryLock', () => {

@@ -1,21 +1,20 @@
 // FileSnapshotStore's guarantees beyond the SnapshotStore contract: crash recovery, corruption, and which files remain
 // in the directory.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { sha256 } from '../../../src/codec/sha256.js'
 import { FileSnapshotStore } from '../../../src/stores/files/index.js'
 import { encodeHeader, FIXED_HEADER_BYTES } from '../../../src/stores/files/snapshot-header.js'
 import { collect, contentOf, metaAt, writeAll } from '../../../src/testing/suites/snapshot-fixture.js'
 import { sized } from '../../support/sized.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 let directory = ''
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-snapshots-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-snapshots-')
 })
-afterEach(() => rm(directory, { recursive: true, force: true }))
 
 const make = () => new FileSnapshotStore({ directory })
 const rejection = async (promise: Promise<unknown>) =>

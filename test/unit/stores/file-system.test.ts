@@ -2,12 +2,12 @@
 // tmpfs, which every Linux has.
 import { constants } from 'node:fs'
 import { mkdtemp, open, rm, statfs } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest'
 import { syncsWrites, warningsAbout } from '../../../src/stores/files/file-system.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:fs/promises', async (load) => {
   const real = await load<typeof import('node:fs/promises')>()
@@ -16,13 +16,12 @@ vi.mock('node:fs/promises', async (load) => {
 
 let root = ''
 
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-place-'))
+beforeEach(() => {
+  root = tempDirectory('helios-place-')
 })
 
-afterEach(async () => {
+afterEach(() => {
   vi.resetAllMocks()
-  await rm(root, { recursive: true, force: true })
 })
 
 /** Makes every fsync of a directory fail with `code`. */

@@ -1,8 +1,7 @@
 // Golden files for the on-disk formats: what a release has written must stay readable, and the formats must not change
 // by accident (H89). After an intended format change, raise its version, keep the old file next to the new one, and run
 // vitest with -u.
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import type { LogEntry } from '../../../src/core/types.js'
@@ -11,6 +10,7 @@ import { LevelLogStore } from '../../../src/stores/level/index.js'
 import { VirtualFiles } from '../../../src/testing/disk/virtual-files.js'
 import { openStore, immediateAccess } from '../../support/crashing-log.js'
 import { WatchedDatabase } from '../../support/watched-database.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const LEVEL = new URL('../../golden/level-schema-1.txt', import.meta.url)
 const WAL = new URL('../../golden/wal-format-1.txt', import.meta.url)
@@ -153,30 +153,22 @@ const meta = {
 const NAME = 'snapshot-0000004294967301-0000000000000001.snap'
 
 test('a snapshot file matches the golden file', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-golden-'))
-  try {
-    const sink = await new FileSnapshotStore({ directory }).create(meta)
-    await sink.write(Uint8Array.of(1, 2, 3))
-    await sink.commit()
-    expect(await readdir(directory)).toEqual([NAME])
-    const hex = (await readFile(join(directory, NAME))).toString('hex')
-    await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT.pathname)
-  } finally {
-    await rm(directory, { recursive: true, force: true })
-  }
+  const directory = tempDirectory('helios-golden-')
+  const sink = await new FileSnapshotStore({ directory }).create(meta)
+  await sink.write(Uint8Array.of(1, 2, 3))
+  await sink.commit()
+  expect(await readdir(directory)).toEqual([NAME])
+  const hex = (await readFile(join(directory, NAME))).toString('hex')
+  await expect(`${hex.match(/.{1,64}/g)?.join('\n')}\n`).toMatchFileSnapshot(SNAPSHOT.pathname)
 })
 
 test('a snapshot file written with format version 1 is still readable', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-golden-'))
-  try {
-    const hex = (await readFile(SNAPSHOT, 'utf8')).replaceAll('\n', '')
-    await writeFile(join(directory, NAME), Buffer.from(hex, 'hex'))
-    const latest = await new FileSnapshotStore({ directory }).latest()
-    expect(latest?.meta).toEqual(meta)
-    const chunks: Uint8Array[] = []
-    for await (const chunk of latest?.read() ?? []) chunks.push(chunk)
-    expect(chunks).toEqual([Uint8Array.of(1, 2, 3)])
-  } finally {
-    await rm(directory, { recursive: true, force: true })
-  }
+  const directory = tempDirectory('helios-golden-')
+  const hex = (await readFile(SNAPSHOT, 'utf8')).replaceAll('\n', '')
+  await writeFile(join(directory, NAME), Buffer.from(hex, 'hex'))
+  const latest = await new FileSnapshotStore({ directory }).latest()
+  expect(latest?.meta).toEqual(meta)
+  const chunks: Uint8Array[] = []
+  for await (const chunk of latest?.read() ?? []) chunks.push(chunk)
+  expect(chunks).toEqual([Uint8Array.of(1, 2, 3)])
 })

@@ -1,36 +1,31 @@
 // The high-water mark that JournalWriter records for a LevelDB log on close, including a retried close and a concurrent
 // compaction.
-import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/level/journal-writer.js'
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 test('a retried close does not attribute a write to a journal that was started after it', async () => {
-  const root = await mkdtemp(join(tmpdir(), 'helios-journal-'))
-  try {
-    const [folder, away] = [join(root, 'log'), join(root, 'away')]
-    await mkdir(folder)
-    await writeFile(join(folder, '000005.log'), '')
-    const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
-    await journal.commit(() => Promise.resolve())
-    await rename(folder, away)
-    await journal.close()
-    await rename(away, folder)
-    // LevelDB was reopened, so the write is now in a table.
-    await writeFile(join(folder, '000009.log'), '')
-    await journal.close()
-    expect(await readHighWaterMark(folder)).toBeNull()
-  } finally {
-    await rm(root, { recursive: true })
-  }
+  const root = tempDirectory('helios-journal-')
+  const [folder, away] = [join(root, 'log'), join(root, 'away')]
+  await mkdir(folder)
+  await writeFile(join(folder, '000005.log'), '')
+  const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() } })
+  await journal.commit(() => Promise.resolve())
+  await rename(folder, away)
+  await journal.close()
+  await rename(away, folder)
+  // LevelDB was reopened, so the write is now in a table.
+  await writeFile(join(folder, '000009.log'), '')
+  await journal.close()
+  expect(await readHighWaterMark(folder)).toBeNull()
 })
 
 /** Makes one write to journal 5 during a compaction that starts journal 9 right after the write. */
 async function writeDuringCompaction(options: JournalWriterOptions = {}): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'helios-journal-'))
-  onTestFinished(() => rm(folder, { recursive: true }))
+  const folder = tempDirectory('helios-journal-')
   await writeFile(join(folder, '000005.log'), '')
   const journal = new JournalWriter(folder, 5, { lock: { guard: (write) => write() }, ...options })
   await journal.compact(() => journal.commit(() => writeFile(join(folder, '000009.log'), '')))

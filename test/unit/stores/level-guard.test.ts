@@ -1,25 +1,24 @@
 // Corruption that LevelDB ignores but the check before opening it detects: missing files, corruption hidden by a bad
 // length, the last write of a closed log, and a stale version of a metadata record (H81, H88, H123).
 import { randomBytes } from 'node:crypto'
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { crc32c } from '../../../src/stores/level/crc32c.js'
 import { verifyDatabase } from '../../../src/stores/level/directory-guard.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { scanJournal } from '../../../src/stores/level/journal.js'
 import { unpackSnappy } from '../../../src/stores/level/snappy.js'
 import { command, commands } from '../../../src/testing/suites/log-fixture.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 /** Copy options that skip the lock and owner files, which are not part of the log. */
 const AS_IT_RUNS = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
 
 let root = ''
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-guard-'))
+beforeEach(() => {
+  root = tempDirectory('helios-guard-')
 })
-afterEach(() => rm(root, { recursive: true, force: true }))
 
 const open = (directory: string) => levelStorage({ directory }).logStore.open()
 const rejection = async (promise: Promise<unknown>) =>

@@ -1,8 +1,7 @@
 // The high-water mark distinguishes a log that has lost its tail from one whose last write was torn by a crash:
 // everything up to the mark must be present (H81). The mark must never reject a valid log, whatever a crash or an older
 // release did in the meantime.
-import { cp, mkdtemp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { Level } from 'level'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
@@ -11,19 +10,19 @@ import { LevelDirectory } from '../../../src/stores/level/level-directory.js'
 import { levelStorage, LevelLogStore } from '../../../src/stores/level/index.js'
 import { HighWaterMarkFile } from '../../../src/stores/level/high-water-mark.js'
 import { command } from '../../../src/testing/suites/log-fixture.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const ENTRIES = 20
 /** Copy options that skip the lock socket and the owner file, which are not part of the log. */
 const WITHOUT_LOCK = { recursive: true, filter: (path: string) => !/^(lock|owner)-/.test(basename(path)) }
 let root = ''
 let directory = ''
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-reached-'))
+beforeEach(() => {
+  root = tempDirectory('helios-reached-')
   directory = join(root, 'node')
 })
-afterEach(async () => {
+afterEach(() => {
   vi.useRealTimers()
-  await rm(root, { recursive: true, force: true })
 })
 
 const entry = (index: number) => ({ ...command(index, 1), data: new Uint8Array(100).fill(index) })

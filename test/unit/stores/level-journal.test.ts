@@ -1,15 +1,15 @@
 // Corruption that LevelDB would skip silently: in a journal that it has not yet converted into a table (H81).
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { scanJournal } from '../../../src/stores/level/journal.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
 let journal = ''
 beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-journal-'))
+  root = tempDirectory('helios-journal-')
   const { logStore } = levelStorage({ directory: root })
   await logStore.open()
   for (let index = 1; index <= 60; index++) {
@@ -20,7 +20,6 @@ beforeEach(async () => {
   const names = (await readdir(join(root, 'log'))).filter((name) => name.endsWith('.log'))
   journal = join(root, 'log', names.at(-1) ?? '')
 })
-afterEach(() => rm(root, { recursive: true, force: true }))
 
 test('scanJournal reports no corruption in an intact multi-block journal, or in one truncated at any byte', async () => {
   const bytes = await readFile(journal)

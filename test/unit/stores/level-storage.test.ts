@@ -1,17 +1,16 @@
 // levelStorage: how its directory is created and locked, and errors that name the directory.
-import { mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { ALL, commands } from '../../../src/testing/suites/log-fixture.js'
 import { metaAt } from '../../../src/testing/suites/snapshot-fixture.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-storage-'))
+beforeEach(() => {
+  root = tempDirectory('helios-storage-')
 })
-afterEach(() => rm(root, { recursive: true, force: true }))
 
 const rejection = async (promise: Promise<unknown>) =>
   await promise.then(

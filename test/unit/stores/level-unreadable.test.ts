@@ -2,18 +2,17 @@
 // creates the files. LevelDB memory-maps its tables, so an unreadable page kills the process.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { commands } from '../../../src/testing/suites/log-fixture.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 let root = ''
-beforeEach(async () => {
-  root = await mkdtemp(join(tmpdir(), 'helios-unreadable-'))
+beforeEach(() => {
+  root = tempDirectory('helios-unreadable-')
 })
-afterEach(() => rm(root, { recursive: true, force: true }))
 
 const problemOf = async (directory: string): Promise<unknown> =>
   await levelStorage({ directory })

@@ -1,12 +1,12 @@
 // One log per directory: a storage never creates an empty log next to a log of the other kind (H1, H88).
-import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { logKindIn } from '../../../src/stores/files/index.js'
 import { levelStorage } from '../../../src/stores/level/index.js'
 import { walStorage } from '../../../src/stores/wal/index.js'
 import { commands } from '../../../src/testing/suites/log-fixture.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const STORAGES = {
   level: (directory: string) => levelStorage({ directory }),
@@ -18,10 +18,9 @@ const PAIRS = [
 ] as const
 
 let directory = ''
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-kind-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-kind-')
 })
-afterEach(() => rm(directory, { recursive: true, force: true }))
 
 /** Writes a vote and three entries to the directory with the given storage. */
 async function used(kind: keyof typeof STORAGES): Promise<void> {

@@ -1,23 +1,19 @@
 // The size that a log store reports for `status()`.
 import { randomBytes } from 'node:crypto'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import { entries } from '../../support/log-entries.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const MIB = 1024 * 1024
 
 describe('LogStore.sizeBytes', () => {
   let directory: string
 
-  beforeEach(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'helios-log-size-'))
+  beforeEach(() => {
+    directory = tempDirectory('helios-log-size-')
   })
-
-  afterEach(() => rm(directory, { recursive: true, force: true }))
 
   it.each([
     ['walStorage', 'at once', () => walStorage({ directory, segmentBytes: MIB })],

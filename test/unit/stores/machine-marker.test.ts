@@ -1,13 +1,12 @@
 // MachineMarker is the file by which a machine recognizes the owners that ran on it. It is in a world-writable directory.
 import { execFileSync } from 'node:child_process'
-import { mkdtemp, rm, stat } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { rm, stat } from 'node:fs/promises'
 import { expect, test } from 'vitest'
 import { MachineMarker } from '../../../src/stores/files/machine.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineMarker does not block startup', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-note-'))
+  const directory = tempDirectory('helios-note-')
   const { dev, ino } = await stat(directory)
   const path = `/dev/shm/helios-raft-${process.getuid?.()}-${dev}-${ino}`
   try {
@@ -21,6 +20,5 @@ test.runIf(process.platform === 'linux')('a FIFO at the path of the MachineMarke
     await note.remove()
   } finally {
     await rm(path, { force: true })
-    await rm(directory, { recursive: true })
   }
 })

@@ -1,22 +1,21 @@
 // The heartbeat files by which a directory's owner shows that it is alive, on a disk with free space and on a full one.
-import { mkdtemp, open, readFile, rm, utimes } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { open, readFile, utimes } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { OwnerFiles, STATE_OWNER, STATE_STARTING } from '../../../src/stores/files/owner-files.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const NAME = 'owner-1-a'
 const text = (state: string, beat: number): string => `{${state},"pid":1,"beat":"${beat}"}\n`
 
 let directory = ''
 
-beforeEach(async () => {
-  directory = await mkdtemp(join(tmpdir(), 'helios-owner-'))
+beforeEach(() => {
+  directory = tempDirectory('helios-owner-')
 })
 
-afterEach(async () => {
+afterEach(() => {
   vi.restoreAllMocks()
-  await rm(directory, { recursive: true })
 })
 
 /** Makes every write fail with ENOSPC. Returns a function that undoes this. */

@@ -1,11 +1,9 @@
 // Reads and writes while LevelDB is reopened after running out of file descriptors. Only that failure guarantees that
 // no part of the write reached the disk (H78). integration/stores/descriptors.test.ts tests this with the real LevelDB.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import { BYTES, type LevelIterator } from '../../../src/stores/level/database.js'
 import { ReopeningLevel, type OpenedLevel } from '../../../src/stores/level/reopening-level.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 const KEY = Uint8Array.of(1)
 const ioError = (reason: string) =>
@@ -33,12 +31,11 @@ async function openLevel(): Promise<OpenedLevel> {
 }
 
 beforeEach(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'helios-living-'))
+  folder = tempDirectory('helios-living-')
   events = []
   openings = 0
   level = await ReopeningLevel.open(folder, openLevel)
 })
-afterEach(() => rm(folder, { recursive: true, force: true }))
 
 /** Returns a write that fails `times` times, then succeeds. */
 function writeFailing(times: number, reason: string): () => Promise<void> {

@@ -1,21 +1,15 @@
 // The spare file descriptor that an owner reserves for its heartbeats, in a process that may open only its own files.
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { OwnerFiles } from '../../../src/stores/files/owner-files.js'
+import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), devNull: '/nowhere/null' }))
 
 test('OwnerFiles works without a spare descriptor when the null device cannot be opened', async () => {
-  const directory = await mkdtemp(join(tmpdir(), 'helios-spare-'))
-  try {
-    const files = new OwnerFiles(directory)
-    await files.create('any', 'a text')
-    expect(await files.read('any')).toBe('a text')
-    expect(await files.names()).toEqual(['any'])
-    files.close()
-  } finally {
-    await rm(directory, { recursive: true })
-  }
+  const directory = tempDirectory('helios-spare-')
+  const files = new OwnerFiles(directory)
+  await files.create('any', 'a text')
+  expect(await files.read('any')).toBe('a text')
+  expect(await files.names()).toEqual(['any'])
+  files.close()
 })

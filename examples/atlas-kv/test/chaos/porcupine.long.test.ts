@@ -1,11 +1,10 @@
 // Tests the Go models on small histories whose verdicts follow from the semantics of the operations. Skipped without
 // Go.
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { writeHistory } from '../../../../test/tools/src/sim/history-file.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import type { ChaosInput, ChaosOutput } from './src/judge/operations.js'
 import { buildPorcupine, ourDecision } from './src/judges/both-judges.js'
 import type { Calls } from './src/judges/changes.js'
@@ -62,10 +61,9 @@ describe.skipIf(spawnSync('go', ['version']).error !== undefined)('Porcupine (re
   let directory: string
   let porcupine: ReturnType<typeof buildPorcupine>
   beforeAll(() => {
-    directory = mkdtempSync(join(tmpdir(), 'helios-porcupine-'))
+    directory = tempDirectory('helios-porcupine-')
     porcupine = buildPorcupine(directory)
   })
-  afterAll(() => rmSync(directory, { recursive: true }))
 
   function verdictOf(history: Calls): string {
     const file = join(directory, 'history.ndjson')

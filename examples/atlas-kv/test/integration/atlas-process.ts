@@ -1,7 +1,7 @@
 // Real processes of Atlas KV for the integration tests: start, watch, kill, and never leave one behind.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -12,6 +12,7 @@ import { RespClient } from '../../src/resp/resp-client.js'
 import { fillDirectory } from '../../../certificates/src/directory.js'
 import { freePorts } from '../../../../test/support/free-addresses.js'
 import { poll } from '../../../../test/support/poll.mjs'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 export { poll }
 
@@ -85,18 +86,10 @@ export class AtlasProcess {
 }
 
 const running = new Set<AtlasProcess>()
-const directories: string[] = []
 
-export function temporaryDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'atlas-test-'))
-  directories.push(directory)
-  return directory
-}
-
-/** For afterEach: ends what still runs and removes what was written. */
+/** For afterEach: ends what still runs. */
 export async function cleanUp(): Promise<void> {
   await Promise.all([...running].map((process) => process.kill()))
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
 }
 
 export { freePorts }
@@ -112,7 +105,7 @@ export interface Protection {
 }
 
 export async function protection(): Promise<Protection> {
-  const directory = temporaryDirectory()
+  const directory = tempDirectory()
   const nodes = Array.from({ length: 9 }, (_, i) => `node-${i + 1}`)
   await fillDirectory({ directory, nodes, days: 1, newKeys: false })
   const password = 'a password for tests'
@@ -155,7 +148,7 @@ export class AtlasCluster {
   readonly processes = new Map<string, AtlasProcess>()
   /** For the next start of each node, in addition to that of the tests. */
   environment: NodeJS.ProcessEnv = {}
-  readonly #directory = temporaryDirectory()
+  readonly #directory = tempDirectory()
   #extra: readonly string[]
   #protection: Protection | null
   #client: Promise<NodeClient>

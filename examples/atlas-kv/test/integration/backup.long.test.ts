@@ -3,11 +3,12 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { isRaftError, memoryStorage, restoreBackup } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 let directory: string
 beforeEach(() => {
-  directory = temporaryDirectory()
+  directory = tempDirectory()
 })
 afterEach(cleanUp)
 

@@ -5,7 +5,8 @@ import { type AddressInfo, createServer, type Server } from 'node:net'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 const servers: Server[] = []
 
@@ -41,7 +42,7 @@ async function fails(server: AtlasProcess, code: number, ...texts: (string | Reg
 
 describe('helios-atlasd', () => {
   it('helios-atlasd exits if its parent disconnects during startup', async () => {
-    const server = new AtlasProcess('helios-atlasd.js', [`--data-dir=${temporaryDirectory()}`, '--listen=127.0.0.1:0'])
+    const server = new AtlasProcess('helios-atlasd.js', [`--data-dir=${tempDirectory()}`, '--listen=127.0.0.1:0'])
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
   })
@@ -74,15 +75,15 @@ describe('helios-atlasd', () => {
     ['http', 'HTTP'],
   ])('helios-atlasd exits with 1 when the port of --%s is in use', async (flag, what) => {
     const port = await takenPort()
-    const server = await single(temporaryDirectory(), `--${flag}=127.0.0.1:${port}`)
+    const server = await single(tempDirectory(), `--${flag}=127.0.0.1:${port}`)
     await fails(server, 1, `cannot listen for ${what} on 127.0.0.1:${port} (--${flag})`, /the port is taken/)
   })
 
   it('helios-atlasd exits with 1 when a data directory cannot be created', async () => {
-    const file = join(temporaryDirectory(), 'file')
+    const file = join(tempDirectory(), 'file')
     writeFileSync(file, '')
     await fails(await single(join(file, 'data')), 1, /cannot use directory ".*" \(--data-dir\)/)
-    await fails(await single(temporaryDirectory(), `--raft-data-dir=${file}`), 1, /\(--raft-data-dir\)/)
+    await fails(await single(tempDirectory(), `--raft-data-dir=${file}`), 1, /\(--raft-data-dir\)/)
   })
 
   it.runIf(process.platform === 'linux')(
@@ -93,7 +94,7 @@ describe('helios-atlasd', () => {
   )
 
   it('helios-atlasd refuses a directory locked by another process, which keeps running', async () => {
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const first = await single(directory)
     await first.waitForOutput('Serving clients')
     await fails(await single(directory), 1, /--raft-data-dir/, /lock|use/i)
@@ -101,7 +102,7 @@ describe('helios-atlasd', () => {
   })
 
   it("helios-atlasd refuses another node's directory and leaves it intact", async () => {
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const first = await single(directory)
     await first.waitForOutput('no peers configured: running as a single-node cluster')
     await first.waitForOutput(/is the LEADER/)
@@ -115,7 +116,7 @@ describe('helios-atlasd', () => {
   })
 
   it('helios-atlasd keeps the stored membership when --raft-peers differs, and logs that the flag is ignored', async () => {
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const [port = 0, peer] = await freePorts(2)
     const first = await single(directory, `--listen=127.0.0.1:${port}`)
     await first.waitForOutput(/is the LEADER/)
@@ -133,7 +134,7 @@ describe('helios-atlasd', () => {
   it.each(['--raft-join=127.0.0.1:1', '--raft-peers=node-2:127.0.0.1:1'])(
     'a standalone server with data warns that it stays a single-node cluster despite %s',
     async (flag) => {
-      const directory = temporaryDirectory()
+      const directory = tempDirectory()
       const [port = 0] = await freePorts(1)
       const first = await single(directory, `--listen=127.0.0.1:${port}`)
       await first.waitForOutput(/is the LEADER/)
@@ -153,7 +154,7 @@ describe('helios-atlasd', () => {
 
   it('nodes with different initial member lists refuse each other and elect no leader', async () => {
     const [one, two, three, http] = await freePorts(4)
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const first = await single(
       join(directory, '1'),
       '--raft-node-id=node-1',
@@ -173,7 +174,7 @@ describe('helios-atlasd', () => {
   })
 
   it("helios-atlasd exits when its parent's IPC channel closes", async () => {
-    const server = await single(temporaryDirectory())
+    const server = await single(tempDirectory())
     await server.waitForOutput('Serving clients')
     server.child.disconnect()
     expect(await server.exited).toEqual({ code: 0, signal: null })
@@ -182,7 +183,7 @@ describe('helios-atlasd', () => {
   it('a second signal makes helios-atlasd exit immediately, even with a client waiting for a quorum', async () => {
     const [resp, one, two] = await freePorts(3)
     const server = await single(
-      temporaryDirectory(),
+      tempDirectory(),
       `--listen=127.0.0.1:${resp}`,
       '--raft-node-id=node-1',
       `--raft-peers=node-2:127.0.0.1:${one},node-3:127.0.0.1:${two}`,
@@ -199,7 +200,7 @@ describe('helios-atlasd', () => {
 
   it('helios-atlasd warns when it listens on all interfaces', async () => {
     const [resp] = await freePorts(1)
-    const server = await single(temporaryDirectory(), `--listen=:${resp}`)
+    const server = await single(tempDirectory(), `--listen=:${resp}`)
     await server.waitForOutput(`[WARN] atlas: --listen :${resp} is open to all interfaces`)
   })
 })

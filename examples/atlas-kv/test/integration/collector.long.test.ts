@@ -1,14 +1,14 @@
 // Sends Atlas KV's traces to a real OpenTelemetry collector. Building it needs Go and several minutes, so this runs
 // only with WITH_COLLECTOR=1.
 import { execFileSync, spawn } from 'node:child_process'
-import { mkdtempSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, test, vi } from 'vitest'
 import { AtlasCluster, cleanUp, freePorts } from './atlas-process.js'
-import { cleanUp as removeAll, killOnCleanUp, removeLater } from '../../../../test/integration/docs/samples.js'
+import { cleanUp as removeAll, killOnCleanUp } from '../../../../test/integration/docs/samples.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const source = fileURLToPath(new URL('../collector', import.meta.url))
 const isWanted = process.env['WITH_COLLECTOR'] === '1'
@@ -31,7 +31,7 @@ service:
 test.runIf(isWanted)(
   'an OpenTelemetry collector receives the trace of a write sent to a follower',
   async () => {
-    const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-collector-')))
+    const directory = tempDirectory('helios-collector-')
     const program = join(directory, 'collector')
     execFileSync('go', ['build', '-o', program, '.'], { cwd: source, stdio: 'inherit' })
     const [port = 0] = await freePorts(1)

@@ -4,7 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
 const CONFIGS = new URL('../../configs/', import.meta.url)
 
@@ -12,7 +13,7 @@ afterEach(cleanUp)
 
 /** Copies the configs to a new directory. Each port is mapped to the same free port in all files. */
 async function configsWithFreePorts(): Promise<{ readonly cwd: string; portOf(port: number): number }> {
-  const cwd = temporaryDirectory()
+  const cwd = tempDirectory()
   mkdirSync(join(cwd, 'configs'))
   const free = await freePorts(40)
   const ports = new Map<string, number>()
@@ -106,7 +107,7 @@ it.skipIf(process.platform === 'win32')(
 it.skipIf(process.platform === 'win32')('SIGHUP changes nothing on a server without a config file', async () => {
   const [port = 0, raft = 0] = await freePorts(2)
   const flags = ['--raft=false', `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
-  const [server] = await expectCluster(temporaryDirectory(), [[port, ...flags]])
+  const [server] = await expectCluster(tempDirectory(), [[port, ...flags]])
   server?.child.kill('SIGHUP')
   await server?.waitForOutput('Settings read again changed=0')
   expect(await ask(port, 'GET', 'k')).toBe('v')

@@ -1,8 +1,9 @@
 // Breaks clusters of real processes in nine ways, and checks what `atlasctl doctor` reports for each.
 import { fileURLToPath } from 'node:url'
-import { afterAll, beforeAll, describe, it } from 'vitest'
+import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
 import type { Complaint } from '../../src/tools/doctor.js'
-import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 const PRELOAD = fileURLToPath(new URL('ailing-node.mjs', import.meta.url))
 let cluster: AtlasCluster
@@ -49,9 +50,11 @@ async function startStandalone(
   ports: { readonly resp: number; readonly raft: number; readonly http: number },
 ) {
   const process = new AtlasProcess('helios-atlasd.js', [
-    ...[`--raft-node-id=${id}`, `--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
+    ...[`--raft-node-id=${id}`, `--data-dir=${tempDirectory()}`, `--listen=127.0.0.1:${ports.resp}`],
     ...[`--raft-addr=127.0.0.1:${ports.raft}`, `--http=127.0.0.1:${ports.http}`],
   ])
+  // The directory is removed when the test ends, so the process must not outlive a failed test.
+  onTestFinished(async () => void (await process.kill()))
   await process.waitForOutput('is the LEADER')
   await write(ports.resp)
   return process

@@ -2,12 +2,10 @@
 // and snapshots.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { freePorts } from './atlas-process.js'
 
 const ATLASD = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
@@ -16,7 +14,7 @@ const SET = `*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$${VALUE.length}\r\n${VALUE}\r\n`
 
 /** A server under `ulimit -n 100`. */
 async function startLimited(store: string) {
-  const directory = await mkdtemp(join(tmpdir(), 'atlas-idle-'))
+  const directory = tempDirectory('atlas-idle-')
   const [resp = 0, http = 0, raft = 0] = await freePorts(3)
   const places = ['--listen', `127.0.0.1:${resp}`, '--http', `127.0.0.1:${http}`, '--raft-addr', `127.0.0.1:${raft}`]
   const flags = [...places, '--data-dir', directory, '--store', store, '--snapshot-threshold', '20']
@@ -25,7 +23,6 @@ async function startLimited(store: string) {
   onTestFinished(async () => {
     server.kill('SIGKILL')
     await ended
-    await rm(directory, { recursive: true, force: true })
   })
   let log = ''
   for (const stream of [server.stdout, server.stderr]) stream.on('data', (text) => (log += text))

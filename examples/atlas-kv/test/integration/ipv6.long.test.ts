@@ -1,11 +1,9 @@
 // Ports on all interfaces are opened only inside a network namespace that nothing else can reach.
 import { execFile, spawnSync } from 'node:child_process'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const PROGRAM = fileURLToPath(new URL('ipv6-main.mjs', import.meta.url))
 const UNSHARE = ['--user', '--map-root-user', '--net', '--pid', '--kill-child', 'sh', '-c']
@@ -15,8 +13,7 @@ const hasNamespaces = spawnSync('unshare', [...UNSHARE, LOOPBACK]).status === 0
 
 describe.skipIf(!hasNamespaces)('nodes on bare ports (needs unshare and ip)', () => {
   it('nodes on bare ports bootstrap and join a cluster over IPv6, and format addresses as Redis does', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'atlas-ipv6-'))
-    onTestFinished(() => rmSync(directory, { recursive: true, force: true }))
+    const directory = tempDirectory('atlas-ipv6-')
     const line = [...UNSHARE, `${LOOPBACK} && exec "$0" "$@"`, process.execPath, PROGRAM, directory]
     const { stdout } = await promisify(execFile)('unshare', line, { timeout: 50_000, killSignal: 'SIGKILL' })
     expect(JSON.parse(stdout)).toEqual({

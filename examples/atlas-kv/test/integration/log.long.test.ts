@@ -7,7 +7,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
 const ATLASCTL = fileURLToPath(new URL('../../bin/atlasctl.js', import.meta.url))
 
@@ -15,7 +16,7 @@ let data = ''
 let port = 0
 let raft = 0
 beforeEach(async () => {
-  data = temporaryDirectory()
+  data = tempDirectory()
   ;[port = 0, raft = 0] = await freePorts(2)
 })
 afterEach(cleanUp)

@@ -6,7 +6,8 @@ import { join } from 'node:path'
 import { Redis, type RedisOptions } from 'ioredis'
 import { createClient } from 'redis'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 const hasRedisTools = spawnSync('redis-cli', ['--version']).status === 0
 if (!hasRedisTools) console.log('skipped in part: redis-cli is not installed (Debian: apt install redis-tools)')
@@ -30,7 +31,7 @@ function ioredis(id: string, options: Pick<RedisOptions, 'username' | 'password'
 }
 
 beforeEach(async () => {
-  const directory = temporaryDirectory()
+  const directory = tempDirectory()
   files = { passwords: join(directory, 'passwords'), users: join(directory, 'users') }
   write(files.passwords, 'first-pass')
   write(files.users, 'ann read ann-pass', 'bob write bob-pass')
@@ -103,7 +104,7 @@ describe('a cluster with passwords', () => {
 
 it('a server warns that --requirepass is visible in the process list, and exits on an unreadable password file', async () => {
   const [resp = 0, raft = 0] = await freePorts(2)
-  const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${temporaryDirectory()}`]
+  const own = [`--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`, `--data-dir=${tempDirectory()}`]
   const server = new AtlasProcess('helios-atlasd.js', [...own, '--requirepass=first-pass'])
   await server.waitForOutput('--requirepass is visible in the process list')
   await server.waitForOutput('Serving clients')

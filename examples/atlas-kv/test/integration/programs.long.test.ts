@@ -1,7 +1,8 @@
 // The demonstration programs: the demo, and raft-example in three terminals.
 import { readFileSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
-import { AtlasProcess, cleanUp, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp } from './atlas-process.js'
 
 afterEach(cleanUp)
 
@@ -38,7 +39,7 @@ describe('the demo', () => {
 
 describe('raft-example', () => {
   it('raft-example writes its sample keys only once, even across a restart of all nodes', async () => {
-    const cwd = temporaryDirectory()
+    const cwd = tempDirectory()
     const start = (): AtlasProcess[] =>
       ['node-1', 'node-2', 'node-3'].map((id) => new AtlasProcess('raft-example.js', [id], { cwd }))
     const first = start()

@@ -4,7 +4,8 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
-import { freePorts, poll, type Protection, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { freePorts, poll, type Protection } from './atlas-process.js'
 
 interface Series {
   readonly metric: Readonly<Record<string, string>>
@@ -22,7 +23,7 @@ export class Prometheus {
 
   /** Collects each second. @param ports - of HTTP, of the nodes */
   static async start(ports: readonly number[], by: Protection, rules: string): Promise<Prometheus> {
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const config = {
       global: { scrape_interval: '1s', evaluation_interval: '1s' },
       rule_files: [rules],

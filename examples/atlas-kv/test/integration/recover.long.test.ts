@@ -4,13 +4,14 @@ import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 afterEach(cleanUp)
 
 /** Runs atlasctl until it exits. */
 async function atlasctl(...args: string[]): Promise<{ code: number | null; stdout: string; stderr: string }> {
-  const process = new AtlasProcess('atlasctl.js', args, { cwd: temporaryDirectory() })
+  const process = new AtlasProcess('atlasctl.js', args, { cwd: tempDirectory() })
   const { code } = await process.exited
   return { code, stdout: process.stdout, stderr: process.stderr }
 }
@@ -79,14 +80,14 @@ describe('atlasctl recover', () => {
   })
 
   it("atlasctl recover rejects a directory that is missing, empty or another node's, and creates nothing", async () => {
-    const directory = join(temporaryDirectory(), 'none')
+    const directory = join(tempDirectory(), 'none')
     const missing = await atlasctl('recover', '--data-dir', directory, '--members', 'node-1=h:1')
     expect(missing).toMatchObject({ code: 1, stdout: '' })
     expect(missing.stderr).toMatch(/cannot read .*none\/raft" \(--data-dir\)/)
     expect(existsSync(directory)).toBe(false)
     expect(await atlasctl('recover', '--data-dir', directory)).toMatchObject({ code: 2, stdout: '' })
 
-    const empty = temporaryDirectory()
+    const empty = tempDirectory()
     mkdirSync(join(empty, 'raft'))
     const flags = ['--data-dir', empty, '--members', 'node-1=h:1', '--dry-run']
     const unused = await atlasctl('recover', ...flags)
@@ -94,7 +95,7 @@ describe('atlasctl recover', () => {
     expect(unused.stderr).toMatch(/cannot read .*\/raft" \(--data-dir\): no node has a log there/)
     expect(readdirSync(join(empty, 'raft'))).toEqual([])
 
-    const data = temporaryDirectory()
+    const data = tempDirectory()
     // A member's stored address must be dialable.
     const [raft] = await freePorts(1)
     const server = new AtlasProcess('helios-atlasd.js', [

@@ -2,12 +2,12 @@
 // server must accept every flag in its files.
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { createServer } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, expect, it } from 'vitest'
-import { cleanUp, commandsOf, removeLater, root, runShell } from '../../../../test/integration/docs/samples.js'
+import { cleanUp, commandsOf, root, runShell } from '../../../../test/integration/docs/samples.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const PAGE = 'docs/how-to/secure-a-cluster.md'
 const { stdout, stderr } = spawnSync('redis-cli', ['--help'], { encoding: 'utf8' })
@@ -19,7 +19,7 @@ afterEach(cleanUp)
 it('the security guide starts three Atlas KV nodes that clients reach with TLS and a password', async () => {
   const [makeCertificates = '', startNodes = '', useThem = '', ...others] = await movedCommands()
   expect(others).toEqual([])
-  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  const directory = tempDirectory('helios-docs-')
   expect(await once(runShell(makeCertificates, directory), 'exit')).toEqual([0, null])
   const nodes = runShell(startNodes, directory)
   let log = ''
@@ -43,7 +43,7 @@ it("the server accepts the security guide's flags for systemd and Kubernetes", {
 })
 
 it("the security guide's commands to renew and replace certificates succeed", { timeout: 180_000 }, async () => {
-  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  const directory = tempDirectory('helios-docs-')
   const within = [...readFileSync(join(root, PAGE), 'utf8').matchAll(/`((?:npx helios-certs|openssl) [^`\n]+)`/g)]
   expect(within.length).toBeGreaterThan(2)
   for (const command of [commandsOf(PAGE)[0] ?? '', ...within.map(([, text = '']) => text)]) {
@@ -52,7 +52,7 @@ it("the security guide's commands to renew and replace certificates succeed", { 
 })
 
 it('the server accepts the command lines that helios-certs prints', { timeout: 180_000 }, async () => {
-  const directory = removeLater(mkdtempSync(join(tmpdir(), 'helios-docs-')))
+  const directory = tempDirectory('helios-docs-')
   const [makeCertificates = ''] = commandsOf(PAGE)
   const program = runShell(makeCertificates, directory)
   let printed = ''

@@ -3,7 +3,8 @@ import { readFileSync } from 'node:fs'
 import { createConnection, type Socket } from 'node:net'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
 const sockets: Socket[] = []
 
@@ -21,7 +22,7 @@ it.runIf(process.platform === 'linux')(
   async () => {
     const [resp = 0, raft] = await freePorts(2)
     const server = new AtlasProcess('helios-atlasd.js', [
-      `--data-dir=${temporaryDirectory()}`,
+      `--data-dir=${tempDirectory()}`,
       `--listen=127.0.0.1:${resp}`,
       `--raft-addr=127.0.0.1:${raft}`,
     ])

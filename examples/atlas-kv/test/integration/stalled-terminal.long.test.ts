@@ -5,7 +5,8 @@ import { existsSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { afterEach, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { cleanUp, freePorts, poll } from './atlas-process.js'
 
 const SERVER = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
 const CTRL_S = '\u0013'
@@ -19,7 +20,7 @@ it.runIf(process.platform === 'linux' && existsSync(SCRIPT))(
   async () => {
     const [resp = 0, raft = 0] = await freePorts(2)
     const addresses = `--listen=127.0.0.1:${resp} --raft-addr=127.0.0.1:${raft}`
-    const command = `exec '${process.execPath}' '${SERVER}' --data-dir='${temporaryDirectory()}' ${addresses}`
+    const command = `exec '${process.execPath}' '${SERVER}' --data-dir='${tempDirectory()}' ${addresses}`
     const terminal = spawn(SCRIPT, ['-qefc', command, '/dev/null'], { stdio: ['pipe', 'pipe', 'inherit'] })
     const exited = once(terminal, 'exit')
     try {

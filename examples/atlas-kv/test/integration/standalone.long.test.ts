@@ -2,14 +2,15 @@
 import { readdirSync } from 'node:fs'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasProcess, cleanUp, freePorts, poll, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
 afterEach(cleanUp)
 
 /** Starts a standalone server. */
 async function startStandalone(id: string, ...flags: readonly string[]) {
   const [resp = 0, raft = 0] = await freePorts(2)
-  const directory = temporaryDirectory()
+  const directory = tempDirectory()
   const start = (...more: readonly string[]): AtlasProcess =>
     new AtlasProcess('helios-atlasd.js', [
       `--raft-node-id=${id}`,
@@ -51,7 +52,7 @@ async function threeNodes() {
   const ports = await freePorts(6)
   const nodes = [1, 2, 3].map((n) => ({ id: `node-${n}`, resp: ports[n - 1] ?? 0, raft: ports[n + 2] ?? 0 }))
   return nodes.map(({ id, resp, raft }) => {
-    const directory = temporaryDirectory()
+    const directory = tempDirectory()
     const line = [`-data-dir=${directory}`, `-listen=127.0.0.1:${resp}`, '-raft=true', `-raft-node-id=${id}`]
     line.push(`-raft-addr=127.0.0.1:${raft}`, `-raft-data-dir=${directory}/raft`)
     const others = nodes.filter((other) => other.id !== id).map((other) => `${other.id}:127.0.0.1:${other.raft}`)

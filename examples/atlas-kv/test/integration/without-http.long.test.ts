@@ -3,7 +3,8 @@ import { afterEach, expect, it } from 'vitest'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
-import { AtlasProcess, cleanUp, freePorts, temporaryDirectory } from './atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
+import { AtlasProcess, cleanUp, freePorts } from './atlas-process.js'
 
 afterEach(cleanUp)
 
@@ -11,7 +12,7 @@ it.each([[{}], [{ ATLAS_REQUIREPASS: 'a password for tests' }]])(
   'atlasctl status falls back to RESP for a node without --http, with environment %o',
   async (env) => {
     const [port = 0, raft = 0, nobody = 0] = await freePorts(3)
-    const flags = [`--data-dir=${temporaryDirectory()}`, `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
+    const flags = [`--data-dir=${tempDirectory()}`, `--listen=127.0.0.1:${port}`, `--raft-addr=127.0.0.1:${raft}`]
     await new AtlasProcess('helios-atlasd.js', flags, { env }).waitForOutput(/Configuration committed.* index=5/)
     const status = (at: number, variables: NodeJS.ProcessEnv, more: object = {}) => {
       const command = resolveAtlasctlOptions(['status', `--addr=127.0.0.1:${at}`], variables) as OperatorCommand

@@ -1,11 +1,11 @@
 // Authentication: passwords and users from flags and files, reloading at runtime, and throttling after wrong passwords.
-import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import type { Access } from '../../src/access/access.js'
 import { Guesses } from '../../src/access/guesses.js'
 import { textLogger } from '../../src/log/text-logger.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
 let directory: string
@@ -13,10 +13,9 @@ let lines: string[]
 const logger = textLogger({ write: (line) => lines.push(line) })
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'atlas-access-'))
+  directory = tempDirectory('atlas-access-')
   lines = []
 })
-afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 function file(content: string | Uint8Array, mode = 0o600): string {
   const path = join(directory, 'secrets')

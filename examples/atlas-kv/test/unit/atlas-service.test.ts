@@ -1,7 +1,4 @@
 // A node that another cluster starts to add and then abandons must not wait forever.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { memoryStorage, RaftNode } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 import { expect, it, vi } from 'vitest'
@@ -11,10 +8,11 @@ import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasService } from '../../src/server/atlas-service.js'
 import { NoticingTransport } from '../../src/server/noticing-transport.js'
 import { freePorts, poll } from '../integration/atlas-process.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
 it('a server returns to standalone mode if the cluster that contacted it never adds it', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
+  const directory = tempDirectory('atlas-service-')
   const [resp = 0, raft = 0] = await freePorts(2)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
   const options = resolveAtlasOptions([...flags, '--raft-node-id=node-2'], {}) as AtlasOptions
@@ -63,12 +61,11 @@ it('a server returns to standalone mode if the cluster that contacted it never a
     expect(lines.filter((line) => line.startsWith('Leaves'))).toHaveLength(1)
   } finally {
     await service.stop()
-    rmSync(directory, { recursive: true, force: true })
   }
 })
 
 it('a server keeps waiting while initial members are connected, and returns to standalone mode when they leave', async () => {
-  const directory = mkdtempSync(join(tmpdir(), 'atlas-service-'))
+  const directory = tempDirectory('atlas-service-')
   const [resp = 0, raft = 0, other = 0] = await freePorts(3)
   const flags = [`--data-dir=${directory}`, `--listen=127.0.0.1:${resp}`, `--raft-addr=127.0.0.1:${raft}`]
   const options = resolveAtlasOptions([...flags, '--raft-node-id=node-1'], {}) as AtlasOptions
@@ -116,6 +113,5 @@ it('a server keeps waiting while initial members are connected, and returns to s
   } finally {
     vi.restoreAllMocks()
     await Promise.all([caller.stop(), service.stop()])
-    rmSync(directory, { recursive: true, force: true })
   }
 })

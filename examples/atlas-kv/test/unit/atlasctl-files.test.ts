@@ -1,9 +1,8 @@
 // atlasctl with files and directories: its errors when they are missing or it is interrupted, and the next step that it
 // suggests.
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, writeFileSync } from 'node:fs'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { PassThrough } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
@@ -12,19 +11,19 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { fetchBackup, restoreFile, verifyBackup } from '../../src/tools/backup-file.js'
 import { recoverDirectory } from '../../src/tools/recover-directory.js'
 import { startLine } from '../../src/tools/start-line.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const MISSING = /there is no such file or directory; check the path \(ENOENT\)/
 let directory = ''
 let server: Server | null = null
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'atlasctl-'))
+  directory = tempDirectory('atlasctl-')
 })
 afterEach(async () => {
   const closing = server
   server = null
   if (closing !== null) await new Promise((resolve) => closing.close(resolve))
-  rmSync(directory, { recursive: true, force: true })
 })
 
 const placeOf = (dataDirectory: string) => ({

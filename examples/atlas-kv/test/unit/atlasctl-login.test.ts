@@ -1,11 +1,10 @@
 // atlasctl against different servers: clusters with TLS and passwords, and servers that are not Atlas KV.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { createServer as createHttpServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
 import type { Access } from '../../src/access/access.js'
@@ -19,6 +18,7 @@ import { HttpServer } from '../../src/http/http-server.js'
 import { RespServer } from '../../src/resp/resp-server.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
 import { fillDirectory } from '../../../certificates/src/directory.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, OPEN } from './access.js'
 import { SingleNode } from './single-node.js'
 
@@ -28,7 +28,7 @@ let directory = ''
 const file = (name: string): string => join(directory, name)
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'atlas-login-'))
+  directory = tempDirectory('atlas-login-')
   await fillDirectory({ directory, nodes: ['node-1'], days: 1, newKeys: false })
   await fillDirectory({ directory: file('other'), nodes: ['node-1'], days: 1, newKeys: false })
   writeFileSync(file('password'), 'the password\nan older one\n', { mode: 0o600 })
@@ -36,8 +36,6 @@ beforeAll(async () => {
   writeFileSync(file('users'), 'ann read of ann\nroot admin of root\n', { mode: 0o600 })
   writeFileSync(file('ann'), 'of ann\n', { mode: 0o600 })
 })
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end()

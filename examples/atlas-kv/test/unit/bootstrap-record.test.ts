@@ -1,18 +1,16 @@
 // The on-disk record of whether a node bootstrapped its cluster or joined it.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { readFounding, writeFounding } from '../../src/server/founding-record.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 describe('the bootstrap record', () => {
   let directory: string
 
   beforeEach(() => {
-    directory = mkdtempSync(join(tmpdir(), 'atlas-test-'))
+    directory = tempDirectory('atlas-test-')
   })
-
-  afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
   it('the bootstrap record stores the initial members or that the node joined, and is absent until written', async () => {
     expect(readFounding(directory)).toBeUndefined()

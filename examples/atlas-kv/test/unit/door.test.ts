@@ -1,19 +1,19 @@
 // TLS termination in front of the servers: which connections are accepted, what refused clients are told, and how long
 // a pending connection may hold a slot.
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { X509Certificate } from 'node:crypto'
 import { createServer as createHttpServer } from 'node:http'
 import { request } from 'node:https'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { connect as connectTls, type TLSSocket } from 'node:tls'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { fillDirectory } from '../../../certificates/src/directory.js'
 import { Certificates } from '../../src/doors/certificates.js'
 import { certificateEnds } from '../../src/doors/certificate-ends.js'
 import { ClientFaults } from '../../src/doors/client-faults.js'
 import { Door } from '../../src/doors/door.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 let directory = ''
 let files = { cert: '', key: '', ca: '' }
@@ -21,14 +21,12 @@ let other = { cert: '', key: '' }
 const ends: (() => unknown)[] = []
 
 beforeAll(async () => {
-  directory = mkdtempSync(join(tmpdir(), 'atlas-door-'))
+  directory = tempDirectory('atlas-door-')
   await fillDirectory({ directory, nodes: ['node-1', 'node-2'], days: 1, newKeys: false })
   const pair = (node: string) => ({ cert: join(directory, `${node}.crt`), key: join(directory, `${node}.key`) })
   files = { ...pair('node-1'), ca: join(directory, 'ca.crt') }
   other = pair('node-2')
 })
-
-afterAll(() => rmSync(directory, { recursive: true, force: true }))
 
 afterEach(async () => {
   for (const end of ends.splice(0).reverse()) await end()
@@ -240,8 +238,7 @@ describe('Certificates', () => {
   })
 
   it("certificateEnds returns the earliest expiry in the node's chain and the latest among the CAs", async () => {
-    const soon = mkdtempSync(join(tmpdir(), 'atlas-door-soon-'))
-    ends.push(() => rmSync(soon, { recursive: true, force: true }))
+    const soon = tempDirectory('atlas-door-soon-')
     await fillDirectory({ directory: soon, nodes: ['node-1'], days: 30, newKeys: false })
     const read = (file: string) => readFileSync(file, 'utf8')
     const endOf = (pem: string) => Date.parse(new X509Certificate(pem).validTo)

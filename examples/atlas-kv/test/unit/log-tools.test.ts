@@ -1,10 +1,9 @@
 // `atlasctl log verify` and `log dump` on both stores: their output, and how they locate corruption.
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { LogEntry } from 'helios-raft'
 import { encodeConfiguration } from 'helios-raft/core'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import type { DumpCommand } from '../../src/config/log-options.js'
 import { storageFor } from '../../src/node/storage.js'
 import type { KvCommand } from '../../src/state-machine/command.js'
@@ -14,6 +13,7 @@ import { dumpLog } from '../../src/tools/log-dump.js'
 import { Progress } from '../../src/tools/log-reader.js'
 import { verifyLog } from '../../src/tools/log-verify.js'
 import { encodeSessionEntry } from '../../../../src/node/replicated/session-entry.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const configuration = {
   members: [
@@ -27,9 +27,8 @@ const AT = Date.UTC(2026, 0, 15, 10)
 
 let data = ''
 beforeEach(() => {
-  data = mkdtempSync(join(tmpdir(), 'atlas-log-'))
+  data = tempDirectory('atlas-log-')
 })
-afterEach(() => rmSync(data, { recursive: true, force: true }))
 
 const set = (key: string, value: string): KvCommand => ({
   type: 'set',

@@ -1,8 +1,6 @@
 // GET /metrics of a server that has clients.
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import { connect } from 'node:net'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import parse from 'parse-prometheus-text-format'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options.js'
@@ -12,9 +10,10 @@ import { AtlasService } from '../../src/server/atlas-service.js'
 import { freePorts } from '../integration/atlas-process.js'
 import { hasPrometheus, promtool } from '../support/prometheus-tools.js'
 import { samplesIn } from '../../../../test/support/samples.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
 
-const directory = mkdtempSync(join(tmpdir(), 'atlas-metrics-'))
+const directory = tempDirectory('atlas-metrics-')
 const quiet = { debug() {}, info() {}, warn() {}, error() {} }
 let service: AtlasService
 let client: RespClient
@@ -39,7 +38,6 @@ beforeAll(async () => {
 afterAll(async () => {
   client.close()
   await service.stop()
-  rmSync(directory, { recursive: true, force: true })
 })
 
 const read = async (): Promise<Map<string, number>> => samplesIn(await (await fetch(url)).text())

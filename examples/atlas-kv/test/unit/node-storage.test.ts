@@ -1,15 +1,14 @@
 // A node's log stays in the store it was created with, even if the default has changed since.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { storageFor, storageIn } from '../../src/node/storage.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 let directory = ''
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'atlas-store-'))
+  directory = tempDirectory('atlas-store-')
 })
-afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 async function begin(store: 'wal' | 'level'): Promise<void> {
   const { logStore } = await storageFor(directory, store, '--data-dir')

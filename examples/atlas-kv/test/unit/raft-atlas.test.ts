@@ -1,26 +1,18 @@
 // Atlas KV embedded in a program: replicated data without a server.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { RaftAtlas } from 'atlas-kv'
 import { afterEach, describe, expect, it } from 'vitest'
 import { freePorts } from '../integration/atlas-process.js'
 import { cleanUp, run, samplesOf } from '../../../../test/integration/docs/samples.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 const running: RaftAtlas[] = []
-const directories: string[] = []
 
 afterEach(async () => {
   await cleanUp()
   await Promise.all(running.splice(0).map((atlas) => atlas.close()))
-  for (const directory of directories.splice(0)) rmSync(directory, { recursive: true, force: true })
 })
-
-function newDirectory(): string {
-  const directory = mkdtempSync(join(tmpdir(), 'raft-atlas-'))
-  directories.push(directory)
-  return directory
-}
 
 async function create(...args: Parameters<typeof RaftAtlas.create>): Promise<RaftAtlas> {
   const atlas = await RaftAtlas.create(...args)
@@ -28,14 +20,14 @@ async function create(...args: Parameters<typeof RaftAtlas.create>): Promise<Raf
   return atlas
 }
 
-async function createStandalone(dataDir: string = newDirectory()): Promise<RaftAtlas> {
+async function createStandalone(dataDir: string = tempDirectory('raft-atlas-')): Promise<RaftAtlas> {
   const [port = 0] = await freePorts(1)
   return create({ dataDir, maxValue: '64kb' }, { enabled: false, bindAddr: `127.0.0.1:${port}` })
 }
 
 describe('RaftAtlas', () => {
   it('a single RaftAtlas node keeps its data across a restart', async () => {
-    const dataDir = newDirectory()
+    const dataDir = tempDirectory('raft-atlas-')
     const first = await createStandalone(dataDir)
     await first.set('größe', 'XL')
     await first.set('bytes', Uint8Array.of(255, 0))
@@ -51,7 +43,7 @@ describe('RaftAtlas', () => {
 
   it('each of three RaftAtlas nodes can write and read, including one that first ran standalone', async () => {
     const ports = await freePorts(3)
-    const dataDir = newDirectory()
+    const dataDir = tempDirectory('raft-atlas-')
     const before = await create({ dataDir }, { nodeId: 'n0', bindAddr: `127.0.0.1:${ports[0]}` })
     await before.node.ready()
     await before.close()
@@ -61,7 +53,7 @@ describe('RaftAtlas', () => {
         const peers = members.filter((peer) => peer.id !== id)
         const timings = { electionTimeout: '300ms', heartbeatTimeout: '50ms' }
         return create(
-          { dataDir: id === 'n0' ? dataDir : newDirectory() },
+          { dataDir: id === 'n0' ? dataDir : tempDirectory('raft-atlas-') },
           { nodeId: id, bindAddr: address, peers, ...timings },
         )
       }),
@@ -91,7 +83,7 @@ describe('RaftAtlas', () => {
   })
 
   it('RaftAtlas names an invalid option in its error, and rejects an oversized value without writing it', async () => {
-    const dataDir = newDirectory()
+    const dataDir = tempDirectory('raft-atlas-')
     await expect(RaftAtlas.create({ dataDir: '' })).rejects.toThrow('dataDir is missing')
     await expect(RaftAtlas.create({ dataDir }, { bindAddr: '7000', electionTimeout: 'soon' })).rejects.toThrow(
       /^raft\.bindAddr is "7000", but HOST:PORT is needed.*\nraft\.electionTimeout is "soon"/,
@@ -115,11 +107,11 @@ describe('RaftAtlas', () => {
   })
 
   it('RaftAtlas.create releases its resources when it fails to start', async () => {
-    const dataDir = newDirectory()
+    const dataDir = tempDirectory('raft-atlas-')
     writeFileSync(join(dataDir, 'raft'), 'a file in the place of the log')
     const [port = 0] = await freePorts(1)
     const raft = { enabled: false, bindAddr: `127.0.0.1:${port}` }
     await expect(RaftAtlas.create({ dataDir }, raft)).rejects.toThrow('cannot use directory')
-    await create({ dataDir: newDirectory() }, raft)
+    await create({ dataDir: tempDirectory('raft-atlas-') }, raft)
   })
 })

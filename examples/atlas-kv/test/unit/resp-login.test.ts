@@ -1,14 +1,14 @@
 // AUTH, HELLO and RESET over a socket, and what each right allows. The messages are identical to Redis's.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { once } from 'node:events'
 import { createConnection, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Access } from '../../src/access/access.js'
 import { SILENT_MS } from '../../src/resp/limits.js'
 import { RespParser, STRANGER_LIMITS } from '../../src/resp/parser.js'
 import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, accessOfUsers } from './access.js'
 import { CommandRunner } from './resp-commands.js'
 import { respServerOf } from './resp-socket.js'
@@ -18,8 +18,7 @@ const NOAUTH = '-NOAUTH Authentication required.\r\n'
 const WRONGPASS = '-WRONGPASS invalid username-password pair or user is disabled.\r\n'
 const noPermission = (command: string) => `-NOPERM this user has no permissions to run the '${command}' command\r\n`
 
-const directory = mkdtempSync(join(tmpdir(), 'atlas-login-'))
-afterAll(() => rmSync(directory, { recursive: true }))
+const directory = tempDirectory('atlas-login-')
 
 let server: RespServer
 let node: SingleNode

@@ -1,10 +1,9 @@
 // A node that ran standalone gives up its log to join another cluster only if it was never written to, so nothing is
 // lost.
-import { existsSync, mkdtempSync, readdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { existsSync, readdirSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { storageFor } from '../../src/node/storage.js'
 import { readFounding, writeFounding } from '../../src/server/founding-record.js'
@@ -13,6 +12,7 @@ import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import type { KvCommand, KvResult } from '../../src/state-machine/command.js'
 import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
 import { kvResultCodec } from '../../src/state-machine/result-codec.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 type Node = RaftNode<KvCommand, KvResult>
 const self = { id: 'node-1', address: '127.0.0.1:7000' }
@@ -21,10 +21,9 @@ const logger = { debug() {}, info() {}, warn: (_: object, line: string) => void 
 let directory = ''
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'atlas-alone-'))
+  directory = tempDirectory('atlas-alone-')
   lines.length = 0
 })
-afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 /** Runs the node standalone on its directory, like a server without peers. */
 async function runStandalone(use: (node: Node) => Promise<unknown> = async () => {}, store: 'wal' | 'level' = 'wal') {

@@ -1,7 +1,6 @@
 // GET /watch delivers each change once, in log order, from where the client left off, and returns 410 if that history
 // is gone.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Registry } from 'prom-client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
@@ -17,6 +16,7 @@ import { KvStateMachine } from '../../src/state-machine/kv-state-machine.js'
 import { KvState } from '../../src/state-machine/kv-state.js'
 import { NEVER } from '../../src/state-machine/stored-value.js'
 import { sized } from '../../../../test/support/sized.js'
+import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, OPEN } from './access.js'
 import { applyAll, arbLog, META } from './commands.js'
 import { EventReader } from './event-reader.js'
@@ -152,7 +152,7 @@ describe('GET /watch', () => {
   })
 
   it('GET /watch requires the read right, and ends when its password is revoked', async () => {
-    const directory = mkdtempSync(join(tmpdir(), 'atlas-watch-'))
+    const directory = tempDirectory('atlas-watch-')
     const usersFile = join(directory, 'users')
     writeFileSync(usersFile, 'root admin of root\nann read of ann\n', { mode: 0o600 })
     const access = await accessOf({ usersFile })
@@ -177,7 +177,6 @@ describe('GET /watch', () => {
       expect(await events.next()).toBe(null)
     } finally {
       await server.close()
-      rmSync(directory, { recursive: true })
     }
   })
 })

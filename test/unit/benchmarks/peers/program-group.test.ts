@@ -1,18 +1,12 @@
 // Runs the programs of a benchmarked system as real processes.
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { beforeEach, expect, it, vi } from 'vitest'
 import { startPrograms } from '../../../../benchmarks/src/peers/program-group.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 
 let directory: string
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'helios-programs-'))
-})
-
-afterEach(() => {
-  rmSync(directory, { recursive: true, force: true })
+  directory = tempDirectory('helios-programs-')
 })
 
 it("the error of a failed measurement includes the servers' last lines of output", async () => {

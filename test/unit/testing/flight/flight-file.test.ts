@@ -1,10 +1,10 @@
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { appendFileSync, readFileSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setImmediate as turn } from 'node:timers/promises'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { type FlightRecorder, flightRecorder, replay, type ReplayedStep } from '../../../../src/testing/index.js'
 import type { Logger } from '../../../../src/interfaces/logger.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 import { recordSolo, soloStart, WatchedCore } from './recordings.js'
 
 const maxBytes = 64 * 1024
@@ -13,10 +13,9 @@ let directory = ''
 let file = ''
 
 beforeEach(() => {
-  directory = mkdtempSync(join(tmpdir(), 'helios-flight-'))
+  directory = tempDirectory('helios-flight-')
   file = join(directory, 'deeper', 'a.flight')
 })
-afterEach(() => rmSync(directory, { recursive: true, force: true }))
 
 function both(): Buffer {
   return Buffer.concat([readFileSync(`${file}.1`), readFileSync(file)])

@@ -1,7 +1,5 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { readFileSync, writeFileSync } from 'node:fs'
+import { describe, expect, it } from 'vitest'
 import { PlanRecorder } from '../../../tools/src/plan/plan-recorder.js'
 import { runSeed, type SeedResult } from '../../../tools/src/sim/run-seed.js'
 import type { SeedRequest } from '../../../tools/src/sim/seed-thread.js'
@@ -19,9 +17,9 @@ import {
 } from '../../../tools/src/soak/part.js'
 import { parseYearsArguments } from '../../../tools/src/soak/years-arguments.js'
 import { PROFILES } from '../../../tools/src/swarm/swarm.js'
+import { tempDirectory } from '../../../support/temp-directory.js'
 
-const directory = mkdtempSync(join(tmpdir(), 'helios-years-'))
-afterAll(() => rmSync(directory, { recursive: true }))
+const directory = tempDirectory('helios-years-')
 
 const fresh = (number = 3, commit = 'abc'): Part => newPart({ number, commit, bug: null })
 const allNew = ({ seed }: SeedRequest) => ({ coverage: { [`bucket${seed}`]: 1 } })

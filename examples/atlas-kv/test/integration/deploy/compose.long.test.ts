@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { execute, npm } from '../../../../../test/package/user-project.js'
-import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { cleanUp } from '../atlas-process.js'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { buildImage, type Image } from './image.js'
 import { hasMachines, Machine, Network, readText, stopMachines } from './machine.js'
 
@@ -38,7 +39,7 @@ const wordsOf = ({ command }: Service): readonly string[] =>
   typeof command === 'string' ? command.split(' ') : command
 
 beforeAll(async () => {
-  const directory = temporaryDirectory()
+  const directory = tempDirectory()
   network = new Network(directory)
   image = await buildImage(join(directory, 'image'))
 }, 600_000)

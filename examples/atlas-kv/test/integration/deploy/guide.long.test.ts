@@ -4,7 +4,8 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, expect, it } from 'vitest'
-import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { cleanUp } from '../atlas-process.js'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { hasMachines, Machine, Network, stopMachines } from './machine.js'
 
 const PAGE = new URL('../../../docs/set-up-a-cluster.md', import.meta.url)
@@ -30,7 +31,7 @@ function commandsWith(text: string): string {
 it.runIf(hasMachines && hasRedisCli)(
   "the setup guide's commands start a three-machine cluster that survives losing its leader",
   async () => {
-    const network = new Network(temporaryDirectory())
+    const network = new Network(tempDirectory())
     const machines = [1, 2, 3].map((number) => {
       const name = `node-${number}`
       const machine = new Machine({ network, name, folders: { '/home': join(network.directory, name) } })

@@ -11,7 +11,8 @@ import { afterEach, beforeEach, expect, it } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
 import { root } from '../../../../../test/integration/docs/samples.js'
 import { RespClient } from '../../../src/resp/resp-client.js'
-import { cleanUp, poll, temporaryDirectory } from '../atlas-process.js'
+import { cleanUp, poll } from '../atlas-process.js'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { hasMachines, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 interface Probe {
@@ -132,7 +133,7 @@ async function ready(machine: Machine): Promise<void> {
 }
 
 beforeEach(() => {
-  network = new Network(temporaryDirectory())
+  network = new Network(tempDirectory())
 })
 
 afterEach(async () => {
@@ -191,7 +192,7 @@ it.runIf(hasMachines)(
 
     // With a certificate for one more replica, which joins by the other command line.
     const flags = /`npx helios-certs (.+?)`/.exec(guide)?.[1]?.replace('atlas-2', 'atlas-2,atlas-3').split(' ') ?? []
-    const [made, secrets] = [temporaryDirectory(), join(network.directory, 'shared/secrets')]
+    const [made, secrets] = [tempDirectory(), join(network.directory, 'shared/secrets')]
     const program = join(root, 'examples/certificates/bin/helios-certs.js')
     await promisify(execFile)(process.execPath, [program, ...flags], { cwd: made })
     for (const file of readdirSync(join(made, 'certs')).filter((name) => name !== 'ca.key'))

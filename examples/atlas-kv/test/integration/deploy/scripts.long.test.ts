@@ -2,7 +2,8 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
-import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { cleanUp } from '../atlas-process.js'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { deployFolder, hasMachines, Machine, Network, programFolder, stopMachines } from './machine.js'
 
 const ATLAS = dirname(deployFolder)
@@ -12,7 +13,7 @@ let machine: Machine | undefined
 const script = (action: string): readonly string[] => [`/project/examples/atlas-kv/scripts/${action}-cluster.sh`]
 
 function machineWithProject(): Machine {
-  const network = new Network(temporaryDirectory())
+  const network = new Network(tempDirectory())
   const project = join(network.directory, 'project')
   // The scripts store data in the project that contains them, so run them from a copy.
   mkdirSync(join(project, 'examples/atlas-kv'), { recursive: true })

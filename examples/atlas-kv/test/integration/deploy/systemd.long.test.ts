@@ -4,7 +4,8 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { cleanUp, temporaryDirectory } from '../atlas-process.js'
+import { cleanUp } from '../atlas-process.js'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 import { deployFolder, hasMachines, Machine, Network, programFolder, readText, stopMachines } from './machine.js'
 
 const FOLDER = join(deployFolder, 'systemd')
@@ -17,7 +18,7 @@ const hasSystemd = await execute('systemd-analyze', ['--version']).then(
 let network: Network
 
 beforeAll(() => {
-  network = new Network(temporaryDirectory())
+  network = new Network(tempDirectory())
 })
 
 afterAll(async () => {

@@ -1,10 +1,10 @@
 // Which Atlas KV programs a clone runs: the bundled ones, unless something was compiled or installed after bundling.
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { cpSync, mkdirSync, realpathSync, utimesSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { afterEach, beforeEach, describe, expect, it } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
+import { tempDirectory } from '../../../../../test/support/temp-directory.js'
 
 const source = fileURLToPath(new URL('../../../scripts/clone-programs.mjs', import.meta.url))
 const BUILDS = ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo', 'examples/atlas-kv/dist/.tsbuildinfo'] as const
@@ -13,11 +13,9 @@ const INSTALL = 'node_modules/.package-lock.json'
 let tree = ''
 
 beforeEach(() => {
-  tree = realpathSync(mkdtempSync(join(tmpdir(), 'clone-programs-test-')))
+  tree = realpathSync(tempDirectory('clone-programs-test-'))
   cpSync(source, join(tree, 'examples/atlas-kv/scripts/clone-programs.mjs'))
 })
-
-afterEach(() => rmSync(tree, { recursive: true, force: true }))
 
 function plant(file: string, seconds: number): void {
   mkdirSync(dirname(join(tree, file)), { recursive: true })
