@@ -24,7 +24,7 @@ async function onCluster(count, directory) {
   const members = await memberAddresses(count)
   const [own, ...ids] = Object.keys(members)
   const others = ids.map((id) => program(LOAD, { store: { cluster: { id, members, directory } } }).pid)
-  return { store: { cluster: { id: own, members, directory, leads: 'seldom' } }, others }
+  return { store: { cluster: { id: own, members, directory, leadership: 'avoid' } }, others }
 }
 
 async function onServer(server, directory) {

@@ -24,7 +24,7 @@ const ownQueues = (cluster) => (name) => {
   return {
     add: (data) => queue.add(data),
     addMany: (all) => cluster.write((writes) => all.map((data) => writes.queue(name).add(data))),
-    work: (run, atOnce) => queue.work(run, { atOnce }).stop,
+    work: (run, concurrency) => queue.work(run, { concurrency }).stop,
     unfinished: async () => queue.counts.waiting + queue.counts.delayed + queue.counts.running,
   }
 }

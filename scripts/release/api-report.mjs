@@ -46,7 +46,10 @@ function reportOf(config, compilerState) {
   const report = readFileSync(config.reportFilePath, 'utf8')
   const declarations = report.slice(report.indexOf('```ts\n') + '```ts\n'.length, report.lastIndexOf('```'))
   // Whether something has a comment is no matter of the contract.
-  return `${declarations.replace(/^ *\/\/ (\(undocumented\)|@public.*|\(No @packageDocumentation.*)\n?/gm, '').trim()}\n`
+  const marked = declarations
+    .replaceAll('// @public @deprecated', '// @deprecated')
+    .replaceAll('@deprecated (undocumented)', '@deprecated')
+  return `${marked.replace(/^ *\/\/ (\(undocumented\)|@public.*|\(No @packageDocumentation.*)\n?/gm, '').trim()}\n`
 }
 
 const isCheck = process.argv.includes('--check')

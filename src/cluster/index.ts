@@ -9,6 +9,7 @@ export {
   runCoordinator,
   type RunCoordinatorOptions,
 } from './adapters/node-cron.js'
+export type { FrozenArray, Held, Standing, Working } from './deprecated.js'
 export { openCluster } from './open.js'
 export type { ClusterOptions } from './options.js'
 export { JobError, type JobErrorOptions } from './queues/job-error.js'
@@ -23,7 +24,7 @@ export type {
   RunJob,
   RunningJob,
   ScheduleRule,
-  Working,
+  Worker,
   WorkOptions,
 } from './queues/types.js'
 export type {
@@ -31,19 +32,19 @@ export type {
   CloseOptions,
   Cluster,
   ClusterPart,
+  Grant,
   Health,
-  Held,
   HeldLock,
   JobRun,
   Lock,
   LockOptions,
   ReplicatedMap,
+  Role,
   SetOptions,
-  Standing,
   WatchOptions,
   Writes,
 } from './types.js'
-export type { Frozen, FrozenArray, IfPlain, Plain } from './value-types.js'
+export type { Frozen, IfPlain, Plain } from './value-types.js'
 export type { OutageOptions } from './adapters/circuit-breaker.js'
 export {
   type RateLimitStore,

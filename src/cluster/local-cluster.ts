@@ -4,6 +4,7 @@ import type { StateMachine } from '../interfaces/state-machine.js'
 import type { CallOptions } from '../node/options/call-options.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
 import { checkFunction, checkKeys, isOptions, oneOf, refuse, show } from '../option-checks.js'
+import { withDeprecatedHealth } from './deprecated.js'
 import { ClusterChannel } from './channels/channel.js'
 import type { Channel } from './channels/types.js'
 import type { Engine } from './engine/engine.js'
@@ -24,11 +25,11 @@ import type {
   Cluster,
   ClusterPart,
   Health,
-  Held,
+  Grant,
   JobRun,
   Lock,
   ReplicatedMap,
-  Standing,
+  Role,
   Writes,
 } from './types.js'
 import { write } from './write.js'
@@ -114,7 +115,7 @@ export class LocalCluster implements Cluster {
     return this.#locks.lock(checkName('the name of the lock', name))
   }
 
-  lead(role: string, task: (held: Held) => Promise<void> | void): Standing {
+  lead(role: string, task: (held: Grant) => Promise<void> | void): Role {
     checkFunction('the second argument of lead', task, 'the function to run while this process has the role')
     return new RoleCandidate(this.#roles, checkName('the role', role), task)
   }
@@ -125,7 +126,11 @@ export class LocalCluster implements Cluster {
     return holder === null ? null : (processes.get(holder.process)?.id ?? null)
   }
 
-  once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean> {
+  once(
+    key: string,
+    options: { readonly forMs: number },
+    task: (held: Grant) => Promise<void> | void,
+  ): Promise<boolean> {
     // While `close` is draining the queues, this process would claim the job from other processes and then abort it.
     if (this.#closed !== null) return Promise.reject(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     return this.#jobs.once(key, options, task)
@@ -149,7 +154,7 @@ export class LocalCluster implements Cluster {
   }
 
   health(): Health {
-    const health = this.#members.health()
+    const health = withDeprecatedHealth(this.#members.health())
     return this.#closed === null ? health : { ...health, ready: false, isClosing: true }
   }
 

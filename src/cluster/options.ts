@@ -67,6 +67,8 @@ export interface ClusterOptions {
    * transfers it to any other voter.
    * @defaultValue no preference
    */
+  leadership?: 'prefer' | 'avoid' | undefined
+  /** @deprecated Use `leadership`: `prefer` replaces `rather`, and `avoid` replaces `seldom`. */
   leads?: 'rather' | 'seldom' | undefined
   /**
    * Closes the cluster on SIGTERM and SIGINT, and then ends the process; a second signal ends it immediately. If this

@@ -16,7 +16,7 @@ import type { Cluster } from './types.js'
 
 const POLL_MS = 250
 const ALTERNATIVE_HINT =
-  "Run the program of the servers here instead, with leads: 'seldom', and without calling lead or once"
+  "Run the program of the servers here instead, with leadership: 'avoid', and without calling lead or once"
 
 /**
  * Runs until a signal ends the process.
@@ -26,7 +26,7 @@ const ALTERNATIVE_HINT =
 export async function runTiebreaker(options: ClusterOptions, print: (line: string) => void): Promise<never> {
   const end = new AbortController()
   const own = {
-    leads: 'seldom',
+    leadership: 'avoid',
     signals: true,
     [TCP_CLASS]: vettingTransport((refusal) => end.abort(refusal)),
   } as const
@@ -91,7 +91,7 @@ function refusalBeforeJoin({ members, stateVersion = 1 }: Configuration): RaftEr
  */
 function statesOfAllIn({ members }: Configuration): string | undefined {
   const voterTags = members.filter(({ suffrage }) => suffrage === 'voter').map((member) => tagsOf(member))
-  const states = voterTags.filter((each) => each?.leads !== 'seldom').map((each) => each?.states)
+  const states = voterTags.filter((each) => each?.leadership !== 'avoid').map((each) => each?.states)
   return states.includes(undefined) ? undefined : states[0]
 }
 

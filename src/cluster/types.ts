@@ -7,6 +7,9 @@ import type { Channel } from './channels/types.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
 import type { Frozen, IfPlain, Plain } from './value-types.js'
 
+// `queues` and `health` have two signatures each. Callers get the first, in which the renamed field is always present.
+// The compiler checks a stand-in only against the second, so one that has just the deprecated field still compiles.
+
 /**
  * An application's processes as one cluster. Each process opens it, and they share locks, roles, jobs, maps and queues.
  */
@@ -56,13 +59,13 @@ export interface Cluster extends AsyncDisposable {
    * import { openCluster } from 'helios-raft/cluster'
    *
    * const cluster = await openCluster({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
-   * const standing = cluster.lead('mailer', async ({ signal }) => {
+   * const role = cluster.lead('mailer', async ({ signal }) => {
    *   while (!signal.aborted) await sleep(1_000, null, { signal }) // send the mail here
    * })
-   * await standing.stop()
+   * await role.stop()
    * console.log(cluster.leaderOf('mailer')) // null
    */
-  lead(role: string, task: (held: Held) => Promise<void> | void): Standing
+  lead(role: string, task: (held: Grant) => Promise<void> | void): Role
   /** Returns the id of the process that holds the role according to the local state, or null if there is none. */
   leaderOf(role: string): string | null
   /**
@@ -86,7 +89,7 @@ export interface Cluster extends AsyncDisposable {
    * })
    * await cluster.close()
    */
-  once(key: string, options: { readonly forMs: number }, task: (held: Held) => Promise<void> | void): Promise<boolean>
+  once(key: string, options: { readonly forMs: number }, task: (held: Grant) => Promise<void> | void): Promise<boolean>
   /**
    * Returns the last run of a `once` job according to the local state, or null if there was none or it has been
    * evicted.
@@ -110,6 +113,7 @@ export interface Cluster extends AsyncDisposable {
    * Returns the queues that have a job, a worker or a schedule, or are paused, according to the local state and sorted
    * by name.
    */
+  queues<Fields = { readonly capacity: number }>(): readonly (QueueSummary & NoInfer<Fields>)[]
   queues(): readonly QueueSummary[]
   /**
    * Changes map keys and adds jobs atomically, in one log entry. Resolves with the jobs in the order they were added,
@@ -141,6 +145,7 @@ export interface Cluster extends AsyncDisposable {
    * Returns this process's current view of how many more failures the cluster can tolerate, and whether the process is
    * ready.
    */
+  health<Fields = { readonly faultTolerance: number }>(): Health & NoInfer<Fields>
   health(): Health
   /**
    * Waits for running queue jobs to finish, for up to their worker's `closeMs`. Then it aborts everything this process
@@ -180,7 +185,9 @@ export interface CloseOptions {
 
 /** What `health` returns. The leader notices a killed voter within a second, other processes within `aliveMs`. */
 export interface Health {
-  /** How many more voters may fail; -1 while this process can't reach a quorum. */
+  /** How many more voters may fail; -1 while this process can't reach a quorum. `health` always sets it. */
+  readonly faultTolerance?: number
+  /** @deprecated Use `faultTolerance`. */
   readonly bears: number
   /** How many processes vote. */
   readonly voters: number
@@ -201,7 +208,7 @@ export interface Health {
 }
 
 /** The lock, role or job that a task holds. */
-export interface Held {
+export interface Grant {
   /**
    * A fencing token. It only ever increases, across all locks, roles and jobs, so a protected resource can refuse a
    * token smaller than one it has seen.
@@ -231,7 +238,7 @@ export interface JobRun {
 }
 
 /** A candidacy for a role, returned by `lead`. */
-export interface Standing {
+export interface Role {
   /**
    * Releases the role, or withdraws the request for it. Resolves when the task has ended and others can take the role.
    */
@@ -251,7 +258,7 @@ export interface LockOptions {
 }
 
 /** A lock acquired by `tryAcquire`. */
-export interface HeldLock extends Held, AsyncDisposable {
+export interface HeldLock extends Grant, AsyncDisposable {
   /** Releases the lock. Resolves when other callers can acquire it. */
   release(): Promise<void>
 }
@@ -263,14 +270,14 @@ export interface Lock {
    * it. Calls get the lock in request order, so a task that awaits its own lock deadlocks.
    * @throws RaftError RAFT_OVERLOADED (too many waiters), RAFT_STOPPED (the cluster was closed); the task's error
    */
-  run<T>(task: (held: Held) => Promise<T> | T): Promise<T>
+  run<T>(task: (held: Grant) => Promise<T> | T): Promise<T>
   /**
    * With options, the task runs only if the lock is free within `waitMs`, and before `signal` aborts.
    * @throws RaftError RAFT_TIMEOUT with the `subcode` RAFT_BUSY: the lock was not free within `waitMs`. RAFT_TIMEOUT
    *   without it, or RAFT_NO_LEADER: the cluster did not respond. RAFT_ABORTED, RAFT_OVERLOADED (too many waiters),
    *   RAFT_STOPPED; the task's error
    */
-  run<T>(options: LockOptions, task: (held: Held) => Promise<T> | T): Promise<T>
+  run<T>(options: LockOptions, task: (held: Grant) => Promise<T> | T): Promise<T>
   /**
    * Acquires the lock without waiting. Resolves with null if another call holds it, in this or another process.
    * @throws RaftError RAFT_TIMEOUT or RAFT_NO_LEADER: the cluster did not respond within 5 s. RAFT_OVERLOADED,
@@ -300,6 +307,8 @@ export interface SetOptions {
   /** Writes only if the key has this version; 0 means only if the key doesn't exist. */
   readonly ifVersion?: number | undefined
   /** The key is deleted when this process ends. @defaultValue false */
+  readonly ephemeral?: boolean | undefined
+  /** @deprecated Use `ephemeral`. */
   readonly whileAlive?: boolean | undefined
 }
 

@@ -1,37 +1,12 @@
-// Compile-time types for the values that a cluster stores: which values would be rejected at run time, and that values
-// read back are frozen. The compiler reports an error only where failure is certain, so `unknown`, `any`, type
-// parameters, and unions with a storable member all pass.
+// Compile-time types for the values that a cluster stores: which values would be rejected at run time. The compiler
+// reports an error only where failure is certain, so `unknown`, `any`, type parameters, and unions with a storable
+// member all pass.
 
 /**
- * The type of a value that is read back: the compiler rejects assignments to its fields, and `push`, `sort` and the like on its arrays.
- * It may still be passed wherever a `V` is expected, and vice versa.
+ * A value that is read back. It is frozen at run time, so changing it throws: copy it first. The compiler can't check
+ * that, because `structuredClone` and `Object.assign` would pass a read-only type on to the copy.
  */
-export type Frozen<V> = StillAssignable<V> | { 0: V }[OnlyIfGeneric<StillAssignable<V>>]
-
-/** An array in a frozen value. Unlike `readonly T[]` it is assignable to `T[]`. */
-export interface FrozenArray<T> extends Array<T> {
-  readonly [index: number]: T
-  /** The number of elements. */
-  readonly length: number
-  /** Not allowed: copy the array first. */
-  push(this: never, ...items: T[]): number
-  /** Not allowed: copy the array first. */
-  pop(this: never): T | undefined
-  /** Not allowed: copy the array first. */
-  shift(this: never): T | undefined
-  /** Not allowed: copy the array first. */
-  unshift(this: never, ...items: T[]): number
-  /** Not allowed: copy the array first. */
-  splice(this: never, start: number, deleteCount?: number, ...items: T[]): T[]
-  /** Not allowed: copy the array first. */
-  sort(this: never, compare?: (a: T, b: T) => number): this
-  /** Not allowed: copy the array first. */
-  reverse(this: never): T[]
-  /** Not allowed: copy the array first. */
-  fill(this: never, value: T, start?: number, end?: number): this
-  /** Not allowed: copy the array first. */
-  copyWithin(this: never, target: number, start: number, end?: number): this
-}
+export type Frozen<V> = V
 
 /**
  * Resolves to `Then` if `V` may be plain data or is generic. Otherwise it resolves to a message that describes the
@@ -47,26 +22,7 @@ export type IfPlain<V, Then> =
  */
 export type Plain<V, Given = V> = V & (IfPlain<Given, unknown> | (Given extends never ? Given : never))
 
-/**
- * `never` for every concrete type. For a type parameter the compiler uses the constraint, 0, which lets generic code
- * pass.
- */
-type OnlyIfGeneric<V> = V extends never ? 0 : never
-
-/** In generic code the compiler uses the constraint of `Parts`, so the result stays assignable to `V`. */
-type StillAssignable<V> = ReadonlyParts<V> extends infer Parts extends V ? Parts : V
-
 type Leaf = string | number | boolean | null | undefined | Uint8Array
-
-type ReadonlyParts<V> = V extends Leaf
-  ? V
-  : V extends unknown[]
-    ? V[number][] extends V
-      ? FrozenArray<ReadonlyParts<V[number]>>
-      : V
-    : V extends object
-      ? { readonly [K in keyof V]: ReadonlyParts<V[K]> }
-      : V
 
 /** The reason why no `V` can be stored; `never` if some `V` can. */
 type Fault<V, Depth extends 0[] = []> = 0 extends 1 & V

@@ -87,9 +87,14 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   },
   { name: 'raft_voter', help: 'Whether the node votes: 1 or 0', read: ({ suffrage }) => Number(suffrage === 'voter') },
   {
-    name: 'raft_losses_borne',
+    name: 'raft_fault_tolerance',
     help: 'On the leader, how many more voters may fail now; -1 without a quorum',
-    read: ({ lossesBorne = null }) => lossesBorne,
+    read: ({ faultTolerance = null }) => faultTolerance,
+  },
+  {
+    name: 'raft_losses_borne',
+    help: 'Deprecated: use raft_fault_tolerance',
+    read: ({ faultTolerance = null }) => faultTolerance,
   },
   {
     name: 'raft_standstill',

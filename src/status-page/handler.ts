@@ -6,7 +6,7 @@ import type { StatusPoller } from './status-poller.js'
 import { overviewOf } from './overview.js'
 import type { PageNode, Recorder } from './recorder.js'
 import { documentOf, POLICY } from './view/document.js'
-import type { PageQueue } from './view/queues.js'
+import type { StatusPageQueue } from './view/queues.js'
 
 /** The part of a request that the page reads. Compatible with node:http and Express requests. */
 export interface PageRequest {
@@ -40,7 +40,7 @@ interface HandlerOptions {
   /** Polls the other members; null if the page has no `others` option. */
   readonly inquiry: StatusPoller | null
   readonly clock: Clock
-  readonly queues: () => readonly PageQueue[]
+  readonly queues: () => readonly StatusPageQueue[]
 }
 
 export class PageHandler {

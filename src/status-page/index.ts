@@ -3,19 +3,20 @@ import type { Clock } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import { checkFunction, checkGivenKeys, checkMethods, checkMs, checkObject, isOptions } from '../option-checks.js'
 import { inBackground } from '../timers.js'
+import { currentQueue, type PageCluster, type PageQueue } from './deprecated.js'
 import { PageHandler, type PageRequest, type PageResponse } from './handler.js'
 import { type MembersToAsk, StatusPoller, type Others } from './status-poller.js'
 import { type PageNode, Recorder } from './recorder.js'
-import type { PageQueue } from './view/queues.js'
+import type { StatusPageQueue } from './view/queues.js'
 
-export type { MembersToAsk, Others, PageNode, PageQueue, PageRequest, PageResponse }
+export type { MembersToAsk, Others, PageCluster, PageNode, PageQueue, PageRequest, PageResponse, StatusPageQueue }
 
 /** What `openCluster` returns. Pass it instead of its node, and the page also shows the queues. */
-export interface PageCluster {
+export interface StatusPageCluster {
   /** The node of this process. */
   readonly node: PageNode
   /** Called each time the page is rendered. */
-  queues(): readonly PageQueue[]
+  queues(): readonly StatusPageQueue[]
 }
 
 /** Options of `statusPage`. */
@@ -45,7 +46,7 @@ const recorders = new WeakMap<PageNode, Recorder>()
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function statusPage(
-  source: PageNode | PageCluster,
+  source: PageNode | StatusPageCluster | PageCluster,
   options: StatusPageOptions = {},
 ): (request: PageRequest, response: PageResponse) => Promise<void> {
   const cluster = isOptions(source) && 'queues' in source ? source : null
@@ -63,7 +64,7 @@ export function statusPage(
     recorder,
     inquiry,
     clock: systemClock,
-    queues: () => cluster?.queues() ?? [],
+    queues: () => cluster?.queues().map(currentQueue) ?? [],
   })
   return (request, response) => handler.handle(request, response)
 }

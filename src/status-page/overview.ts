@@ -2,7 +2,7 @@
 import type { Member, NodeId } from '../core/types.js'
 import { diagnose } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
-import { duration, type Finding, formatIds } from '../node/diagnosis/finding.js'
+import { duration, type CurrentFinding, formatIds } from '../node/diagnosis/finding.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
@@ -31,7 +31,7 @@ export interface Overview {
   readonly term: number
   /** Whether writes are possible, as far as is known. */
   readonly isWorking: boolean
-  readonly findings: readonly Finding[]
+  readonly findings: readonly CurrentFinding[]
   /** The members, sorted by group and then by id: the leader, other voters, spares, other learners, absent members. */
   readonly members: readonly MemberView[]
   /** Whether the page has no `others`, and so knows only this node's status. */
@@ -72,7 +72,7 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
  * Rewords a `down` finding for members that are merely silent. `diagnose` treats every unresponsive member as down, but
  * the page does so only if the process is known to be gone.
  */
-function aboutSilence(finding: Finding, members: readonly MemberView[]): Finding {
+function aboutSilence(finding: CurrentFinding, members: readonly MemberView[]): CurrentFinding {
   const concerned = members.filter(({ member }) => finding.members.includes(member.id))
   if (finding.kind !== 'down' || !concerned.some(({ standing }) => standing.kind === 'silent')) return finding
   const [who, peer] = [formatIds(finding.members), concerned[0]?.peer ?? null]

@@ -65,12 +65,15 @@ const isWhole = having({
     ),
   ),
   ...Object.fromEntries(
-    ['logBytes', 'leaderContactMs', 'wallTimeMs', 'slowestWriteMs', 'commitMs', 'lossesBorne'].map((name) => [
+    ['logBytes', 'leaderContactMs', 'wallTimeMs', 'slowestWriteMs', 'commitMs', 'faultTolerance'].map((name) => [
       name,
       maybe(isNumber),
     ]),
   ),
-  ...Object.fromEntries(['clusterId', 'foundingId', 'address'].map((name) => [name, maybe(isText)])),
+  ...Object.fromEntries(['clusterId', 'bootstrapId', 'address'].map((name) => [name, maybe(isText)])),
+  // Older releases send only these names.
+  foundingId: maybe(isText),
+  lossesBorne: maybe(isNumber),
   largeMessagesLostTo: (value) => value === undefined || listOf(isText)(value),
   connected: maybe(listOf(isText, MAX_CONNECTED)),
   standstill: maybe(having({ commitIndex: isNumber, toldBy: isText })),

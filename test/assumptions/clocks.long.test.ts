@@ -1,6 +1,6 @@
 // Clocks that run too slowly or stop, and tasks that ignore their abort signal. See docs/explanation/assumptions.md.
 import type { ReadOptions } from 'helios-raft'
-import type { Held } from 'helios-raft/cluster'
+import type { Grant } from 'helios-raft/cluster'
 import { describe, expect, it } from 'vitest'
 import type { Machine } from './machine.js'
 import { WalCluster } from './wal-cluster.js'
@@ -30,7 +30,7 @@ async function replaceLeader(rate: number, maxClockDriftRatio?: number): Promise
 
 interface Holder {
   readonly machine: Machine
-  held: Held | null
+  held: Grant | null
   isWorking: boolean
 }
 
@@ -40,7 +40,7 @@ async function contend(lingersMs = 0): Promise<{ world: WalCluster; first: Holde
   const [, b, c] = [await walCluster.open('a'), await walCluster.open('b'), await walCluster.open('c')]
   const take = ({ machine, cluster }: typeof b): Holder => {
     const holder: Holder = { machine, held: null, isWorking: false }
-    const task = async (held: Held): Promise<void> => {
+    const task = async (held: Grant): Promise<void> => {
       Object.assign(holder, { held, isWorking: true })
       await new Promise((resolve) => held.signal.addEventListener('abort', resolve))
       await new Promise<void>((resolve) => machine.schedule(machine.now() + lingersMs, resolve))

@@ -131,7 +131,7 @@ export class Machine implements Clock {
     const { directory } = this
     const files = new DirectoryFiles(directory)
     const store = new WalLogStore({ directory, files, segmentBytes: SEGMENT_BYTES })
-    files.inAWhile = (note) => {
+    files.defer = (note) => {
       // `note` returns no promise, so wait for it with a no-op compaction, which a closed store rejects.
       const noteAndWait = (): Promise<void> => Promise.resolve(note()).then(() => store.compact(0).catch(() => {}))
       this.schedule(this.#nowMs + HIGH_WATER_MARK_INTERVAL_MS, () => void this.#enqueue(noteAndWait))

@@ -37,7 +37,7 @@ test('TestRaftBasicElection: five nodes elect one leader, and all agree on which
   await using cluster = start(5)
   await cluster.advance(5_000)
 
-  const nodes = cluster.look()
+  const nodes = cluster.inspect()
   const leaders = nodes.filter(({ role }) => role === 'leader')
   expect(leaders).toHaveLength(1)
   expect(nodes.filter(({ role }) => role === 'follower')).toHaveLength(4)
@@ -55,7 +55,7 @@ test('TestRaftLogReplication: a command proposed on one node is replicated to ev
   expect(result).toBe('colour is red')
 
   await cluster.settleAll()
-  const entries = cluster.look().map(({ log }) => log.find((entry) => entry.index === index))
+  const entries = cluster.inspect().map(({ log }) => log.find((entry) => entry.index === index))
   expect(entries).toHaveLength(3)
   for (const entry of entries) expect(entry).toEqual(entries[0])
   for (const { values } of cluster.stateMachines.values()) expect(values.get('colour')).toBe('red')
@@ -94,7 +94,7 @@ test('TestRaftSnapshot: a node that missed 100 writes catches up from a snapshot
   }
   // The leader no longer retains entries for the crashed node, and has compacted its log.
   await cluster.advance(5_000)
-  expect(cluster.look().find(({ id }) => id === leader.id)?.firstIndex).toBeGreaterThan(80)
+  expect(cluster.inspect().find(({ id }) => id === leader.id)?.firstIndex).toBeGreaterThan(80)
 
   await cluster.inject({ type: 'restart', node: late })
   await cluster.advance(5_000)

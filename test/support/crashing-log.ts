@@ -111,7 +111,7 @@ export async function play(files: VirtualFiles, options: Play): Promise<void> {
       files.commit(change)
     },
     // Run deferred work while the next call is in flight.
-    inAWhile: isQuiet ? undefined : (work) => void Promise.resolve().then(work),
+    defer: isQuiet ? undefined : (work) => void Promise.resolve().then(work),
   }
   let store = openStore(files, access)
   let held = await expectContents(store, allowed)

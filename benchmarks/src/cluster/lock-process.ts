@@ -1,6 +1,6 @@
 // A process that shares locks with others by `openCluster`, as an application does. Its parent tells it what to do, and may kill it.
 import { setTimeout as wait } from 'node:timers/promises'
-import { type Held, openCluster } from 'helios-raft/cluster'
+import { type Grant, openCluster } from 'helios-raft/cluster'
 import type { LockNews, LockOrder, LockSetup } from './lock-calls.js'
 
 const say = (news: LockNews): void => void process.send?.(news)
@@ -9,7 +9,7 @@ const now = (): number => Number(process.hrtime.bigint()) / 1e6
 const { id, members, directory, aliveMs } = JSON.parse(process.argv[2] ?? '{}') as LockSetup
 const cluster = await openCluster({ id, members, directory, aliveMs })
 
-async function hold(lock: string, { token, signal }: Held, holdMs: number): Promise<void> {
+async function hold(lock: string, { token, signal }: Grant, holdMs: number): Promise<void> {
   if (signal.aborted) return
   // At the signal itself: what runs later would count as held for longer.
   signal.addEventListener('abort', () => say({ news: 'ended', lock, token, at: now() }), { once: true })

@@ -17,7 +17,7 @@ export function packDocs({ root, source, stage }) {
     const place = join(stage, relative(from, path))
     return existsSync(place) ? place : null
   }
-  const mend = (page, original) => {
+  const fixLinks = (page, original) => {
     const text = readFileSync(page, 'utf8').replace(LINK, (_, image, label, target, place = '') => {
       const found = placeOf(join(dirname(original), target))
       if (found === null) return label
@@ -25,10 +25,10 @@ export function packDocs({ root, source, stage }) {
     })
     writeFileSync(page, text)
   }
-  mend(join(stage, 'README.md'), join(source, 'README.md'))
+  fixLinks(join(stage, 'README.md'), join(source, 'README.md'))
   for (const from of [root, source]) {
     const pages = readdirSync(join(from, 'docs'), { recursive: true }).filter((name) => name.endsWith('.md'))
-    for (const name of pages) mend(join(stage, 'docs', name), join(from, 'docs', name))
+    for (const name of pages) fixLinks(join(stage, 'docs', name), join(from, 'docs', name))
   }
 }
 

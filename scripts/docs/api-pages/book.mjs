@@ -1,7 +1,7 @@
 // All pages of the API reference as text, by file name: an index, RaftNode by itself, and one page for each entry of the package.
 import ts from 'typescript'
 import { commentOf } from './comments.mjs'
-import { kindOf, readEntries, resolved } from './exports.mjs'
+import { isDeprecated, kindOf, readEntries, resolved } from './exports.mjs'
 import { isMethod, Page, usableMembers } from './page.mjs'
 import { ABOUT, EXAMPLES, moreAbout } from './subjects.mjs'
 
@@ -54,7 +54,7 @@ class Book {
   /** Undefined for what isn't of this package, and for type parameters, which are explained where they stand. */
   #linkFrom(file, symbol) {
     if (symbol.declarations === undefined || !this.#types.isOurs(symbol)) return undefined
-    if (symbol.flags & ts.SymbolFlags.TypeParameter) return undefined
+    if (symbol.flags & ts.SymbolFlags.TypeParameter || isDeprecated(symbol)) return undefined
     if (!this.#homes.has(symbol)) {
       const place = file === NODE_FILE ? ROOT_FILE : file
       this.#settle(symbol, symbol.name, place)

@@ -23,6 +23,7 @@ export function readEntries(root) {
     const found = checker
       .getExportsOfModule(module)
       .map((each) => ({ name: each.name, symbol: resolved(checker, each) }))
+      .filter(({ symbol }) => !isDeprecated(symbol))
     const names = found.sort((one, other) => (one.name.toLowerCase() < other.name.toLowerCase() ? -1 : 1))
     return { name: place === '.' ? 'helios-raft' : place.slice(2), specifier: posix.join('helios-raft', place), names }
   })
@@ -35,6 +36,11 @@ export function readEntries(root) {
 
 export function resolved(checker, symbol) {
   return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
+}
+
+/** The reference shows only the current names. */
+export function isDeprecated(symbol) {
+  return symbol.getJsDocTags().some(({ name }) => name === 'deprecated')
 }
 
 const KINDS = [

@@ -1,7 +1,7 @@
 // One export as Markdown: its declaration, what its comment says, and a table of its fields.
 import ts from 'typescript'
 import { commentOf, inOneLine } from './comments.mjs'
-import { kindOf, resolved } from './exports.mjs'
+import { isDeprecated, kindOf, resolved } from './exports.mjs'
 import { declared, linkedType, nameOfParameter, withoutUndefined } from './types.mjs'
 
 /** Writes sections of one page. `linkTo(symbol)` and `linkToName(name)` return where a name is explained, seen from that page. */
@@ -144,6 +144,7 @@ export class Page {
     if (!ts.isTypeReferenceNode(type) || !type.typeName.getText().endsWith('Options')) return ''
     const keys = this.#checker
       .getPropertiesOfType(this.#checker.getTypeFromTypeNode(type))
+      .filter((key) => !isDeprecated(key))
       .map(({ name }) => `\`${name}\``)
     return keys.length > 5 ? '' : keys.join(', ')
   }
@@ -186,7 +187,7 @@ export function usableMembers(symbol, checker) {
   const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter((member) => {
     const [declaration] = member.declarations ?? []
-    if (declaration === undefined || /^(__@|__#|#)/.test(member.name)) return false
+    if (declaration === undefined || /^(__@|__#|#)/.test(member.name) || isDeprecated(member)) return false
     return (ts.getCombinedModifierFlags(declaration) & hidden) === 0
   })
 }

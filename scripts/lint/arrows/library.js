@@ -12,6 +12,7 @@ export const library = [
   { zone: 'process-wide.ts', values: [], types: [], packages: [], builtins: BROWSER_SAFE },
   { zone: 'errors.ts', values: ['values.ts'], types: ['core'], packages: [], builtins: BROWSER_SAFE },
   { zone: 'option-checks.ts', values: GROUND, types: [], packages: [], builtins: BROWSER_SAFE },
+  { zone: 'renamed-options.ts', values: ['option-checks.ts'], types: [], packages: [], builtins: BROWSER_SAFE },
   {
     zone: 'codec',
     // The one payload that the core understands has its format there.
@@ -36,7 +37,7 @@ export const library = [
   },
   {
     zone: 'stores/wal',
-    values: ['codec', ...GROUND, 'option-checks.ts', 'stores/*.ts', 'stores/files'],
+    values: ['codec', ...GROUND, 'option-checks.ts', 'renamed-options.ts', 'stores/*.ts', 'stores/files'],
     types: ['core', 'interfaces'],
     packages: [],
     builtins: NODE_ONLY,
@@ -64,7 +65,7 @@ export const library = [
   },
   {
     zone: 'transports/tcp',
-    values: ['codec', ...GROUND, 'option-checks.ts'],
+    values: ['codec', ...GROUND, 'option-checks.ts', 'renamed-options.ts'],
     types: ['core', 'interfaces'],
     packages: [],
     builtins: NODE_ONLY,
@@ -97,7 +98,7 @@ export const library = [
     values: [
       ...[...GROUND, 'option-checks.ts', 'index.ts', 'codec', 'node/platform', 'node/rules/member-tags.ts'],
       ...['node/rules/failure-tolerance.ts', 'node/options/healing.ts', 'state-machines', 'stores', 'transports'],
-      ...['node/channels/of-node.ts', 'node/channels/limits.ts'],
+      ...['renamed-options.ts', 'node/channels/of-node.ts', 'node/channels/limits.ts'],
     ],
     types: ['core', 'interfaces', 'node'],
     packages: [],
@@ -121,7 +122,7 @@ export const library = [
   },
   {
     zone: 'status-page',
-    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/rules/member-tags.ts', 'node/diagnosis'],
+    values: [...GROUND, 'option-checks.ts', 'node/platform', 'node/rules', 'node/diagnosis'],
     types: ['core', 'interfaces', 'node'],
     packages: [],
     builtins: NODE_ONLY,

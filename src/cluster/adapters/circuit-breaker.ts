@@ -12,6 +12,8 @@ export interface OutageOptions {
    * false, the call fails.
    * @defaultValue true
    */
+  readonly failOpen?: boolean | undefined
+  /** @deprecated Use `failOpen`. */
   readonly alone?: boolean | undefined
 }
 
@@ -31,12 +33,12 @@ export class CircuitBreaker {
    * @throws RaftError RAFT_INVALID_OPTION
    */
   constructor(options: OutageOptions, probe: () => Promise<unknown>, onBegin?: (reason: RaftError) => void) {
-    const { waitMs = WAIT_MS, alone = true } = options
+    const { waitMs = WAIT_MS, failOpen = true } = options
     if (!(typeof waitMs === 'number' && waitMs >= 1 && waitMs <= MAX_WAIT_MS))
       refuse(`waitMs is ${show(waitMs)}: use a number of ms from 1 to ${MAX_WAIT_MS}`)
-    checkBoolean('alone', alone)
+    checkBoolean('failOpen', failOpen)
     this.waitMs = waitMs
-    this.#failOpen = alone
+    this.#failOpen = failOpen
     this.#probe = probe
     this.#onTrip = onBegin
   }

@@ -79,7 +79,7 @@ export class RateCounter {
       counters: new BoundedMap<string, RateCounter>(RATE_LIMITS.names),
     }
     SHARED_BY_ENGINE.set(engine, shared)
-    const key = `${show(options.waitMs)} ${show(options.alone)} ${name}`
+    const key = `${show(options.waitMs)} ${show(options.failOpen)} ${name}`
     const counter = shared.counters.get(key) ?? new RateCounter(engine, shared.gate, name, options)
     shared.counters.set(key, counter)
     return counter

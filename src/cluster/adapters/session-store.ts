@@ -2,6 +2,7 @@
 // Sessions are stored as JSON, because both libraries mutate the objects they receive and map values are frozen.
 import { RaftError } from '../../errors.js'
 import { checkCount, checkFunction, checkGivenKeys, checkObject, refuse } from '../../option-checks.js'
+import { currentOptions } from '../deprecated.js'
 import { withoutKey } from '../engine/call-errors.js'
 import { checkCluster } from '../engine/check-cluster.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
@@ -11,7 +12,7 @@ import type { SessionStore, SessionStoreOptions } from './session-types.js'
 import { isCurrent, isStaleRenewal, isRenewal, type Stored, sessionOf } from './stored-session.js'
 
 const DEFAULTS = { map: 'sessions', ttlMs: 86_400_000, maxSessions: 250_000 }
-const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'alone']
+const OPTIONS = ['Store', 'map', 'ttlMs', 'maxSessions', 'waitMs', 'failOpen']
 /** An extended expiry is written only once it has moved by this fraction of the session's lifetime. */
 const RENEWAL_THRESHOLD = 0.1
 const CLEAR_CONCURRENCY = 256
@@ -36,13 +37,14 @@ export function sessionStore<Base extends object = object>(
 ): SessionStore & Base {
   checkCluster('sessionStore', cluster, ['map', 'sync'])
   checkObject('the second argument', options, 'options, such as { Store: session.Store }')
-  checkGivenKeys(options, OPTIONS, 'option of sessionStore')
+  const current = currentOptions('store', options)
+  checkGivenKeys(current, OPTIONS, 'option of sessionStore')
   const { Store = DefaultStoreBase } = options
   checkFunction('Store', Store, 'session.Store of express-session')
   // Catch the middleware being passed by mistake: it is also a function, and has the class as a property.
   if (Store.prototype === undefined || Object.hasOwn(Store, 'Store'))
     refuse('Store is a function, but not a store class: write { Store: session.Store }')
-  const sessions = new Sessions(cluster, options)
+  const sessions = new Sessions(cluster, current)
   const store: SessionStore = {
     get: (id, done) => toCallback(sessions.get(id) as Promise<never>, done),
     set: (id, session, done) => toCallback(sessions.set(id, session), done),

@@ -16,7 +16,7 @@ import { FailureDetector } from './failure-detector.js'
 import type { AnswerOf, ClusterAnswer, ClusterState, CommandOf, PartName } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 import { TimeJumps } from './time-jumps.js'
-import type { Held } from '../types.js'
+import type { Grant } from '../types.js'
 import { Waiters } from './waiters.js'
 
 /** Default timeout of a call, in ms. Same as the node's default. */
@@ -199,7 +199,7 @@ export class Engine {
    * Runs an application task. Closing waits for it briefly.
    * @param name - name of the lock, role or job, for logging
    */
-  run<T>(name: string, { token, signal }: Held, task: (held: Held) => Promise<T> | T): Promise<T> {
+  run<T>(name: string, { token, signal }: Grant, task: (held: Grant) => Promise<T> | T): Promise<T> {
     const running = (async () => task({ token, signal }))()
     const onAbort = (): void => {
       // If the application itself aborted, the process still holds the lock, so no other process can start. An expired

@@ -45,7 +45,7 @@ export class Lease {
   }
 
   /**
-   * Creates the controller for a `Held`'s signal; abort it from the `hold` callback. Reading `aborted` or `reason`, or
+   * Creates the controller for a `Grant`'s signal; abort it from the `hold` callback. Reading `aborted` or `reason`, or
    * calling `throwIfAborted`, first ends the lease if it has expired.
    * @param check - an extra check run on each such read until the signal aborts, for holdings with their own deadline
    */

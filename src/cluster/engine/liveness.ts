@@ -195,7 +195,7 @@ export class Liveness {
     let after = state.processes.of(node.id)?.process ?? 0
     for (;;) {
       const sendTime = clock.now()
-      const { foundingId } = node.status()
+      const foundingId = node.status().bootstrapId ?? ''
       const hello = wrap(['processes', { type: 'hello', id: node.id, after, aliveMs, foundingId }])
       const answer = (await session.propose(hello, call)).result as ProcessAnswer
       if (answer.type === 'alive') {

@@ -8,7 +8,7 @@ import { oneLine } from '../../values.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { withCallContext } from '../engine/call-errors.js'
 import { type Holding, Tickets } from './tickets.js'
-import type { Held, HeldLock, Lock, LockOptions } from '../types.js'
+import type { Grant, HeldLock, Lock, LockOptions } from '../types.js'
 
 /** A warning is logged when a call has waited this long for the same holder in its own process, in ms. */
 const OWN_HOLDER_MS = 5_000
@@ -23,7 +23,7 @@ const MAX_WARNED = 256
 const SELF_DEADLOCK_HINT =
   "If the task that has the lock awaits this call, it waits for itself: a lock can't be taken twice"
 
-type Task<T> = (held: Held) => Promise<T> | T
+type Task<T> = (held: Grant) => Promise<T> | T
 
 /** State shared by all locks of a process. */
 export class ClusterLocks {

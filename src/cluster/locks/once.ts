@@ -8,7 +8,7 @@ import { checkFunction, checkKeys, refuse, show } from '../../option-checks.js'
 import { CALL_TIMEOUT_MS, type Engine } from '../engine/engine.js'
 import { checkName } from '../engine/check-name.js'
 import type { Incarnation } from '../state/part.js'
-import type { Held, JobRun } from '../types.js'
+import type { Grant, JobRun } from '../types.js'
 
 /**
  * Maximum time to wait for the cluster, in ms. It is long because a late job is better than a missed one. A call waits
@@ -19,7 +19,7 @@ const LONGEST_WAIT_MS = 30_000
 interface Claim {
   readonly process: Incarnation
   readonly ticket: number
-  readonly held: Held
+  readonly held: Grant
   /** Stops the expiry timer and detaches the signal from the lease. */
   readonly end: () => void
 }
@@ -30,7 +30,7 @@ interface Begun extends Pick<Claim, 'process' | 'ticket'> {
   readonly forMs: number
 }
 
-type Task = (held: Held) => Promise<void> | void
+type Task = (held: Grant) => Promise<void> | void
 
 export class OnceRunner {
   readonly #engine: Engine

@@ -5,25 +5,25 @@ import { reportError } from '../../node/platform/fallback-logger.js'
 import type { Engine } from '../engine/engine.js'
 import type { RoleStagger } from './role-stagger.js'
 import type { Holding, Tickets } from './tickets.js'
-import type { Held, Standing } from '../types.js'
+import type { Grant, Role } from '../types.js'
 
 /** Backoff after a failed task, in ms. It doubles with each consecutive failure. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
-export class RoleCandidate implements Standing {
+export class RoleCandidate implements Role {
   readonly #engine: Engine
   readonly #tickets: Tickets
   readonly #stagger: RoleStagger
   readonly #role: string
-  readonly #task: (held: Held) => Promise<void> | void
+  readonly #task: (held: Grant) => Promise<void> | void
   readonly #stopped = new AbortController()
   readonly #done: Promise<void>
 
   constructor(
     { engine, tickets, turns }: { readonly engine: Engine; readonly tickets: Tickets; readonly turns: RoleStagger },
     role: string,
-    task: (held: Held) => Promise<void> | void,
+    task: (held: Grant) => Promise<void> | void,
   ) {
     this.#engine = engine
     this.#tickets = tickets

@@ -5,7 +5,7 @@ import type { CallOptions } from '../../node/options/call-options.js'
 import { unwatchAbort, watchAbort } from '../../node/platform/abort-watch.js'
 import type { Engine } from '../engine/engine.js'
 import type { Incarnation } from '../state/part.js'
-import type { Held } from '../types.js'
+import type { Grant } from '../types.js'
 
 export interface TakeOptions {
   /** Whether to queue for the lock. If false, the call acquires it immediately or gives up. */
@@ -18,7 +18,7 @@ export interface TakeOptions {
 }
 
 /** A lock or role, held until it is released. */
-export interface Holding extends Held {
+export interface Holding extends Grant {
   /**
    * Aborts the signal and releases the lock or role. Resolves when other processes can acquire it, or after the cluster
    * has been unreachable for a few seconds.

@@ -1,6 +1,7 @@
 // Validates the arguments of map calls, turns them into commands, and reports exceeded limits.
 import { RaftError } from '../../errors.js'
 import { checkCount, checkGivenKeys, refuse, show } from '../../option-checks.js'
+import { currentOptions } from '../deprecated.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
 import { MAP_LIMITS } from '../state/maps/limits.js'
 import { bytesOfValue } from '../state/stored-value.js'
@@ -10,9 +11,10 @@ import type { SetOptions } from '../types.js'
 type MapKey = Pick<MapCommand, 'map' | 'key'>
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
-export function setCommandOf(target: MapKey, given: unknown, options: SetOptions): MapCommand {
+export function setCommandOf(target: MapKey, given: unknown, givenOptions: SetOptions): MapCommand {
+  const options = currentOptions('set', givenOptions)
   checkSetOptions(options)
-  const { ttlMs, whileAlive, ifVersion } = options
+  const { ttlMs, ephemeral, ifVersion } = options
   const value = bytesOfValue(target.map, given)
   checkValueBytes(value)
   return {
@@ -21,7 +23,7 @@ export function setCommandOf(target: MapKey, given: unknown, options: SetOptions
     key: target.key,
     value,
     ...(ttlMs !== undefined && { ttlMs: Math.ceil(ttlMs) }),
-    ...(whileAlive && { whileAlive }),
+    ...(ephemeral && { whileAlive: true }),
     ...(ifVersion !== undefined && { ifVersion }),
   }
 }
@@ -35,15 +37,15 @@ export function deleteCommandOf(target: MapKey, options: { readonly ifVersion?: 
 }
 
 function checkSetOptions(options: SetOptions): void {
-  checkGivenKeys(options, ['ttlMs', 'ifVersion', 'whileAlive'], 'option of set')
-  const { ttlMs, whileAlive } = options
+  checkGivenKeys(options, ['ttlMs', 'ifVersion', 'ephemeral'], 'option of set')
+  const { ttlMs, ephemeral } = options
   checkVersion('ifVersion', options.ifVersion)
   if (ttlMs !== undefined && !(typeof ttlMs === 'number' && ttlMs > 0 && ttlMs <= MAX_SPAN_MS))
     refuse(
       `ttlMs is ${show(ttlMs)}: use a number of ms above 0 and up to ${MAX_SPAN_MS}, or leave it out for a key that stays`,
     )
-  if (whileAlive !== undefined && typeof whileAlive !== 'boolean')
-    refuse(`whileAlive is ${show(whileAlive)}: use true or false`)
+  if (ephemeral !== undefined && typeof ephemeral !== 'boolean')
+    refuse(`ephemeral is ${show(ephemeral)}: use true or false`)
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION */
@@ -71,7 +73,7 @@ export function fullError(limit: MapLimit): RaftError {
     maps: `there are ${maps} maps already: use keys with a prefix in one of them`,
     keys: `all maps together hold ${keys} keys already: delete some, or give keys a ttlMs`,
     bytes: `all maps together hold ${bytes} bytes at most: delete keys, or store smaller values`,
-    keysOfProcess: `this process holds ${keysOfProcess} keys by whileAlive already: delete some`,
+    keysOfProcess: `this process holds ${keysOfProcess} ephemeral keys already: delete some`,
   }
   return new RaftError('RAFT_OVERLOADED', texts[limit], { retryable: false })
 }

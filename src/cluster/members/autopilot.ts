@@ -9,7 +9,7 @@ import type { MemberHealth } from './member-health.js'
 
 /** Maximum number of offline non-voting members to keep. Each deployment that uses new ids leaves some behind. */
 const MAX_AWAY = 8
-const RANKS = { rather: 1, seldom: -1 }
+const RANKS = { prefer: 1, avoid: -1 }
 
 export class Autopilot {
   readonly #monitor: MemberMonitor
@@ -115,14 +115,16 @@ export class Autopilot {
   async #transferToPreferred(seen: readonly MemberHealth[]): Promise<boolean> {
     const { tags, engine } = this.#monitor
     const { node, clock, aliveMs } = engine
-    const rankOf = (leads: 'rather' | 'seldom' | undefined): number => (leads === undefined ? 0 : RANKS[leads])
+    const rankOf = (leadership: 'prefer' | 'avoid' | undefined): number =>
+      leadership === undefined ? 0 : RANKS[leadership]
     const better = seen.filter(
-      (one) => one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leads) > rankOf(tags.leads),
+      (one) =>
+        one.votes && one.isHealthy && one.id !== node.id && rankOf(one.tags?.leadership) > rankOf(tags.leadership),
     )
     this.#healthySince = new Map(better.map(({ id }) => [id, this.#healthySince.get(id) ?? clock.now()]))
     const [best] = better
       .filter(({ id }) => clock.now() - (this.#healthySince.get(id) ?? Number.NaN) >= aliveMs)
-      .toSorted((one, other) => rankOf(other.tags?.leads) - rankOf(one.tags?.leads))
+      .toSorted((one, other) => rankOf(other.tags?.leadership) - rankOf(one.tags?.leadership))
     if (best === undefined) return false
     // If the transfer fails, the target must stay healthy for another `aliveMs` before the next attempt.
     this.#healthySince.delete(best.id)

@@ -1,32 +1,35 @@
 // Computes how many more failures the cluster can tolerate, as numbers and as text.
-import type { Health } from '../types.js'
+import type { CurrentHealth } from '../deprecated.js'
 import { failureTolerance, weakerHalf } from '../../node/rules/failure-tolerance.js'
 import type { MembersView } from './monitor.js'
 import { type MemberHealth, votersIn } from './member-health.js'
 
 /** @param isInside - false until this process has caught up and knows which members are alive */
-export function healthOf({ status, seen, outgoing }: MembersView, isInside: boolean): Omit<Health, 'ready' | 'wanted'> {
+export function healthOf(
+  { status, seen, outgoing }: MembersView,
+  isInside: boolean,
+): Omit<CurrentHealth, 'ready' | 'wanted'> {
   const incoming = seen.filter(({ votes }) => votes)
   const silent = isInside ? [...incoming, ...outgoing].filter(({ isResponsive }) => !isResponsive) : []
   const missing = [...new Set(silent.map(({ id }) => id))]
   const counts = { voters: votersIn(status.configuration).length, missing }
   if (!status.quorumOk) {
     const why = status.explanation === null ? '' : `: ${status.explanation}`
-    return { ...counts, bears: -1, text: `This process hears no majority${why}` }
+    return { ...counts, faultTolerance: -1, text: `This process hears no majority${why}` }
   }
   if (!isInside)
-    return { ...counts, bears: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
+    return { ...counts, faultTolerance: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
   // This process hears from a leader, so a quorum exists even if some of its voters haven't registered yet.
-  const bears = Math.max(
+  const faultTolerance = Math.max(
     0,
     failureTolerance(voters, ({ isResponsive }) => isResponsive),
   )
   const answer = `${voters.filter(({ isResponsive }) => isResponsive).length} of ${countOf(voters.length)} ${voters.length === 1 ? 'answers' : 'answer'}`
-  const more = ['none may fail', 'one more may fail'][bears] ?? `${bears} more may fail`
+  const more = ['none may fail', 'one more may fail'][faultTolerance] ?? `${faultTolerance} more may fail`
   return {
     ...counts,
-    bears,
+    faultTolerance,
     text: `${answer}: ${more}${missing.length === 0 ? '' : `. Missing: ${quoteIds(missing)}`}`,
   }
 }

@@ -2,7 +2,7 @@
 // changes votes by itself, because there an operator may know better.
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
-import type { Health } from '../types.js'
+import type { CurrentHealth } from '../deprecated.js'
 import { Autopilot } from './autopilot.js'
 import { healthOf, quoteIds } from './health.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
@@ -31,7 +31,7 @@ export class Members {
     void this.#registration.keep()
   }
 
-  health(): Health {
+  health(): CurrentHealth {
     const { tags, engine, presence } = this.#monitor
     const membersView = this.#monitor.view()
     const { status, wanted } = membersView
@@ -39,7 +39,7 @@ export class Members {
     const health = healthOf(membersView, isInside)
     // Readiness latches once reached. If it dropped with each failure, one dead process would take all the others out
     // of service.
-    const isSafe = health.bears > 0 || health.voters < 3 || tags.votes !== 'may'
+    const isSafe = health.faultTolerance > 0 || health.voters < 3 || tags.votes !== 'may'
     this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
     // Use the lease, which is based on heartbeats and survives a leader change.
     return { ...health, wanted, ready: this.#hasBeenSafe && engine.liveness.lease.isValid }

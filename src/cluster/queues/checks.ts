@@ -12,6 +12,7 @@ import {
   refuse,
   show,
 } from '../../option-checks.js'
+import { currentOptions } from '../deprecated.js'
 import { checkName } from '../engine/check-name.js'
 import { MAX_SPAN_MS } from '../state/command-schema.js'
 import type { AddCommand, QueueLimit, JobTemplate } from '../state/queues/commands.js'
@@ -19,14 +20,13 @@ import { QUEUE_LIMITS } from '../state/queues/limits.js'
 import type { AddOptions, JobOptions, ScheduleRule, WorkOptions } from './types.js'
 
 const JOB_OPTIONS = ['attempts', 'retryMs', 'timeoutMs', 'priority', 'group']
-const ADD_OPTIONS = ['id', 'inMs', ...JOB_OPTIONS]
+const ADD_OPTIONS = ['id', 'delayMs', ...JOB_OPTIONS]
 /** Maps option names from other queue libraries to their equivalents here. */
 const OPTION_EQUIVALENTS: ReadonlyMap<string, string> = new Map([
-  ['delay', 'inMs'],
+  ['delay', 'delayMs'],
   ['jobId', 'id'],
   ['backoff', 'retryMs'],
   ['repeat', 'the method schedule'],
-  ['concurrency', 'atOnce'],
 ])
 const NOTHING = new Uint8Array(0)
 
@@ -45,12 +45,8 @@ export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMIT
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
-export function addCommandOf(
-  queue: string,
-  data: unknown,
-  options: AddOptions,
-  ...more: readonly unknown[]
-): AddCommand {
+export function addCommandOf(queue: string, data: unknown, given: AddOptions, ...more: readonly unknown[]): AddCommand {
+  const options = currentOptions('add', given)
   // Reject the `add(name, data)` signature of other queue libraries, whose data would be mistaken for options.
   const isNamed =
     typeof data === 'string' && isOptions(options) && Object.keys(options).some((key) => !ADD_OPTIONS.includes(key))
@@ -61,7 +57,7 @@ export function addCommandOf(
   }
   checkOptions(options, ADD_OPTIONS, 'add')
   const id = options.id === undefined ? undefined : checkName('the id of the job', options.id)
-  return { type: 'add', queue, id, inMs: spanOf('inMs', options.inMs, 0), ...templateIn(queue, data, options) }
+  return { type: 'add', queue, id, inMs: spanOf('delayMs', options.delayMs, 0), ...templateIn(queue, data, options) }
 }
 
 /** @throws RaftError RAFT_INVALID_OPTION, RAFT_TOO_LARGE */
@@ -99,13 +95,15 @@ export function intervalOf(rule: ScheduleRule): number | undefined {
 
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function checkWorkOptions(options: WorkOptions): void {
-  checkOptions(options, ['atOnce', 'atOnceInAll', 'atOncePerGroup', 'closeMs'], 'work')
-  for (const name of ['atOnce', 'atOnceInAll', 'atOncePerGroup'] as const) {
+  checkOptions(options, ['concurrency', 'globalConcurrency', 'groupConcurrency', 'closeMs'], 'work')
+  for (const name of ['concurrency', 'globalConcurrency', 'groupConcurrency'] as const) {
     if (options[name] !== undefined) checkCount(name, options[name], 1)
   }
   const { jobsOfProcess } = QUEUE_LIMITS
-  if ((options.atOnce ?? 0) > jobsOfProcess) {
-    refuse(`atOnce is ${options.atOnce}: a process runs up to ${jobsOfProcess} jobs at a time, so start more processes`)
+  if ((options.concurrency ?? 0) > jobsOfProcess) {
+    refuse(
+      `concurrency is ${options.concurrency}: a process runs up to ${jobsOfProcess} jobs at a time, so start more processes`,
+    )
   }
   spanOf('closeMs', options.closeMs, 0)
 }

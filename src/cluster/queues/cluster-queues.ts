@@ -4,13 +4,14 @@ import { checkFunction } from '../../option-checks.js'
 import type { Engine } from '../engine/engine.js'
 import type { Job } from '../state/queues/job.js'
 import { QUEUE_LIMITS } from '../state/queues/limits.js'
+import { currentOptions, withDeprecatedSummary } from '../deprecated.js'
 import { BlockingDetector } from './blocking-detector.js'
 import { checkWorkOptions } from './checks.js'
 import { JobEvents } from './job-events.js'
 import { QueueLink } from './queue-link.js'
 import { ScheduleRules } from './schedule-rules.js'
 import { Threads } from './threads.js'
-import type { AddedJob, QueueSummary, RunJob, Working, WorkOptions } from './types.js'
+import type { AddedJob, QueueSummary, RunJob, Worker, WorkOptions } from './types.js'
 import { QueueWorker } from './worker.js'
 
 const DEFAULT_CONCURRENCY = 10
@@ -42,9 +43,10 @@ export class ClusterQueues {
     engine.liveness.closeSignal.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
   }
 
-  summaries(): readonly QueueSummary[] {
+  summaries(): readonly Required<QueueSummary>[] {
     const all = [...this.link.engine.state.parts.queues.tables()].map(({ name, counts, workers, isPaused }) => {
-      return { name, counts: { ...counts }, room: [...workers].reduce((sum, { room }) => sum + room, 0), isPaused }
+      const capacity = [...workers].reduce((sum, { room }) => sum + room, 0)
+      return withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused })
     })
     return all.sort((one, other) => (one.name < other.name ? -1 : 1))
   }
@@ -57,7 +59,7 @@ export class ClusterQueues {
   }
 
   /** @throws RaftError RAFT_INVALID_OPTION */
-  work(queue: string, run: RunJob<unknown, unknown> | URL, options: WorkOptions): Working {
+  work(queue: string, run: RunJob<unknown, unknown> | URL, given: WorkOptions): Worker {
     if (!isUrl(run)) {
       checkFunction(
         'the first argument of work',
@@ -65,17 +67,25 @@ export class ClusterQueues {
         "a function, or new URL('./job.js', import.meta.url) for threads; in CommonJS, pathToFileURL(path)",
       )
     }
+    const options = currentOptions('work', given)
     checkWorkOptions(options)
     const { engine } = this.link
     const threads = isUrl(run) ? new Threads(run, engine.clock) : null
-    const { atOnceInAll, atOncePerGroup, closeMs = CLOSE_MS } = options
-    const { atOnce = threads === null ? DEFAULT_CONCURRENCY : Math.max(1, availableParallelism() - 1) } = options
+    const { closeMs = CLOSE_MS } = options
+    const { concurrency = threads === null ? DEFAULT_CONCURRENCY : Math.max(1, availableParallelism() - 1) } = options
     // A worker created after the close never starts, like a role requested after the close.
     if (this.#isClosing || engine.liveness.isClosed) return workerHandleOf(() => Promise.resolve())
     this.#lastWorker += 1
     const number = this.#lastWorker
     const worker = new QueueWorker(this.link, {
-      room: { type: 'room', queue, worker: number, room: atOnce, atOnceInAll, atOncePerGroup },
+      room: {
+        type: 'room',
+        queue,
+        worker: number,
+        room: concurrency,
+        atOnceInAll: options.globalConcurrency,
+        atOncePerGroup: options.groupConcurrency,
+      },
       work: threads?.run ?? this.#blocks.around(queue, run as RunJob<unknown, unknown>),
       threads,
       closeMs,
@@ -107,7 +117,7 @@ function logStalledJob({ node, logger }: Engine, { queue, id, error }: Job): voi
   if (node.isLeader) logger.warn({ node: node.id, queue, job: id, reason: error?.message }, 'A job has failed')
 }
 
-function workerHandleOf(stop: () => Promise<void>): Working {
+function workerHandleOf(stop: () => Promise<void>): Worker {
   return { stop, [Symbol.asyncDispose]: stop }
 }
 

@@ -36,7 +36,7 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     return this.#queues.addedOf({ queue: this.name, id, number }, isNew) as Public.AddedJob<Result>
   }
 
-  work(run: Public.RunJob<Data, Result> | URL, options: Public.WorkOptions = {}): Public.Working {
+  work(run: Public.RunJob<Data, Result> | URL, options: Public.WorkOptions = {}): Public.Worker {
     return this.#queues.work(this.name, run as Public.RunJob<unknown, unknown> | URL, options)
   }
 

@@ -16,7 +16,7 @@ export interface Queue<Data, Result> {
    */
   add<Given = Data>(data: Plain<Data, Given>, options?: AddOptions): Promise<AddedJob<Result>>
   /** Runs jobs in this process until `stop()`. A URL names a module whose default export runs them, in worker threads. */
-  work(run: RunJob<Data, Result> | URL, options?: WorkOptions): Working
+  work(run: RunJob<Data, Result> | URL, options?: WorkOptions): Worker
   /** Returns the job from this process's local state, or undefined if it doesn't exist or has been evicted. */
   get(id: string): JobInfo<Data, Result> | undefined
   /**
@@ -81,6 +81,8 @@ export interface AddOptions extends JobOptions {
    */
   readonly id?: string | undefined
   /** The job starts after this delay, ms. @defaultValue 0 */
+  readonly delayMs?: number | undefined
+  /** @deprecated Use `delayMs`. */
   readonly inMs?: number | undefined
 }
 
@@ -128,13 +130,19 @@ export interface WorkOptions {
    * Maximum concurrent jobs in this process, up to 1,000.
    * @defaultValue 10; with a URL, the number of processors minus one
    */
+  readonly concurrency?: number | undefined
+  /** @deprecated Use `concurrency`. */
   readonly atOnce?: number | undefined
   /**
    * Maximum concurrent jobs across all processes. The value of the most recently started worker applies. @defaultValue
    * no limit
    */
+  readonly globalConcurrency?: number | undefined
+  /** @deprecated Use `globalConcurrency`. */
   readonly atOnceInAll?: number | undefined
   /** Maximum concurrent jobs of one `group`, across all processes. @defaultValue no limit */
+  readonly groupConcurrency?: number | undefined
+  /** @deprecated Use `groupConcurrency`. */
   readonly atOncePerGroup?: number | undefined
   /**
    * How long `cluster.close()` waits for running jobs, ms. Then they are aborted and go to another process.
@@ -144,7 +152,7 @@ export interface WorkOptions {
 }
 
 /** A running worker, returned by `Queue.work`. */
-export interface Working extends AsyncDisposable {
+export interface Worker extends AsyncDisposable {
   /** Stops taking jobs. Resolves when the jobs running here have ended, so a job must not await it. */
   stop(): Promise<void>
 }
@@ -195,7 +203,9 @@ export interface QueueSummary {
   readonly name: string
   /** How many jobs are in each state. */
   readonly counts: Readonly<Record<JobState, number>>
-  /** Total concurrency of the queue's workers across all processes; 0 if it has no workers. */
+  /** Total concurrency of the queue's workers across all processes; 0 if it has no workers. `queues` always sets it. */
+  readonly capacity?: number
+  /** @deprecated Use `capacity`. */
   readonly room: number
   /** Whether the queue has been paused with `pause`. */
   readonly isPaused: boolean

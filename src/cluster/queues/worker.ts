@@ -149,7 +149,7 @@ export class QueueWorker {
     const fields = { node: this.#engine.node.id, queue: this.#plan.room.queue }
     const text =
       answer.type === 'room'
-        ? `A worker runs only ${answer.room} jobs at a time, because a process runs up to ${jobsOfProcess} in all: lower atOnce of the others`
+        ? `A worker runs only ${answer.room} jobs at a time, because a process runs up to ${jobsOfProcess} in all: lower the concurrency of the others`
         : `A worker takes no jobs, because there are ${queues} queues already: use fewer`
     this.#engine.logger.warn(fields, text)
   }

@@ -14,6 +14,7 @@ import { memoryStorage } from '../../index.js'
 import { walStorage } from '../../stores/wal/index.js'
 import type { MemberTags } from '../../node/rules/member-tags.js'
 import type { ClusterOptions } from '../options.js'
+import { currentOptions } from '../deprecated.js'
 import { withTrialSettings } from './local-trial.js'
 
 /** How the process becomes a member. */
@@ -47,7 +48,7 @@ export interface ResolvedClusterOptions {
 
 const KEYS: readonly string[] = [
   ...['id', 'members', 'join', 'directory', 'storage', 'transport', 'listen', 'tls', 'secret', 'insecure'],
-  ...['voters', 'votes', 'zone', 'leads', 'signals', 'states', 'aliveMs', 'node'],
+  ...['voters', 'votes', 'zone', 'leadership', 'signals', 'states', 'aliveMs', 'node'],
 ]
 /** Node options that this layer sets itself, and their equivalents here. */
 const OWN: ReadonlyMap<string, string> = new Map([
@@ -85,8 +86,9 @@ export async function resolveClusterOptions(
   onWarning: (warning: string) => void,
 ): Promise<ResolvedClusterOptions> {
   checkObject('openCluster', given, 'an object such as { id, members, directory, secret }')
-  checkKeys(given, KEYS, 'option of openCluster')
-  const options = withTrialSettings(given)
+  const current = currentOptions('openCluster', given)
+  checkKeys(current, KEYS, 'option of openCluster')
+  const options = withTrialSettings(current)
   const { aliveMs = DEFAULT_ALIVE_MS, signals = false, states = {}, node = {} } = options
   const members = membersIn(options)
   const id = idOf(options, members)
@@ -223,7 +225,7 @@ function tagsIn(
   options: ClusterOptions,
   { isDiskless, isInitialMember }: { readonly isDiskless: boolean; readonly isInitialMember: boolean },
 ): MemberTags {
-  const { voters, votes = !isDiskless, zone, leads } = options
+  const { voters, votes = !isDiskless, zone, leadership } = options
   if (voters !== undefined && !(Number.isInteger(voters) && voters >= 1 && voters <= MAX_VOTERS && voters % 2 === 1)) {
     refuse(
       `voters is ${show(voters)}: use 1, 3, 5, 7 or 9. An even number tolerates no more failures than the odd one below it`,
@@ -236,15 +238,15 @@ function tagsIn(
     refuse(
       'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',
     )
-  if (leads !== undefined && leads !== 'rather' && leads !== 'seldom')
-    refuse(`leads is ${show(leads)}: use 'rather' or 'seldom'`)
+  if (leadership !== undefined && leadership !== 'prefer' && leadership !== 'avoid')
+    refuse(`leadership is ${show(leadership)}: use 'prefer' or 'avoid'`)
   if (zone !== undefined) checkId('zone', zone)
   const states =
     Object.keys(options.states ?? {})
       .toSorted()
       .join(', ')
       .slice(0, MAX_STATES_TAG_LENGTH) || undefined
-  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leads, voters, states }
+  return { votes: isDiskless ? 'diskless' : votes ? 'may' : 'never', zone, leadership, voters, states }
 }
 
 function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStorage {

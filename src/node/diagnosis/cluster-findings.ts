@@ -6,8 +6,9 @@ import type { PeerStatus } from '../driver/peer-status.js'
 import type { RaftStatus } from '../driver/status.js'
 import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
 import { tagsOf } from '../rules/member-tags.js'
+import { faultToleranceOf } from '../rules/deprecated.js'
 import { type Evidence, isRunning } from './evidence.js'
-import { duration, type Finding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
+import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { isUnderRepair, findStandstill } from './rollback-findings.js'
 import { hasAutopilot, isAbsenceHarmless, availableSpares, successionText } from './votes.js'
 
@@ -21,7 +22,7 @@ const BEHIND_MS = 30_000
 /** Upper bound on a round trip within one region, in ms. */
 const DISTANT_MS = 10
 
-export function evenVoters(evidence: Evidence): readonly Finding[] {
+export function evenVoters(evidence: Evidence): readonly CurrentFinding[] {
   const { configuration } = evidence
   const voters = membersWithVote(configuration.members)
   // Skip joint configurations, where the voter count is about to change.
@@ -31,14 +32,14 @@ export function evenVoters(evidence: Evidence): readonly Finding[] {
     voters.length === 2
       ? 'There are two voters: when either of them is away, nothing can be written.'
       : `There are ${voters.length} voters, an even number: they tolerate the loss of ${voters.length / 2 - 1}, as ${voters.length - 1} do.`
-  const mend = hasAutopilot(evidence)
+  const fix = hasAutopilot(evidence)
     ? 'Start one more process with a directory: it gets a vote by itself.'
     : 'Add a voter, or make one of them a learner.'
-  return [finding('evenVoters', 'advice', { cause, mend, members: voters })]
+  return [finding('evenVoters', 'advice', { cause, fix, members: voters })]
 }
 
 /** Compares what the leader knows about each other member with what that member reports. */
-export function peerFindings(evidence: Evidence): readonly Finding[] {
+export function peerFindings(evidence: Evidence): readonly CurrentFinding[] {
   const { leader, members, nodes, foreignNodes } = evidence
   if (leader === null) return []
   return leader.peers.flatMap((peer) => {
@@ -53,28 +54,28 @@ export function peerFindings(evidence: Evidence): readonly Finding[] {
 }
 
 /** Reports links that deliver heartbeats but not entries, as seen by the leader or remembered by a former leader. */
-export function largeMessageFindings({ nodes, leader }: Evidence): readonly Finding[] {
+export function largeMessageFindings({ nodes, leader }: Evidence): readonly CurrentFinding[] {
   return [...nodes.values()].flatMap(({ id, largeMessagesLostTo: peers = [] }) => {
     if (peers.length === 0) return []
     const isPast = id !== leader?.id
     const past = isPast ? ` So '${id}' gave up its leadership within the last minute.` : ''
     return finding('largeMessages', isPast ? 'warning' : 'error', {
       cause: `${largeMessagesText(id, peers)}${past}`,
-      mend: LARGE_MESSAGES_ADVICE,
+      fix: LARGE_MESSAGES_ADVICE,
       members: [id, ...peers],
     })
   })
 }
 
 /** Reports high-latency links to voters, which slow down every write. */
-export function distantVoters({ leader, members }: Evidence): readonly Finding[] {
+export function distantVoters({ leader, members }: Evidence): readonly CurrentFinding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, roundTripMs }) => {
     const isVoter = members.some((member) => member.id === id && member.suffrage === 'voter')
     if (typeof roundTripMs !== 'number' || roundTripMs < DISTANT_MS || !isVoter) return []
     return finding('distant', 'advice', {
       cause: `A message from '${leader.id}', which leads, to '${id}' and back takes ${duration(roundTripMs)}: writes wait for a majority of such round trips.`,
-      mend: 'Place a majority of the voters close to each other, and choose timeouts that suit the distance.',
+      fix: 'Place a majority of the voters close to each other, and choose timeouts that suit the distance.',
       members: [id],
     })
   })
@@ -92,21 +93,21 @@ interface SilentPeer {
   readonly own: RaftStatus | undefined
 }
 
-function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
+function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null {
   const { peer, member, own } = silent
   const [leader, id] = [silent.leader.id, member.id]
   const members = [id]
   if (peer.lostStore === true && hasAutopilot(evidence) && tagsOf(member) !== null) {
     return finding('refused', isAbsenceHarmless(id, evidence) ? 'advice' : 'warning', {
       cause: `'${id}' has come back without its disk.`,
-      mend: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
+      fix: `Keep it running: the cluster adds it as a new member by itself, and it gets its data from the others.${marginText(silent)}`,
       members,
     })
   }
   if (typeof peer.refusal === 'string') {
     return finding('refused', 'error', {
       cause: `'${leader}' leads and refuses '${id}': ${peer.refusal}.`,
-      mend: 'Do what the refusal says: no setting lets such a node in.',
+      fix: 'Do what the refusal says: no setting lets such a node in.',
       members,
     })
   }
@@ -118,23 +119,23 @@ function silence(evidence: Evidence, silent: SilentPeer): Finding | null {
     cause: isOneWay
       ? `Messages pass in one direction only: '${id}' hears '${leader}', which leads and does not hear '${id}'.`
       : `'${id}' runs and is cut off: '${leader}' leads and does not hear it, and '${id}' ${own.quorumOk ? 'hears another leader' : 'hears no leader'}.`,
-    mend: `Look at firewalls, routes and name resolution between '${leader}' and '${id}', in both directions. It joins again by itself.`,
+    fix: `Look at firewalls, routes and name resolution between '${leader}' and '${id}', in both directions. It joins again by itself.`,
     members: [leader, id],
   })
 }
 
-function down(evidence: Evidence, silent: SilentPeer): Finding {
+function down(evidence: Evidence, silent: SilentPeer): CurrentFinding {
   const { leader, peer, member } = silent
   const { id, address, suffrage } = member
   const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
   const reach = `If it runs, check that the others reach it at ${address}.`
-  const mend =
+  const fix =
     suffrage === 'voter' && hasAutopilot(evidence)
       ? `${successionText(id, evidence)} ${reach}`
       : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
   return finding('down', 'warning', {
     cause: `'${id}' is down: '${leader.id}' leads and has not heard from it ${since}.`,
-    mend: mend + marginText(silent),
+    fix: fix + marginText(silent),
     members: [id],
   })
 }
@@ -143,19 +144,20 @@ function down(evidence: Evidence, silent: SilentPeer): Finding {
  * Returns a sentence on the remaining fault tolerance; empty if the member isn't a voter or the leader runs an older
  * release.
  */
-function marginText({ leader: { lossesBorne: more }, member }: SilentPeer): string {
+function marginText({ leader, member }: SilentPeer): string {
+  const more = faultToleranceOf(leader)
   if (member.suffrage !== 'voter' || typeof more !== 'number') return ''
   return ` Meanwhile ${['no other voter', 'one more voter'][more] ?? `${more} more voters`} may fail.`
 }
 
-function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Finding | null {
+function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): CurrentFinding | null {
   const { id, behindMs = 0, matchIndex, state } = peer
   if (behindMs < BEHIND_MS || isUnderRepair(peer) || leader.largeMessagesLostTo?.includes(id) === true) return null
   const lacks = `it has lacked entries for ${duration(behindMs)}, now ${leader.commitIndex - matchIndex}`
   const kind = suffrage === 'learner' ? `The learner '${id}' does not catch up` : `'${id}' is far behind`
   return finding('behind', 'warning', {
     cause: `${kind}: ${lacks}.`,
-    mend:
+    fix:
       state === 'snapshot'
         ? `It needs a snapshot and never receives a complete one: the logs of '${leader.id}' and '${id}' say why.`
         : `Its disk, its processor or its network link is too slow for the write load: give '${id}' a faster one, or write less for a while.`,
@@ -164,7 +166,7 @@ function lag(leader: RaftStatus, peer: PeerStatus, { suffrage }: Member): Findin
 }
 
 /** Reports the cause when none of the statuses shows a leader with a quorum. */
-export function leaderless(evidence: Evidence): readonly Finding[] {
+export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
   const { leader, nodes, members, configuration } = evidence
   const running = [...nodes.values()].filter(isRunning)
   // A node may be following a healthy leader whose status we weren't given.
@@ -182,7 +184,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
     return [
       finding('down', 'error', {
         cause: `There is no leader, because ${formatIds(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
-        mend: `Start ${formatIds(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
+        fix: `Start ${formatIds(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
         members: unheard,
       }),
     ]
@@ -195,7 +197,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
     return [
       finding('partition', 'error', {
         cause: `There is no leader, because the voters can't reach each other: ${running.map(linksOf).join('; ')}.`,
-        mend: 'Look at firewalls and routes between them, and at the addresses that each was given for the others.',
+        fix: 'Look at firewalls and routes between them, and at the addresses that each was given for the others.',
         members: up,
       }),
     ]
@@ -205,7 +207,7 @@ export function leaderless(evidence: Evidence): readonly Finding[] {
   return [
     finding('noLeader', 'error', {
       cause: asked?.explanation ?? 'There is no leader.',
-      mend: 'Ask again in a few seconds: an election takes no longer. If this persists, the logs of the voters say why none of them wins.',
+      fix: 'Ask again in a few seconds: an election takes no longer. If this persists, the logs of the voters say why none of them wins.',
       members: up,
     }),
   ]

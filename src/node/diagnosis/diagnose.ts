@@ -1,5 +1,6 @@
 // Works out what is wrong with a cluster from the statuses of several nodes, and what to do about each cause. All functions are pure.
 import type { RaftStatus } from '../driver/status.js'
+import { withDeprecatedFinding } from '../rules/deprecated.js'
 import { distantVoters, evenVoters, largeMessageFindings, leaderless, peerFindings } from './cluster-findings.js'
 import { evidenceOf } from './evidence.js'
 import type { Finding } from './finding.js'
@@ -24,13 +25,13 @@ const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice'
  * const findings = diagnose([node.status()])
  * console.log(findings.filter(({ severity }) => severity === 'error')) // []
  */
-export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
+export function diagnose(statuses: readonly RaftStatus[]): readonly Required<Finding>[] {
   const evidence = evidenceOf(statuses)
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
   const found = [
     ...[otherClusterFindings, failedNodeFindings, peerFindings, largeMessageFindings, slowDiskFindings].flatMap(
-      (look) => look(evidence),
+      (find) => find(evidence),
     ),
     ...noLeader,
   ]
@@ -38,7 +39,7 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
   const all = [
     ...found,
     ...waitingFindings(evidence, isExplained),
-    ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((look) => look(evidence)),
+    ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((find) => find(evidence)),
   ]
-  return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
+  return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)).map(withDeprecatedFinding)
 }

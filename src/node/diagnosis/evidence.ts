@@ -2,6 +2,7 @@
 // members are.
 import type { Configuration, Member, NodeId } from '../../core/types.js'
 import type { RaftStatus } from '../driver/status.js'
+import { bootstrapIdOf } from '../rules/deprecated.js'
 
 export interface Evidence {
   /** Nodes of the cluster that most statuses belong to, plus nodes that haven't joined a cluster yet. */
@@ -58,7 +59,7 @@ function isLeading({ role, quorumOk }: RaftStatus): boolean {
 
 /** Whether two nodes can be in the same cluster. A node that hasn't joined a cluster yet matches any. */
 function isSameCluster(one: RaftStatus, other: RaftStatus): boolean {
-  return !differ(one.clusterId, other.clusterId) && !differ(one.foundingId, other.foundingId)
+  return !differ(one.clusterId, other.clusterId) && !differ(bootstrapIdOf(one), bootstrapIdOf(other))
 }
 
 /** Whether both values are known and differ. An older release may omit them. */

@@ -32,11 +32,16 @@ export interface Finding {
   readonly severity: 'error' | 'warning' | 'advice'
   /** The cause, as one human-readable sentence. */
   readonly cause: string
-  /** Human-readable advice on how to fix it. */
+  /** Human-readable advice on how to fix it. `diagnose` always sets it. */
+  readonly fix?: string
+  /** @deprecated Use `fix`. */
   readonly mend: string
   /** Ids of the nodes concerned. */
   readonly members: readonly NodeId[]
 }
+
+/** A `Finding` with its current names only. */
+export type CurrentFinding = Required<Omit<Finding, 'mend'>>
 
 /**
  * Creates a finding. The texts are sanitized, because ids and addresses come from other nodes and may contain anything.
@@ -44,9 +49,9 @@ export interface Finding {
 export function finding(
   kind: Finding['kind'],
   severity: Finding['severity'],
-  { cause, mend, members }: Pick<Finding, 'cause' | 'mend' | 'members'>,
-): Finding {
-  return { kind, severity, cause: oneLine(cause), mend: oneLine(mend), members }
+  { cause, fix, members }: Pick<CurrentFinding, 'cause' | 'fix' | 'members'>,
+): CurrentFinding {
+  return { kind, severity, cause: oneLine(cause), fix: oneLine(fix), members }
 }
 
 /** Whether a node reports a different address from the one that the members have for it. */
@@ -55,10 +60,10 @@ export function hasOtherAddress({ address }: RaftStatus, member: Member): boolea
 }
 
 /** @param truth - a clause describing what the member's own status reports */
-export function wrongAddress({ id, address }: Member, truth: string): Finding {
+export function wrongAddress({ id, address }: Member, truth: string): CurrentFinding {
   return finding('wrongAddress', 'error', {
     cause: `The address of '${id}' is wrong: the members look for it at ${address}, and ${truth}.`,
-    mend: `Give the members the address at which they reach '${id}'.`,
+    fix: `Give the members the address at which they reach '${id}'.`,
     members: [id],
   })
 }

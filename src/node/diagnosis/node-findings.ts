@@ -1,6 +1,7 @@
 // Problems of a single node, regardless of who leads: it has failed, its disk is slow, its clock is off, or it belongs to another cluster.
+import { bootstrapIdOf } from '../rules/deprecated.js'
 import type { Evidence } from './evidence.js'
-import { duration, type Finding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
+import { duration, type CurrentFinding, finding, hasOtherAddress, formatIds, wrongAddress } from './finding.js'
 import { hasAutopilot, isAbsenceHarmless } from './votes.js'
 
 /** Threshold for a slow write. A healthy disk takes a few ms per write, and a busy one tens of ms. */
@@ -8,23 +9,25 @@ const SLOW_WRITE_MS = 500
 /** Clock skew threshold. It is generous because the statuses may have been fetched sequentially. */
 const CLOCK_MS = 5_000
 
-export function otherClusterFindings(evidence: Evidence): readonly Finding[] {
+export function otherClusterFindings(evidence: Evidence): readonly CurrentFinding[] {
   const { foreignNodes, reference, members } = evidence
-  return foreignNodes.map((stranger) => {
-    const { id, clusterId, foundingId } = stranger
+  return foreignNodes.map((foreign) => {
+    const { id, clusterId } = foreign
     const member = members.find((each) => each.id === id)
     // The cluster never reached this member, which bootstrapped its own cluster instead.
-    if (member !== undefined && stranger.configuration.members.length === 1 && hasOtherAddress(stranger, member))
-      return wrongAddress(member, `it is at ${stranger.address}, in a cluster of its own`)
+    if (member !== undefined && foreign.configuration.members.length === 1 && hasOtherAddress(foreign, member))
+      return wrongAddress(member, `it is at ${foreign.address}, in a cluster of its own`)
     const hasSameClusterId = clusterId === reference.clusterId
-    const [theirs, ours] = hasSameClusterId ? [foundingId, reference.foundingId] : [clusterId, reference.clusterId]
+    const [theirs, ours] = hasSameClusterId
+      ? [bootstrapIdOf(foreign), bootstrapIdOf(reference)]
+      : [clusterId, reference.clusterId]
     const what = hasSameClusterId ? `another cluster named '${clusterId}', created as` : 'another cluster,'
     const again = hasAutopilot(evidence)
       ? 'and start it with join'
       : `remove '${id}' here, start it without a bootstrap list, and add it`
     return finding('otherCluster', member !== undefined ? 'error' : 'warning', {
       cause: `'${id}' belongs to ${what} '${theirs}', and '${reference.id}' to '${ours}'.`,
-      mend:
+      fix:
         `Check that the address of '${id}' is the right one. If that node belongs here: save what its own cluster holds, stop it, ` +
         `empty its directory, ${again}.`,
       members: [id],
@@ -32,45 +35,45 @@ export function otherClusterFindings(evidence: Evidence): readonly Finding[] {
   })
 }
 
-export function failedNodeFindings({ nodes }: Evidence): readonly Finding[] {
+export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   return [...nodes.values()].flatMap((status) => {
     const { id, failure, explanation } = status
     if (status.role !== 'failed') return []
     if (failure?.systemCode === 'ENOSPC' || failure?.systemCode === 'EDQUOT') {
       return finding('fullDisk', 'error', {
         cause: `'${id}' has stopped because its disk is full: it is out of space (df) or inodes (df -i).`,
-        mend: `Make room on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
+        fix: `Make room on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
         members: [id],
       })
     }
     return finding('failed', 'error', {
       cause: `'${id}' has stopped by itself. ${explanation ?? ''}`,
-      mend: `Do what the error says, then start '${id}' again.`,
+      fix: `Do what the error says, then start '${id}' again.`,
       members: [id],
     })
   })
 }
 
-export function slowDiskFindings({ nodes }: Evidence): readonly Finding[] {
+export function slowDiskFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   return [...nodes.values()].flatMap(({ id, slowestWriteMs = 0 }) => {
     if (slowestWriteMs < SLOW_WRITE_MS) return []
     return finding('slowDisk', 'warning', {
       cause: `The disk of '${id}' is slow: a write of the log took ${duration(slowestWriteMs)} within the last minute.`,
-      mend: `Find out what else uses that disk, or give '${id}' a local SSD of its own; network drives and shared ones often stall.`,
+      fix: `Find out what else uses that disk, or give '${id}' a local SSD of its own; network drives and shared ones often stall.`,
       members: [id],
     })
   })
 }
 
 /** Reports clock skew. With only two clocks, there is no way to tell which one is wrong. */
-export function clockFindings({ nodes }: Evidence): readonly Finding[] {
+export function clockFindings({ nodes }: Evidence): readonly CurrentFinding[] {
   const clocks = [...nodes.values()].flatMap(({ id, wallTimeMs }) =>
     wallTimeMs === undefined ? [] : { id, wallTimeMs },
   )
   clocks.sort((a, b) => a.wallTimeMs - b.wallTimeMs)
   const usual = clocks[Math.floor(clocks.length / 2)]?.wallTimeMs ?? 0
   const off = clocks.filter(({ wallTimeMs }) => Math.abs(wallTimeMs - usual) >= CLOCK_MS)
-  const mend = 'Synchronise the clock of every machine with NTP. Elections do not depend on it, but expiry times do.'
+  const fix = 'Synchronise the clock of every machine with NTP. Elections do not depend on it, but expiry times do.'
   if (off.length === 0) return []
   if (2 * off.length >= clocks.length) {
     const members = clocks.map(({ id }) => id)
@@ -78,7 +81,7 @@ export function clockFindings({ nodes }: Evidence): readonly Finding[] {
     return [
       finding('clock', 'warning', {
         cause: `The clocks of ${formatIds(members)} are up to ${duration(apart)} apart.`,
-        mend,
+        fix,
         members,
       }),
     ]
@@ -86,12 +89,12 @@ export function clockFindings({ nodes }: Evidence): readonly Finding[] {
   return off.map(({ id, wallTimeMs }) => {
     const direction = wallTimeMs > usual ? 'ahead of' : 'behind'
     const cause = `The clock of '${id}' is ${duration(Math.abs(wallTimeMs - usual))} ${direction} those of the others.`
-    return finding('clock', 'warning', { cause, mend, members: [id] })
+    return finding('clock', 'warning', { cause, fix, members: [id] })
   })
 }
 
 /** Reports a node's own `explanation` when no other finding covers that node. */
-export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly Finding[] {
+export function waitingFindings(evidence: Evidence, isExplained: (id: string) => boolean): readonly CurrentFinding[] {
   const isManaged = hasAutopilot(evidence)
   return [...evidence.nodes.values()].flatMap(({ id, role, explanation, divergence, configuration }) => {
     if (explanation === null || isExplained(id)) return []
@@ -100,13 +103,13 @@ export function waitingFindings(evidence: Evidence, isExplained: (id: string) =>
     const members = [id]
     if (divergence) {
       const [out, back] = isManaged ? ['stop', 'start'] : ['remove', 'add']
-      const mend = `Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
-      return finding('diverged', 'error', { cause: explanation, mend, members: divergence.groups.flat() })
+      const fix = `Run the same program on every node. Then ${out} the members whose state is wrong, empty their directories, and ${back} them again.`
+      return finding('diverged', 'error', { cause: explanation, fix, members: divergence.groups.flat() })
     }
-    const mend =
+    const fix =
       configuration.members.length === 0 && !isManaged
         ? `If it is creating a cluster, start the nodes that it waits for, with the same list. If '${id}' belongs to a running cluster, any member of it can add it.`
         : `Ask again in a few seconds: an election or a start takes no longer. If this persists, the log of '${id}' says more.`
-    return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, mend, members })
+    return finding('waiting', 'warning', { cause: `'${id}' is not ready. ${explanation}`, fix, members })
   })
 }

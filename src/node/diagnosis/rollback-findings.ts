@@ -3,7 +3,7 @@ import type { PeerStatus } from '../driver/peer-status.js'
 import { entriesText, lostEntriesText, ROLLBACK_CAUSE, standstillAdvice } from '../driver/rollback-text.js'
 import type { RaftStatus } from '../driver/status.js'
 import type { Evidence } from './evidence.js'
-import { type Finding, finding, formatIds } from './finding.js'
+import { type CurrentFinding, finding, formatIds } from './finding.js'
 
 const CHECK_THE_DISK =
   'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
@@ -12,7 +12,7 @@ const CHECK_THE_DISK =
  * Reports members that lost entries. Most repairs finish before anyone runs a diagnosis, so a completed repair is still
  * reported, as advice.
  */
-export function lostEntriesFindings({ leader }: Evidence): readonly Finding[] {
+export function lostEntriesFindings({ leader }: Evidence): readonly CurrentFinding[] {
   if (leader === null) return []
   return leader.peers.flatMap(({ id, lostEntries: lost }) => {
     if (!lost) return []
@@ -20,13 +20,13 @@ export function lostEntriesFindings({ leader }: Evidence): readonly Finding[] {
     if (lost.isRepaired) {
       return finding('lostEntries', 'advice', {
         cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${ROLLBACK_CAUSE}.`,
-        mend: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
+        fix: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
         members,
       })
     }
     return finding('lostEntries', 'warning', {
       cause: lostEntriesText(id, lost),
-      mend: `Keep all members running while '${leader.id}' repairs it; if that doesn't end, the logs of both say why. ${CHECK_THE_DISK}`,
+      fix: `Keep all members running while '${leader.id}' repairs it; if that doesn't end, the logs of both say why. ${CHECK_THE_DISK}`,
       members,
     })
   })
@@ -38,7 +38,7 @@ export function isUnderRepair({ lostEntries }: PeerStatus): boolean {
 }
 
 interface StandstillFinding {
-  readonly found: Finding
+  readonly found: CurrentFinding
   /** True if no running node has a long enough log, in which case no other fix will produce a leader. */
   readonly isCertain: boolean
 }
@@ -54,7 +54,7 @@ export function findStandstill(running: readonly RaftStatus[]): StandstillFindin
   const lack = `${formatIds(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
   const found = finding('standstill', 'error', {
     cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and nobody is elected without them.`,
-    mend: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart forgets that they were committed.`,
+    fix: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart forgets that they were committed.`,
     members,
   })
   return { found, isCertain: lacking.length === running.length }

@@ -19,7 +19,9 @@ export function voteLabels(member: Member): readonly string[] {
   return [
     member.suffrage === 'voter' ? 'voter' : WHY_NO_VOTE[tags.votes],
     ...(tags.zone === undefined ? [] : [`zone ${tags.zone}`]),
-    ...(tags.leads === undefined ? [] : [tags.leads === 'rather' ? 'preferred as leader' : 'seldom leads']),
+    ...(tags.leadership === undefined
+      ? []
+      : [tags.leadership === 'prefer' ? 'preferred as leader' : 'avoids leadership']),
   ]
 }
 

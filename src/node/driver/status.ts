@@ -17,6 +17,7 @@ import { systemCodeOf } from '../rules/failures.js'
 import { failureTolerance, weakerHalf } from '../rules/failure-tolerance.js'
 import { oneLine } from '../../values.js'
 import { LARGE_MESSAGES_ADVICE, largeMessagesText } from '../rules/large-message-text.js'
+import { addDeprecatedStatus } from '../rules/deprecated.js'
 import { standstillText } from './rollback-text.js'
 import { largeMessagesLostTo, type PeerStatus, type PeerStatusFacts, peersOf } from './peer-status.js'
 import type { Standstill } from './standstill.js'
@@ -28,6 +29,8 @@ export interface RaftStatus {
   /** Id of the cluster; empty until it is known. */
   readonly clusterId: string
   /** A random id generated when the cluster was created. It distinguishes clusters with the same `clusterId`. Empty until it is known. */
+  readonly bootstrapId?: string | undefined
+  /** @deprecated Use `bootstrapId`. */
   readonly foundingId: string
   /** The node's role. It is also `stopped` before the node starts. */
   readonly role: Role | 'stopped' | 'failed'
@@ -95,6 +98,8 @@ export interface RaftStatus {
    * On the leader: how many more of the voters that answered within an election timeout may fail before writes become impossible; -1 while they are
    * not a majority. While the voters are changing, this is the lower of the values for the old and the new voters. Null on other nodes.
    */
+  readonly faultTolerance?: number | null | undefined
+  /** @deprecated Use `faultTolerance`. */
   readonly lossesBorne?: number | null | undefined
   /**
    * Members that answer this leader's heartbeats but don't receive its entries, as happens with a wrong MTU. A node
@@ -134,10 +139,10 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
   const { options, now } = facts
   const configuration = currentConfiguration(state)
   const contactMs = state.role === 'leader' ? 0 : Math.max(0, now - state.leaderContactAt)
-  return {
+  return addDeprecatedStatus<Omit<RaftStatus, 'foundingId'>>({
     id: options.id,
     clusterId: facts.clusterId,
-    foundingId: facts.foundingId,
+    bootstrapId: facts.bootstrapId,
     // Until the bootstrap completes, the bootstrapping node isn't really the cluster's leader.
     role: facts.hidesLeader && state.role === 'leader' ? 'candidate' : state.role,
     suffrage: findMember(configuration, options.id)?.suffrage ?? 'none',
@@ -168,9 +173,9 @@ export function runningStatus(state: CoreView, facts: StatusFacts): RaftStatus {
     commitMs: facts.commitMs,
     connected: [...facts.connected],
     standstill: facts.standstill ?? null,
-    lossesBorne: state.role === 'leader' && !facts.hidesLeader ? leaderFaultTolerance(state, facts) : null,
+    faultTolerance: state.role === 'leader' && !facts.hidesLeader ? leaderFaultTolerance(state, facts) : null,
     largeMessagesLostTo: largeMessagesLostTo(state, facts.settings.electionTimeoutMs),
-  }
+  })
 }
 
 /** The status of a node that isn't running: before its start, after its stop, or because it failed. */
@@ -178,10 +183,10 @@ export function idleStatus(
   options: FixedOptions,
   end: { role: 'stopped' | 'failed'; explanation: string; failure: RaftError | null },
 ): RaftStatus {
-  return {
+  return addDeprecatedStatus<Omit<RaftStatus, 'foundingId'>>({
     id: options.id,
     clusterId: options.clusterId ?? '',
-    foundingId: '',
+    bootstrapId: '',
     role: end.role,
     suffrage: findMember(options.bootstrap, options.id)?.suffrage ?? 'none',
     ready: false,
@@ -207,7 +212,7 @@ export function idleStatus(
     explanation: end.explanation,
     address: options.ownAddress,
     ...(end.failure === null ? {} : { failure: { code: end.failure.code, systemCode: systemCodeOf(end.failure) } }),
-  }
+  })
 }
 
 /** Whether the node knows its cluster but isn't a member of it. */

@@ -78,7 +78,7 @@ export class Identity {
    * The bootstrap nonce of the cluster that this node belongs to or is creating. The bootstrapping node keeps its list
    * until that configuration is active.
    */
-  get foundingId(): string {
+  get bootstrapId(): string {
     return this.#runtime.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
   }
 
@@ -140,7 +140,7 @@ export class Identity {
   isFromOtherCluster(peer: NodeId, counts: boolean): boolean {
     const peerHello = this.#hellos.get(peer)
     if (peerHello === undefined) return false
-    const [own, { clusterId }] = [this.foundingId, this.#identity]
+    const [own, { clusterId }] = [this.bootstrapId, this.#identity]
     if (differ(peerHello.clusterId, clusterId) || differ(peerHello.nonce, own)) return true
     // Responses are let through: only the member itself responds on the connection over which it was added, and its
     // response identifies its store.
@@ -157,7 +157,7 @@ export class Identity {
    * the configuration lists this store.
    */
   get isSeenAsForeign(): boolean {
-    if (!differ(this.#offeredNonce, this.foundingId)) return false
+    if (!differ(this.#offeredNonce, this.bootstrapId)) return false
     return findMember(this.#runtime.configuration, this.#runtime.options.id)?.storeId !== this.storeId
   }
 
@@ -223,7 +223,7 @@ export class Identity {
     }
     const cluster = own.clusterId === '' ? (this.#runtime.options.clusterId ?? '') : own.clusterId
     if (differ(peer.clusterId, cluster)) {
-      const [theirs, ours] = [nonceOf(peer), this.foundingId]
+      const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
       const waiting = theirs === '' && ours !== '' ? peer.nodeId : ours === '' && theirs !== '' ? id : null
       const advice =
         waiting === null ? '' : `; to let '${waiting}' join, start it without a bootstrap list, then add it`
@@ -249,7 +249,7 @@ export class Identity {
   #checkBootstrap(peer: Hello): void {
     const { id } = this.#runtime.options
     const own = this.#identity
-    const [theirs, ours] = [nonceOf(peer), this.foundingId]
+    const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
     if (differ(theirs, ours)) {
       throw identityError(
         `peer '${peer.nodeId}' belongs to founding '${theirs}' of cluster '${own.clusterId}' and '${id}' to '${ours}': one of ` +

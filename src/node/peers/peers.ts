@@ -31,7 +31,7 @@ interface RefusalFacts extends Pick<RefusedHello, 'storeId' | 'isEmpty'> {
 export interface PeerFacts {
   readonly clusterId: string
   /** Bootstrap nonce of the cluster; empty until it is known. */
-  readonly foundingId: string
+  readonly bootstrapId: string
   /** A description of what this node is waiting for before it has a cluster; null if it isn't waiting. */
   readonly founding: string | null
   /**
@@ -120,7 +120,7 @@ export class Peers implements Component {
     const { settings } = this.#runtime
     return {
       clusterId: this.clusterId,
-      foundingId: this.#identity.foundingId,
+      bootstrapId: this.#identity.bootstrapId,
       founding: this.#joining.explanation ?? this.#bootstrap.explanation,
       hidesLeader: this.hidesLeader,
       lastRefusal: this.#inbound.lastRefusal,

@@ -8,14 +8,16 @@ export interface MemberTags {
   readonly votes: 'may' | 'never' | 'diskless'
   /** The member's failure domain. */
   readonly zone?: string | undefined
-  readonly leads?: 'rather' | 'seldom' | undefined
+  readonly leadership?: 'prefer' | 'avoid' | undefined
   /** The option `voters`, if it was given. */
   readonly voters?: number | undefined
   /** The names in the `states` option, if any. For display only. */
   readonly states?: string | undefined
 }
 
+/** The stored names, after `helios.`. Like the values below, they are a format that every release reads. */
 const NAMES = ['votes', 'zone', 'leads', 'voters', 'states'] as const
+const STORED_LEADERSHIP = { prefer: 'rather', avoid: 'seldom' } as const
 
 /**
  * Parses a member's tags; null if it has none. Unknown values from a later release are treated as the least demanding
@@ -27,7 +29,7 @@ export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): Mem
   return {
     votes: votes === 'may' || votes === 'diskless' ? votes : 'never',
     zone,
-    leads: leads === 'rather' || leads === 'seldom' ? leads : undefined,
+    leadership: leads === STORED_LEADERSHIP.prefer ? 'prefer' : leads === STORED_LEADERSHIP.avoid ? 'avoid' : undefined,
     voters: voters === undefined ? undefined : Number(voters),
     states,
   }
@@ -38,7 +40,8 @@ export function tagsOf(member: Pick<Member, 'metadata'> | null | undefined): Mem
  * would be kept.
  */
 export function withTags(tags: MemberTags, metadata: Member['metadata'] = {}): Readonly<Record<string, string>> {
-  const own = NAMES.map((name) => [`helios.${name}`, String(tags[name] ?? '')] as const)
+  const stored = storedFormOf(tags)
+  const own = NAMES.map((name) => [`helios.${name}`, String(stored[name] ?? '')] as const)
   return { ...metadata, ...Object.fromEntries(own.filter(([name, text]) => text !== '' || name in metadata)) }
 }
 
@@ -50,5 +53,9 @@ export function withoutTags(member: Member): Readonly<Record<string, string>> {
 
 export function hasTags(member: Member, tags: MemberTags): boolean {
   const held = tagsOf(member)
-  return NAMES.every((name) => held?.[name] === tags[name])
+  return held !== null && NAMES.every((name) => storedFormOf(held)[name] === storedFormOf(tags)[name])
+}
+
+function storedFormOf(tags: MemberTags): Omit<MemberTags, 'leadership'> & { readonly leads: string | undefined } {
+  return { ...tags, leads: tags.leadership && STORED_LEADERSHIP[tags.leadership] }
 }

@@ -6,7 +6,7 @@ import { events } from './events.js'
 import { figures } from './figures.js'
 import { html, Markup } from './markup.js'
 import { logsTable, membersTable, metadataTable } from './members.js'
-import { type PageQueue, queuesTable } from './queues.js'
+import { type StatusPageQueue, queuesTable } from './queues.js'
 import { SCRIPT } from './script.js'
 import { ALL_SHAPES } from './shapes.js'
 import { STYLE } from './style.js'
@@ -34,7 +34,7 @@ interface Moment {
   readonly now: number
   /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: number
-  readonly queues?: readonly PageQueue[]
+  readonly queues?: readonly StatusPageQueue[]
 }
 
 export function documentOf(overview: Overview, recorder: Recorder, { now, wallTime, queues = [] }: Moment): string {

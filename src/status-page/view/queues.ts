@@ -4,13 +4,13 @@ import { type Cell, table, tableRow } from './table.js'
 import { count, counted } from './format.js'
 
 /** A queue, as `cluster.queues()` lists it. */
-export interface PageQueue {
+export interface StatusPageQueue {
   /** The name of the queue. */
   readonly name: string
   /** How many jobs are in each state. */
   readonly counts: Readonly<Record<'waiting' | 'delayed' | 'running' | 'done' | 'failed', number>>
   /** How many jobs its workers can run at a time. */
-  readonly room: number
+  readonly capacity: number
   /** Whether the queue is paused, so that no job starts. */
   readonly isPaused: boolean
 }
@@ -21,7 +21,7 @@ const STATES = { Waiting: 'waiting', Delayed: 'delayed', Running: 'running', Don
  * Renders the queues table; null if there are no queues. @param isCurrent - whether this process is in contact with a
  * leader
  */
-export function queuesTable(queues: readonly PageQueue[], isCurrent: boolean): Markup | null {
+export function queuesTable(queues: readonly StatusPageQueue[], isCurrent: boolean): Markup | null {
   const rows = queues.map((queue) => {
     const counts = Object.entries(STATES).map(([title, state]): Cell => [title, count(queue.counts[state])])
     return tableRow('queue', html`<span class="id">${queue.name}</span>`, [['Workers', workersOf(queue)], ...counts])
@@ -30,9 +30,9 @@ export function queuesTable(queues: readonly PageQueue[], isCurrent: boolean): M
   return rows.length === 0 ? null : table('queues', title, ['Queue', 'Workers', ...Object.keys(STATES)], rows)
 }
 
-function workersOf({ room, isPaused, counts }: PageQueue): Markup {
+function workersOf({ capacity, isPaused, counts }: StatusPageQueue): Markup {
   if (isPaused) return html`<b class="stuck">paused</b><small>until a process calls resume()</small>`
-  if (room > 0) return html`${counted(room, 'job', 'jobs')} at a time`
+  if (capacity > 0) return html`${counted(capacity, 'job', 'jobs')} at a time`
   return counts.waiting === 0
     ? html`none`
     : html`<b class="stuck">none</b><small>jobs wait until a process calls work()</small>`

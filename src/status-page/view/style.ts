@@ -38,7 +38,7 @@ section{padding:1.125rem 1.25rem;margin-top:1rem}
 .shape.bad{color:var(--bad)}.shape.warn{color:var(--warn)}.shape.advice,.events .shape{color:var(--soft)}
 .events .trouble{color:var(--bad)}.events .leader,.events .relief{color:var(--good)}.events .election{color:var(--warn)}
 .events.over .trouble,.events.over .election{color:var(--soft)}
-.findings .mend{color:var(--soft);font-size:.9375rem}
+.findings .fix{color:var(--soft);font-size:.9375rem}
 .figures{display:grid;grid-template-columns:3fr 3fr 2fr 2fr;gap:1rem;margin-top:1rem}
 .figures>div{padding:.875rem 1.125rem 1rem}
 .figures dt{color:var(--soft);font-size:.875rem}

@@ -1,5 +1,5 @@
 // The top of the page: whether the cluster works, and what is wrong with it.
-import type { Finding } from '../../node/diagnosis/finding.js'
+import type { CurrentFinding } from '../../node/diagnosis/finding.js'
 import type { Overview } from '../overview.js'
 import { html, type Markup } from './markup.js'
 import { shape } from './shapes.js'
@@ -57,6 +57,6 @@ function known({ self, isAlone, problem }: Overview): Markup | null {
   return html`<p class="note">This is only what '${self.id}' knows: the other members were not asked.${more}</p>`
 }
 
-function finding({ severity, cause, mend }: Finding): Markup {
-  return html`<li>${shape(SIGNS[severity])}<div><p><strong>${NAMES[severity]}:</strong> ${cause}</p><p class="mend">${mend}</p></div></li>`
+function finding({ severity, cause, fix }: CurrentFinding): Markup {
+  return html`<li>${shape(SIGNS[severity])}<div><p><strong>${NAMES[severity]}:</strong> ${cause}</p><p class="fix">${fix}</p></div></li>`
 }

@@ -84,7 +84,7 @@ export class DirectoryFiles implements LogFiles {
     return crypto.getRandomValues(new Uint32Array(1))[0] ?? 0
   }
 
-  inAWhile(work: () => void): void {
+  defer(work: () => void): void {
     inBackground(A_WHILE_MS, work)
   }
 }

@@ -31,6 +31,8 @@ export interface LogFiles {
    * mark. Without this method, the mark is updated only on open and close, so after a crash the log can't detect that
    * more than the last write is missing.
    */
+  defer?(work: () => void): void
+  /** @deprecated Use `defer`. */
   inAWhile?(work: () => void): void
 }
 

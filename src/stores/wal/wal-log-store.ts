@@ -8,6 +8,7 @@ import { directoryOption, fileFailure } from '../files/directory.js'
 import { refused } from '../files/failures.js'
 import { shapeCompacted } from '../log-shape.js'
 import { Serial } from '../serial.js'
+import { deferOf } from './deprecated.js'
 import { draftOf } from './batch.js'
 import { DirectoryFiles } from './directory-files.js'
 import type { Journal } from './journal.js'
@@ -57,6 +58,8 @@ export class WalLogStore implements LogStore {
     }
     this.#files = files ?? new DirectoryFiles(location)
     this.#segmentBytes = segmentBytes
+    // Reject conflicting names now, not in the middle of a write.
+    deferOf(this.#files)
   }
 
   /** Total size of all files in bytes, including spare files kept for recycling. */
@@ -204,9 +207,11 @@ export class WalLogStore implements LogStore {
    * last moments.
    */
   #scheduleHighWaterMark(): void {
-    if (this.#isMarkScheduled || this.#files.inAWhile === undefined) return
+    if (this.#isMarkScheduled) return
+    const defer = deferOf(this.#files)
+    if (defer === undefined) return
     this.#isMarkScheduled = true
-    this.#files.inAWhile(() => {
+    defer.call(this.#files, () => {
       this.#isMarkScheduled = false
       // The next call reports any failure.
       if (this.#failure === null) this.#serial.run(() => this.#recordHighWaterMark()).catch(() => undefined)

@@ -68,7 +68,7 @@ export const QUEUE_BUGS: BugTable = {
     rewriteCommands((command) => (command.type === 'room' ? { ...command, room: command.room * 100 } : command)),
   ),
   'group-without-limit': bug(
-    'the jobs of a group run side by side whatever atOncePerGroup says',
+    'the jobs of a group run side by side whatever groupConcurrency says',
     rewriteCommands((command) => (command.type === 'room' ? { ...command, atOncePerGroup: undefined } : command)),
   ),
   'id-counts-twice': bug('a job is added in place of the one of its id that is there', (queues) => {

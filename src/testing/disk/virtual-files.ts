@@ -24,7 +24,7 @@ export interface FileAccess {
   /** Resolves once `commit` has applied the change, and rejects if the change fails. */
   change(change: FileChange): Promise<void>
   /** Same as in `LogFiles`. */
-  readonly inAWhile?: ((work: () => void) => void) | undefined
+  readonly defer?: ((work: () => void) => void) | undefined
 }
 
 /** An immutable file, so that copying a directory is cheap. */
@@ -99,7 +99,7 @@ export class VirtualFiles {
       rename: (from, to) => access.change({ kind: 'rename', from, to }),
       remove: (name) => access.change({ kind: 'remove', name }),
       newSeed,
-      ...(access.inAWhile === undefined ? {} : { inAWhile: access.inAWhile }),
+      ...(access.defer === undefined ? {} : { defer: access.defer }),
     }
   }
 

@@ -60,7 +60,7 @@ export class WalMedium implements LogMedium {
       // Headers and file names are served from the OS cache.
       look: (answer, sizeBytes = 0) => (sizeBytes > SECTOR_BYTES ? reach.later(answer) : reach.now(answer)),
       change: (change) => this.#change(change, reach),
-      inAWhile: (work) => void reach.later(work),
+      defer: (work) => void reach.later(work),
     }
     const opens = new FailedOpens(reach, this.#random)
     const files = this.#wrapFiles(opens.wrap(this.#files.attach(access, () => this.#random.uint32())))

@@ -48,7 +48,7 @@ export function statusOf(
   const ofDriver = {
     applyStall: since === null ? null : `entry ${appliedIndex + 1} has waited to be applied for ${now - since} ms`,
     clusterId: '',
-    foundingId: '',
+    bootstrapId: '',
     pendingProposals: 0,
     uncommittedBytes: 0,
     logBytes: null,

@@ -15,15 +15,15 @@ const UNTESTED = { fault: null, restarts: 0, installs: 0 } as const
 
 /**
  * Runs the determinism and restore checks.
- * @returns no fault if the factory stops creating state machines; that case is reported in `doubts`
+ * @returns no fault if the factory stops creating state machines; that case is reported in `warnings`
  */
 export async function reapplyLog(
   tried: MachineUnderTest,
   cluster: Omit<Parameters<typeof runSnapshotScenario>[0], 'tried'>,
 ): Promise<SnapshotScenarioResult> {
   if (tried.log.length === 0) {
-    const doubt = 'no command was applied, so neither `snapshot` nor `restore` was tried: give it a `workload`'
-    return { ...UNTESTED, doubts: [doubt] }
+    const warning = 'no command was applied, so neither `snapshot` nor `restore` was tried: give it a `workload`'
+    return { ...UNTESTED, warnings: [warning] }
   }
   let failure: string | null = null
   const create = (): AnyStateMachine => {
@@ -42,11 +42,11 @@ export async function reapplyLog(
     const missing = isWhole
       ? []
       : ['no node was restarted from a snapshot, or none got one from another: only `restore` alone was tried']
-    return { ...rehearsal, doubts: [...found.doubts, ...missing] }
+    return { ...rehearsal, warnings: [...found.warnings, ...missing] }
   } catch (error) {
     if (failure === null) throw error
-    const doubt = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`
-    return { ...UNTESTED, doubts: [doubt] }
+    const warning = `\`restore\` was not tried, because the option \`stateMachine\` made no more state machines: ${failure}`
+    return { ...UNTESTED, warnings: [warning] }
   }
 }
 

@@ -101,6 +101,8 @@ export interface SimulationReport<SM extends AnyStateMachine, Query = never, Ans
    */
   readonly restored: { readonly restarts: number; readonly installs: number }
   /** Describes what the run could not test or determine. Each item is also emitted once as a process warning. */
+  readonly warnings?: readonly string[]
+  /** @deprecated Use `warnings`. */
   readonly doubts: readonly string[]
   /** The state machines of the nodes that are up at the end, all applied up to the same index. */
   readonly stateMachines: ReadonlyMap<NodeId, SM>

@@ -10,6 +10,7 @@ import { expectAgreement, settleCalls } from '../liveness/final-checks.js'
 import type { ClusterShape } from '../cluster/fault-plan.js'
 import type { Check } from '../checkers/checks.js'
 import type { CallRecord } from '../checkers/history.js'
+import { withDeprecatedReport } from './deprecated.js'
 import { checkHistory } from './history-checker.js'
 import { expectLiveness, expectSettledMembership, healAll } from '../liveness/liveness.js'
 import { SimulationRandom } from '../base/prng.js'
@@ -48,14 +49,14 @@ const CALL_TIMEOUT_MS = 5_000
  */
 export async function simulate<SM extends AnyStateMachine, Query = never, Answer = never>(
   options: SimulationOptions<SM, Query, Answer>,
-): Promise<SimulationReport<SM, Query, Answer>> {
+): Promise<Required<SimulationReport<SM, Query, Answer>>> {
   const checked = checkSimulationOptions(options)
   const seed = resolveSeed(checked.seed)
   const simulation = new Simulation(checked, seed)
   const first = await simulation.run()
   if (first === null) {
     // Don't warn about an empty workload, which a property test may have shrunk to.
-    if (simulation.hasApplied || checked.workload === undefined) warnOnce(simulation.reapplied.doubts)
+    if (simulation.hasApplied || checked.workload === undefined) warnOnce(simulation.reapplied.warnings)
     return simulation.report()
   }
   throw await explainFailure<SM, Query, Answer>({
@@ -77,7 +78,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   readonly #random: SimulationRandom
   readonly #log: CommandRecorder<CommandOf<SM>>
   /** The result of reapplying the run's log. */
-  reapplied: SnapshotScenarioResult = { fault: null, doubts: [], restarts: 0, installs: 0 }
+  reapplied: SnapshotScenarioResult = { fault: null, warnings: [], restarts: 0, installs: 0 }
   readonly #caller: Caller<CommandOf<SM>, ResultOf<SM>, SM>
   /** The error raised when a user callback is invalid. */
   #wrongOption: RaftError | null = null
@@ -189,7 +190,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       checkHistory(model, this.#operations(), cluster.invariants)
   }
 
-  report(): SimulationReport<SM, Query, Answer> {
+  report(): Required<SimulationReport<SM, Query, Answer>> {
     const { eventCount: events, nowMs: simulatedMs, trace, processes } = this.cluster
     const coverage = this.cluster.coverage.toRecord()
     const stateMachines = new Map(
@@ -198,19 +199,19 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       ),
     )
     const history = this.#operations()
-    const { doubts, restarts, installs } = this.reapplied
-    return {
+    const { warnings, restarts, installs } = this.reapplied
+    return withDeprecatedReport({
       seed: this.#seed,
       events,
       simulatedMs,
       traceHash: trace.hash,
       coverage,
       history,
-      doubts,
+      warnings,
       restored: { restarts, installs },
       skippedSteps: (this.#options.workload ?? []).length - history.length,
       stateMachines,
-    }
+    })
   }
 
   /** Returns the workload's calls as history operations. */

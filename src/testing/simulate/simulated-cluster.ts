@@ -159,8 +159,13 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
    * Returns the current state of each running node, for `electionSafety` and the other invariants. It copies the logs,
    * so use it sparingly when they are long.
    */
-  look(): ClusterMoment {
+  inspect(): ClusterMoment {
     return momentOf(this.#cluster)
+  }
+
+  /** @deprecated Use `inspect`. */
+  look(): ClusterMoment {
+    return this.inspect()
   }
 
   /**
@@ -256,8 +261,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     const tried = { create, log, digest: digest as ((machine: AnyStateMachine) => unknown) | null }
     const random = new SimulationRandom(this.#seed).fork('rehearsal')
     const options = { codec: codec as Codec<unknown>, options: cluster?.options ?? {}, random }
-    const { fault, doubts } = await reapplyLog(tried, options)
-    warnOnce(doubts)
+    const { fault, warnings } = await reapplyLog(tried, options)
+    warnOnce(warnings)
     if (fault === null) return
     this.#cluster.invariants.fail('same-states', fault)
     this.#check()

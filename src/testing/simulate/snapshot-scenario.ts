@@ -80,7 +80,7 @@ class SnapshotScenario {
     const fault =
       (await this.#compare(original, restarted, 'after a node restarted from its snapshot')) ??
       (await this.#compare(original, installed, 'after a node got a snapshot from another one'))
-    return { fault, doubts: [], restarts: Number(restarted !== null), installs: Number(installed !== null) }
+    return { fault, warnings: [], restarts: Number(restarted !== null), installs: Number(installed !== null) }
   }
 
   async #compare(original: Replica, replica: Replica | null, when: string): Promise<string | null> {
@@ -95,7 +95,7 @@ class SnapshotScenario {
   #ended(): SnapshotScenarioResult {
     const { violation, violatedCheck } = this.#cluster.invariants
     const fault = violation === null || violatedCheck === 'same-states' ? null : `with snapshots, ${violation}`
-    return { fault, doubts: [], restarts: 0, installs: 0 }
+    return { fault, warnings: [], restarts: 0, installs: 0 }
   }
 
   /** Creates the user's state machine without `beforePropose`, which these commands have already passed through. */

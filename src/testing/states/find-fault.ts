@@ -38,7 +38,7 @@ export interface MachineUnderTest {
 /** The result of the checks: a one-sentence description of any bug, and warnings about possible ones. */
 export interface Finding {
   readonly fault: string | null
-  readonly doubts: readonly string[]
+  readonly warnings: readonly string[]
   /** Whether `restore` could not be tested at all. */
   readonly isUntried?: boolean
 }
@@ -49,12 +49,12 @@ export async function findFault(tried: MachineUnderTest): Promise<Finding> {
     const fault = await trial.compareTwins()
     if (fault === null && tried.takesSnapshots === false)
       throw new UntestableError('`restore` was not tried, because `cluster.options.snapshot` turns snapshots off')
-    if (fault === null) return { fault: await trial.compareRestored(), doubts: [...trial.doubts] }
-    return { fault, doubts: [...trial.doubts] }
+    if (fault === null) return { fault: await trial.compareRestored(), warnings: [...trial.warnings] }
+    return { fault, warnings: [...trial.warnings] }
   } catch (error) {
-    if (error instanceof ContractViolation) return { fault: error.message, doubts: [...trial.doubts] }
+    if (error instanceof ContractViolation) return { fault: error.message, warnings: [...trial.warnings] }
     if (!(error instanceof UntestableError)) throw error
-    return { fault: null, doubts: [...trial.doubts, error.message], isUntried: true }
+    return { fault: null, warnings: [...trial.warnings, error.message], isUntried: true }
   }
 }
 
@@ -85,7 +85,7 @@ export function compareStates(tried: MachineUnderTest, replicas: readonly [Repli
 }
 
 class Trial {
-  readonly doubts = new Set<string>()
+  readonly warnings = new Set<string>()
   readonly #tried: MachineUnderTest
 
   constructor(tried: MachineUnderTest) {
@@ -188,7 +188,7 @@ class Trial {
     }
     const difference = await this.#snapshotThatDiffers([one, other], contrast)
     if (difference !== null) return suspect ?? difference
-    for (const name of suspects.keys()) this.doubts.add(cacheWarningOf(name))
+    for (const name of suspects.keys()) this.warnings.add(cacheWarningOf(name))
     return null
   }
 

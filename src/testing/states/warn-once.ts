@@ -3,10 +3,10 @@
 const WARNED = new Set<string>()
 
 /** Emits each distinct message once, as a process warning. */
-export function warnOnce(doubts: readonly string[]): void {
-  for (const doubt of doubts) {
-    if (WARNED.has(doubt)) continue
-    WARNED.add(doubt)
-    process.emitWarning(doubt, 'HeliosRaftWarning')
+export function warnOnce(warnings: readonly string[]): void {
+  for (const warning of warnings) {
+    if (WARNED.has(warning)) continue
+    WARNED.add(warning)
+    process.emitWarning(warning, 'HeliosRaftWarning')
   }
 }

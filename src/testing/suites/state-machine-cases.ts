@@ -17,9 +17,9 @@ const applying: readonly StateMachineCase[] = [
     contract: 'what apply does is decided by its commands, and a snapshot holds the whole state',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
-      const { fault, doubts } = await findFault(fixture.underTest(log))
+      const { fault, warnings } = await findFault(fixture.underTest(log))
       if (fault !== null) throw new Error(fault)
-      warnOnce(doubts)
+      warnOnce(warnings)
     },
   }),
   rule({

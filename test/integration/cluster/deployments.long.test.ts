@@ -76,7 +76,10 @@ describe('application deployments', { timeout: 600_000 }, () => {
     const { id: killed } = await fleet.until('a spare', ({ others }) => others.includes('spare'))
     await fleet.kill(killed)
     const ms = await msOf(() =>
-      fleet.until('the spare to vote', ({ voters, bears }) => voters.includes('spare') && bears === 1),
+      fleet.until(
+        'the spare to vote',
+        ({ voters, faultTolerance }) => voters.includes('spare') && faultTolerance === 1,
+      ),
     )
     await expectNoLostOrRejectedWrites(fleet)
     console.log(`a killed leader with a spare: untilOneMayFailMs=${ms} ${figuresOf(fleet)}`)
@@ -112,7 +115,7 @@ describe('application deployments', { timeout: 600_000 }, () => {
   test('a cluster scaled from three to five processes tolerates two kills', async () => {
     const fleet = await startDeployment()
     await Promise.all([fleet.add('d'), fleet.add('e')])
-    const { id: leader } = await fleet.until('five voters', ({ bears }) => bears === 2)
+    const { id: leader } = await fleet.until('five voters', ({ faultTolerance }) => faultTolerance === 2)
     await Promise.all([leader, leader === 'a' ? 'b' : 'a'].map((id) => fleet.kill(id)))
     await expectNoLostOrRejectedWrites(fleet)
     console.log(`two of five killed: ${figuresOf(fleet)}`)

@@ -18,7 +18,7 @@ it('a backup includes both waiting and running jobs', async () => {
   const running = new Promise<void>((begun) => {
     const run = ({ signal }: { signal: AbortSignal }) =>
       new Promise((end) => (begun(), signal.addEventListener('abort', end)))
-    b.queue('mails').work(run, { atOnce: 1, closeMs: 0 })
+    b.queue('mails').work(run, { concurrency: 1, closeMs: 0 })
   })
   const adds = ['runs', 'waits'].map((id) => a.queue('mails').add(id, { id }))
   await Promise.all([...adds, b.state('total').propose(3), running])

@@ -36,7 +36,7 @@ const resultOf = async (queue: Queue<object, unknown>, data: object, options = {
 
 it('a job runs in a worker thread, and its result or error is returned', async () => {
   const { queue } = await opened()
-  queue.work(JOBS, { atOnce: 1 })
+  queue.work(JOBS, { concurrency: 1 })
   expect(await resultOf(queue, { echo: Uint8Array.of(1) }, { id: 'x' })).toEqual({
     id: 'x',
     echo: Uint8Array.of(1),
@@ -52,7 +52,7 @@ it('a job runs in a worker thread, and its result or error is returned', async (
 
 it('a CPU-bound job in a thread can report progress and see that it was cancelled', async () => {
   const { queue } = await opened()
-  queue.work(JOBS, { atOnce: 1 })
+  queue.work(JOBS, { concurrency: 1 })
   const changes = queue.watch()
   const { id } = await queue.add({ computeMs: 600_000, looks: true })
   for await (const { progress } of changes) if (progress === 'computing') break
@@ -78,7 +78,7 @@ it.runIf(sized({ quick: false, long: true }))(
   'a thread that ignores its abort signal is terminated',
   async () => {
     const { queue } = await opened()
-    queue.work(JOBS, { atOnce: 1 })
+    queue.work(JOBS, { concurrency: 1 })
     await expect(resultOf(queue, { computeMs: 600_000 }, { timeoutMs: 100 })).rejects.toThrow('timeoutMs of 100')
     expect(await resultOf(queue, { count: true })).toBe(1)
   },

@@ -38,7 +38,7 @@ describe('TcpTransport credential updates', () => {
     [
       'connections whose certificate was revoked',
       { tls: A, secret: SECRET },
-      { tls: { ...A, withdrawn: [new X509Certificate(B.cert).fingerprint256] }, secret: SECRET },
+      { tls: { ...A, revoked: [new X509Certificate(B.cert).fingerprint256] }, secret: SECRET },
       ['b'],
     ],
     [

@@ -118,7 +118,7 @@ describe('health', () => {
     expect(texts()).toEqual([`2 of 3 voters answer: none may fail. Missing: '${id}'`])
     await sim.kill(other)
     await sim.run(ALIVE_MS)
-    expect(sim.of('pod').health()).toMatchObject({ bears: -1, ready: false })
+    expect(sim.of('pod').health()).toMatchObject({ faultTolerance: -1, ready: false })
   })
 
   it('health() also counts the outgoing voters during joint consensus', async () => {
@@ -135,7 +135,7 @@ describe('health', () => {
     }
     await sim.until(() => leader.node.status().configuration.votersOutgoing.length > 0)
     const text = `2 of 3 voters answer: none may fail. Missing: '${killed}'`
-    expect(leader.health()).toMatchObject({ bears: 0, missing: [killed], text })
+    expect(leader.health()).toMatchObject({ faultTolerance: 0, missing: [killed], text })
   })
 
   it('health().ready stays true during a leader change', async () => {
@@ -144,7 +144,7 @@ describe('health', () => {
     expect(pod.health().ready).toBe(true)
     await sim.kill(sim.leader.node.id)
     const seen = new Set<boolean>()
-    await sim.until(() => seen.add(pod.health().ready) && sim.leader.health().bears === 0)
+    await sim.until(() => seen.add(pod.health().ready) && sim.leader.health().faultTolerance === 0)
     expect([...seen]).toEqual([true])
   })
 

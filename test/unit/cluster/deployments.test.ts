@@ -36,7 +36,7 @@ describe('rolling deployments with new process ids', () => {
         await sim.settled(written)
         writes += 1
       }
-      await sim.until(() => sim.leader.health().bears === 1 && sim.members.length <= MOST_MEMBERS)
+      await sim.until(() => sim.leader.health().faultTolerance === 1 && sim.members.length <= MOST_MEMBERS)
     }
     await sim.until(() => sim.voters.length === 3)
     expect(sim.voters.toSorted()).toEqual([...sim.running.keys()].sort())

@@ -16,13 +16,13 @@ beforeEach(() => {
 afterEach(() => sim.stop())
 
 const statuses = (): readonly RaftStatus[] => [...sim.running.values()].map(({ node }) => node.status())
-const findings = (): readonly Finding[] => diagnose(statuses())
+const findings = (): readonly Required<Finding>[] => diagnose(statuses())
 const page = (): Promise<PageResult> => renderPage(sim.leader.node, { others: statuses })
 
 describe('a healthy cluster', () => {
   it('the status page lists voters first and explains why each member does or does not vote', async () => {
-    await sim.bootstrap(['x'], () => ({ voters: 3, leads: 'rather' }))
-    for (const id of ['y', 'z', 'spare']) await sim.add(id, { voters: 3, leads: 'seldom' })
+    await sim.bootstrap(['x'], () => ({ voters: 3, leadership: 'prefer' }))
+    for (const id of ['y', 'z', 'spare']) await sim.add(id, { voters: 3, leadership: 'avoid' })
     await sim.add('pod', DISKLESS)
     await sim.add('reader', { votes: false })
     await sim.kill('reader')
@@ -69,17 +69,17 @@ describe('a healthy cluster', () => {
     await sim.kill('learner')
     await sim.settled(sim.leader.node.updateMember('learner', { metadata: { 'helios.votes': '' } }))
     await sim.run(SILENT_MS)
-    expect(findings()).toMatchObject([{ kind: 'down', mend: expect.stringContaining('remove it') as string }])
+    expect(findings()).toMatchObject([{ kind: 'down', fix: expect.stringContaining('remove it') as string }])
   })
 
   it('with two voters, diagnose advises starting another process rather than adding a voter manually', async () => {
     await sim.bootstrap(['a', 'b'])
     expect(findings()).toMatchObject([
-      { kind: 'evenVoters', mend: 'Start one more process with a directory: it gets a vote by itself.' },
+      { kind: 'evenVoters', fix: 'Start one more process with a directory: it gets a vote by itself.' },
     ])
     // There is no finding between the third process joining and its promotion.
     const { node } = sim.leader
-    const meanwhile: (readonly Finding[])[] = []
+    const meanwhile: (readonly Required<Finding>[])[] = []
     node.on('configuration', ({ members }) => {
       if (members[2]?.suffrage === 'learner') meanwhile.push(diagnose([node.status()]))
     })
@@ -104,11 +104,11 @@ describe('a voter that is down', () => {
       {
         kind: 'down',
         severity: 'warning',
-        mend: `If '${id}' stays away, its vote goes to the spare 'd' by itself. If it runs, check that the others reach it at ${id}. Meanwhile no other voter may fail.`,
+        fix: `If '${id}' stays away, its vote goes to the spare 'd' by itself. If it runs, check that the others reach it at ${id}. Meanwhile no other voter may fail.`,
       },
     ])
     await sim.run(GONE_MS)
-    expect([findings(), sim.leader.node.status().lossesBorne]).toEqual([[], 1])
+    expect([findings(), sim.leader.node.status().faultTolerance]).toEqual([[], 1])
   })
 
   it('diagnose asks for a process with a directory if no non-voter can replace a failed voter', async () => {
@@ -117,7 +117,7 @@ describe('a voter that is down', () => {
     await sim.add('d')
     await sim.kill('d')
     const [id] = await kill(1)
-    expect(findings().map(({ mend }) => mend)).toEqual([
+    expect(findings().map(({ fix }) => fix)).toEqual([
       expect.stringContaining(`No spare can take over: start '${id}' again, or another process with a directory`),
     ])
   })
@@ -126,7 +126,7 @@ describe('a voter that is down', () => {
     await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
     await sim.add('f')
     await kill(2)
-    expect(findings().map(({ mend }) => mend.split(':')[0])).toEqual(
+    expect(findings().map(({ fix }) => fix.split(':')[0])).toEqual(
       Array(2).fill("Only 'f' can take over, for 2 voters"),
     )
   })
@@ -137,7 +137,7 @@ describe('a voter that is down', () => {
     await sim.open(id, { storage: memoryStorage() })
     await sim.until(() => sim.leader.node.status().peers.some(({ lostStore }) => lostStore))
     expect(findings()).toMatchObject([{ severity: 'warning', cause: `'${id}' has come back without its disk.` }])
-    expect(findings()[0]?.mend).not.toMatch(/remove/i)
+    expect(findings()[0]?.fix).not.toMatch(/remove/i)
   })
 })
 
@@ -150,5 +150,5 @@ it('health, errors and diagnose name the missing voters when only non-voters are
   expect(pod.health().text).toMatch(missed)
   expect((await sim.settled(errorOf(pod.lock('any').run({ waitMs: 100 }, () => {})))).message).toMatch(missed)
   expect(findings()).toMatchObject([{ kind: 'down', severity: 'error', members: ['a', 'b', 'c'] }])
-  expect(findings()[0]?.mend).toContain("Other processes can't take over")
+  expect(findings()[0]?.fix).toContain("Other processes can't take over")
 })

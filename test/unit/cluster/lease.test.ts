@@ -2,7 +2,7 @@
 // ensures this is also tested in a broken variant, which must cause an overlap.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { type ClusterRules, clusterRules } from '../../../src/cluster/rules.js'
-import type { Held } from '../../../src/cluster/types.js'
+import type { Grant } from '../../../src/cluster/types.js'
 import { type Process, EngineCluster } from './engine-cluster.js'
 
 interface Scenario {
@@ -93,7 +93,7 @@ describe('a holder with a blocked event loop', () => {
   })
   afterEach(() => sim.stop())
 
-  type Take = (task: (held: Held) => Promise<void>) => unknown
+  type Take = (task: (held: Grant) => Promise<void>) => unknown
   const lock: Take = (task) => holder.cluster.lock('door').run({}, task)
   const role: Take = (task) => holder.cluster.lead('mailer', task)
   const job: Take = (task) => holder.cluster.once('report', { forMs: 60_000 }, task)

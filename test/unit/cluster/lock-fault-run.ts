@@ -1,7 +1,7 @@
 // Processes continuously compete for the same locks and `once` jobs while they are killed, closed, partitioned, slowed
 // down and paused. All randomness comes from a seed. Invariants are checked whenever a task starts.
 import { SimulationRandom } from '../../../src/testing/base/prng.js'
-import type { Held } from '../../../src/cluster/types.js'
+import type { Grant } from '../../../src/cluster/types.js'
 import { type Process, EngineCluster } from './engine-cluster.js'
 
 const IDS = ['a', 'b', 'c']
@@ -12,7 +12,7 @@ const STEPS = 25
 interface Hold {
   readonly lock: string
   readonly process: Process
-  readonly held: Held
+  readonly held: Grant
 }
 
 /** The result of a run. */
@@ -110,7 +110,7 @@ class LockFaultRun {
     while (!this.#isOver && !process.engine.liveness.isClosed) {
       const waitMs = this.#draw(0, 3) === 0 ? this.#draw(1, 1_000) : Number.POSITIVE_INFINITY
       const holdMs = this.#draw(1, 600)
-      const task = (held: Held): Promise<void> => {
+      const task = (held: Grant): Promise<void> => {
         const hold = { lock, process, held }
         this.#began(hold)
         return pause(process, held, holdMs)
@@ -174,7 +174,7 @@ class LockFaultRun {
   }
 }
 
-function pause({ clock }: Process, { signal }: Held, ms: number): Promise<void> {
+function pause({ clock }: Process, { signal }: Grant, ms: number): Promise<void> {
   return new Promise((resolve) => {
     const timer = clock.schedule(clock.now() + ms, resolve)
     const stop = (): void => {

@@ -1,7 +1,7 @@
 // Locks on full three-process clusters, with holders that are closed, killed, partitioned or paused.
 import { isRaftError, type RaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import type { Held } from '../../../src/cluster/types.js'
+import type { Grant } from '../../../src/cluster/types.js'
 import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
@@ -13,12 +13,12 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 /** A task that ends only when its signal is aborted. */
-const untilAborted = ({ signal }: Held): Promise<void> =>
+const untilAborted = ({ signal }: Grant): Promise<void> =>
   new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
 
 /** Acquires the lock and holds it until the signal is aborted. */
-async function hold({ cluster }: Process): Promise<{ readonly held: Held; readonly ended: Promise<unknown> }> {
-  let held: Held | undefined
+async function hold({ cluster }: Process): Promise<{ readonly held: Grant; readonly ended: Promise<unknown> }> {
+  let held: Grant | undefined
   const ended = cluster.lock('door').run({}, (given) => {
     held = given
     return untilAborted(given)

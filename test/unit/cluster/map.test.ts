@@ -44,13 +44,13 @@ describe('a replicated map', () => {
     expect(await a.delete('count', { ifVersion: second ?? 0 })).toBe(true)
   })
 
-  it('a whileAlive key expires when the process that set it closes', async () => {
+  it('an ephemeral key expires when the process that set it closes', async () => {
     const processes = new MapProcesses(['a', 'b', 'c'])
     const [leaver, stayer] = await processes.startAll()
     if (leaver === undefined || stayer === undefined) throw new Error('there are three')
     const map = leaver.maps.map<unknown>('presence')
-    await map.set('leaver', 'here', { whileAlive: true })
-    await map.set('kept', 1, { whileAlive: true })
+    await map.set('leaver', 'here', { ephemeral: true })
+    await map.set('kept', 1, { ephemeral: true })
     await map.set('kept', 2)
     const seen = stayer.maps.map<unknown>('presence')
     const changes = seen.watch({ from: 0 })

@@ -27,7 +27,7 @@ describe('joining processes with a disk', () => {
       counts.push(sim.voters.length)
     }
     expect(counts).toEqual([2, 3, 3, 5, 5, 5])
-    expect(sim.leader.health()).toMatchObject({ bears: 2, voters: 5, wanted: 5 })
+    expect(sim.leader.health()).toMatchObject({ faultTolerance: 2, voters: 5, wanted: 5 })
     expect(sim.warnings).toEqual([])
   })
 
@@ -103,7 +103,7 @@ describe('voters', () => {
     await sim.close(id)
     expect(sim.clock.now() - beganAt).toBeLessThan(200)
     expect(sim.voters).toEqual(['a', 'b', 'c', 'spare'].filter((each) => each !== id))
-    await sim.until(() => sim.leader.health().bears === 1, 100)
+    await sim.until(() => sim.leader.health().faultTolerance === 1, 100)
   })
 
   it('a closing voter stays up until its demotion is committed, since an election may still need its vote', async () => {
@@ -154,10 +154,10 @@ describe('voters', () => {
     await sim.kill(id)
     await sim.run(GONE_MS - 200)
     expect(sim.voters).toContain(id)
-    expect(sim.leader.health()).toMatchObject({ bears: 0, missing: [id] })
+    expect(sim.leader.health()).toMatchObject({ faultTolerance: 0, missing: [id] })
     await sim.run(400)
     expect(sim.voters).not.toContain(id)
-    expect(sim.leader.health().bears).toBe(1)
+    expect(sim.leader.health().faultTolerance).toBe(1)
     await sim.run(LONG_GONE_MS - GONE_MS - 500)
     expect(sim.members).toContain(id)
     await sim.run(ALIVE_MS)
@@ -186,9 +186,9 @@ describe('voters', () => {
     await sim.run(LONG_GONE_MS - ALIVE_MS)
     expect(sim.voters).toHaveLength(5)
     await sim.run(2 * ALIVE_MS)
-    expect(sim.leader.health()).toMatchObject({ voters: 3, bears: 1 })
+    expect(sim.leader.health()).toMatchObject({ voters: 3, faultTolerance: 1 })
     for (const id of gone) await sim.add(id)
-    expect(sim.leader.health()).toMatchObject({ voters: 5, bears: 2 })
+    expect(sim.leader.health()).toMatchObject({ voters: 5, faultTolerance: 2 })
   })
 
   it('five voters shrink to three sooner if two were closed gracefully', async () => {
@@ -231,7 +231,10 @@ describe('voters', () => {
   })
 
   it("leadership moves to a voter with leadership 'prefer', and away from one with 'avoid'", async () => {
-    await sim.bootstrap(['a', 'b', 'c'], (id) => ({ a: { leads: 'seldom' }, c: { leads: 'rather' } })[id] as object)
+    await sim.bootstrap(
+      ['a', 'b', 'c'],
+      (id) => ({ a: { leadership: 'avoid' }, c: { leadership: 'prefer' } })[id] as object,
+    )
     await sim.until(() => sim.leader.node.id === 'c')
     await sim.settled(sim.of('c').node.transferLeadership('a'))
     await sim.close('c')
@@ -274,7 +277,7 @@ describe('rolling deployments with new process ids', () => {
     await sim.bootstrap([...'abcde'])
     for (const id of [...'fghij']) await sim.add(id)
     await Promise.all([...'abcde'].map((id) => sim.close(id)))
-    await sim.until(() => sim.leader.health().bears === 2, ALIVE_MS)
+    await sim.until(() => sim.leader.health().faultTolerance === 2, ALIVE_MS)
   })
 
   it('the cluster survives six of nine processes closing simultaneously', async () => {

@@ -175,7 +175,7 @@ describe('while close() waits for a queue job', () => {
     expect([cluster.health().ready, cluster.health().isClosing]).toEqual([true, undefined])
     void cluster.close()
     await sim.settled(cluster.map('last').set('words', true))
-    expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, bears: 1 })
+    expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, faultTolerance: 1 })
   })
 
   it('a closing process rejects once with RAFT_STOPPED and leaves the job to other processes', async () => {

@@ -36,7 +36,9 @@ describe('jobs', () => {
     await sim.run(200)
     expect(c.get(job.id)).toMatchObject({ state: 'done', data: { x: 1 }, result: { sum: 2 }, failures: 0 })
     expect(c.counts).toEqual({ waiting: 0, delayed: 0, running: 0, done: 1, failed: 0 })
-    expect(all[2]!.cluster.queues()).toEqual([{ name: 'mails', counts: c.counts, room: 10, isPaused: false }])
+    expect(all[2]!.cluster.queues()).toEqual([
+      { name: 'mails', counts: c.counts, capacity: 10, room: 10, isPaused: false },
+    ])
   })
 
   it('a job costs two log entries, regardless of the number of idle workers', async () => {
@@ -62,10 +64,10 @@ describe('jobs', () => {
   })
 
   it('jobs run by priority, then in insertion order, and never before their delay has elapsed', async () => {
-    const options = [{ inMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
+    const options = [{ delayMs: 3_000, priority: -9 }, {}, { priority: 1 }, { priority: -1 }, {}]
     await sim.settled(Promise.all(options.map((each, at) => a.add(at, each))))
     const ran: number[] = []
-    b.work(({ data }) => void ran.push(data), { atOnce: 1 })
+    b.work(({ data }) => void ran.push(data), { concurrency: 1 })
     await sim.run(2_500)
     expect(ran).toEqual([3, 1, 4, 2])
     await sim.run(800)
@@ -130,8 +132,8 @@ describe('jobs', () => {
 
   it('any process can cancel a job, and a new job with the same id waits for the cancelled run to end', async () => {
     const { runs, run, data } = manualHandler()
-    b.work(run, { atOnce: 5 })
-    const [running, later] = await sim.settled(Promise.all([a.add('old', { id: 'x' }), a.add(0, { inMs: 500 })]))
+    b.work(run, { concurrency: 5 })
+    const [running, later] = await sim.settled(Promise.all([a.add('old', { id: 'x' }), a.add(0, { delayMs: 500 })]))
     const results = Promise.allSettled([running.result(), later.result()])
     expect(await sim.settled(Promise.all([c.cancel('x'), c.cancel(later.id), c.cancel('none')]))).toEqual([
       true,
@@ -152,7 +154,7 @@ describe('jobs', () => {
 describe('workers', () => {
   it('workers respect concurrency, globalConcurrency and groupConcurrency', async () => {
     const { runs, run, data } = manualHandler()
-    for (const queue of [a, b]) queue.work(run, { atOnce: 2, atOnceInAll: 3, atOncePerGroup: 1 })
+    for (const queue of [a, b]) queue.work(run, { concurrency: 2, globalConcurrency: 3, groupConcurrency: 1 })
     await sim.run(500)
     await sim.settled(Promise.all(['g1', 'g2', 'h1', 'x1', 'y1'].map((name) => c.add(name, { group: name[0] }))))
     await sim.run(500)
@@ -236,7 +238,7 @@ describe('when a worker process stops', () => {
     b.work(first.run)
     const job = await sim.settled(a.add(1))
     await sim.runUntil(() => first.runs.length === 1)
-    c.work(second.run, { atOnce: 1 })
+    c.work(second.run, { concurrency: 1 })
     await sim.run(500)
     let secondRunsAtAbort = -1
     first.runs[0]!.signal.addEventListener('abort', () => (secondRunsAtAbort = second.runs.length))
@@ -372,14 +374,14 @@ it.each<[string, () => unknown]>([
   ['write watch({ signal })', () => a.watch(AbortSignal.abort() as never)],
   ['watch takes no function', () => a.watch((() => {}) as never)],
   ['on which no process works', async () => sim.settled((await sim.settled(a.add(1))).result({ timeoutMs: 100 }))],
-  ["unknown option of add 'delay': use inMs", () => a.add(1, { delay: 5 } as never)],
+  ["unknown option of add 'delay': use delayMs", () => a.add(1, { delay: 5 } as never)],
   ['attempts is 0', () => a.add(1, { attempts: 0 })],
-  ['inMs is NaN', () => a.add(1, { inMs: Number.NaN })],
+  ['delayMs is NaN', () => a.add(1, { delayMs: Number.NaN })],
   ['the id of the job is 17', () => a.add(1, { id: 17 as never })],
   ['may take 1000000', () => a.add('x'.repeat(1_000_000))],
   ["the first argument of work is './job.js'", () => a.work('./job.js' as never)],
   ['there is no such file', () => a.work(new URL('./none.js', import.meta.url))],
-  ['up to 1000 jobs at a time', () => a.work(() => {}, { atOnce: 1_001 })],
+  ['up to 1000 jobs at a time', () => a.work(() => {}, { concurrency: 1_001 })],
   ['croner', () => a.schedule('s', '0 9 * * 1' as never, 1)],
   ['return a later Date', () => a.schedule('s', { next: (after) => after }, 1)],
   ['timeoutMs is -1', async () => (await sim.settled(a.add(1))).result({ timeoutMs: -1 })],

@@ -1,7 +1,7 @@
 // A program may exit as soon as a call has settled, so whatever the call held or waited for must be released by then,
 // even during `close()`.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Held } from '../../../src/cluster/types.js'
+import type { Grant } from '../../../src/cluster/types.js'
 import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
@@ -14,7 +14,7 @@ beforeEach(async () => {
 afterEach(() => sim.stop())
 
 /** Rejects when the signal is aborted, like `fetch(url, { signal })`. */
-const passesSignalOn = ({ signal }: Held): Promise<never> =>
+const passesSignalOn = ({ signal }: Grant): Promise<never> =>
   new Promise((_, reject) => signal.addEventListener('abort', () => reject(signal.reason)))
 const ignoresSignal = (): Promise<never> => new Promise(() => {})
 
@@ -102,7 +102,7 @@ describe('during close()', () => {
   })
 
   it("a once job that returns because close aborted its signal is recorded as 'broken', not 'done'", async () => {
-    const untilAborted = ({ signal }: Held): Promise<void> =>
+    const untilAborted = ({ signal }: Grant): Promise<void> =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
     const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)
     await sim.run(100)

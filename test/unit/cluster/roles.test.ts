@@ -1,6 +1,6 @@
 // Roles on full clusters: which process holds them, and when they move.
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import type { Held } from '../../../src/cluster/types.js'
+import type { Grant } from '../../../src/cluster/types.js'
 import { type Process, EngineCluster } from './engine-cluster.js'
 
 let sim: EngineCluster
@@ -43,7 +43,7 @@ describe('lead', () => {
 
   it('a process keeps its role when the task returns, and releases it when the task throws', async () => {
     const began: string[] = []
-    const fails = ({ token }: Held): void => {
+    const fails = ({ token }: Grant): void => {
       began.push('fails')
       throw new Error(`at ${token}`)
     }

@@ -98,7 +98,7 @@ describe('rateLimitStore', () => {
   })
 
   it('a partitioned rate limiter does not use quota reserved in an expired window', async () => {
-    const [store] = await storesOf([all[0]!], { alone: false })
+    const [store] = await storesOf([all[0]!], { failOpen: false })
     await passed([store!], 5, 100, 2_000)
     sim.cutOff(all[0]!)
     expect(await passed([store!], 1, 100, 2_000)).toBe(1)
@@ -186,7 +186,7 @@ describe('rateLimitStore', () => {
     let count = 0
     for (let at = 0; at < 6; at++) count += await passed([rateLimitStore(lost!.cluster, 'api')], 1, 6)
     expect(count).toBe(2)
-    await expect(passed([rateLimitStore(lost!.cluster, 'api', { alone: false })], 1, 6)).rejects.toThrow('failed')
+    await expect(passed([rateLimitStore(lost!.cluster, 'api', { failOpen: false })], 1, 6)).rejects.toThrow('failed')
     expect(() => rateLimitStore(lost!.cluster, 'api', { waitMs: '3000' as never })).toThrow('waitMs is')
     rateLimitStore(lost!.cluster, 'another')
     expect(lost!.state.events.listenerCount('raised')).toBe(listeners)
@@ -203,7 +203,7 @@ describe('rateLimitStore', () => {
   })
 
   it('rate limiter errors and warnings never include the key', async () => {
-    const stores = [...(await storesOf([all[0]!], { alone: false })), ...(await storesOf([all[0]!]))]
+    const stores = [...(await storesOf([all[0]!], { failOpen: false })), ...(await storesOf([all[0]!]))]
     sim.cutOff(all[0]!)
     const calls = stores.flatMap((store) => [
       store.take('lovelace', { limit: 5, windowMs: HOUR }),
@@ -294,7 +294,7 @@ describe('sessionStore', () => {
 
   it('without a quorum, get and touch succeed after one wait, but changing a session fails', async () => {
     const [a, b, c] = all
-    const [store, strict] = [storeOf(a!), storeOf(a!, { alone: false })]
+    const [store, strict] = [storeOf(a!), storeOf(a!, { failOpen: false })]
     await sim.settled(store.set('id', withEnd('bolt')))
     for (const process of [b!, c!]) sim.cutOff(process)
     expect(await timed(store.get('id'))).toMatchObject([{ basket: 'bolt' }, 3_000])

@@ -15,7 +15,7 @@ it('share-settings.md lists the actual limits of replicated maps', () => {
     keys: count(keys),
     'total size': mebibytes(bytes),
     maps: `${count(maps)}, including empty ones`,
-    '`whileAlive` keys per process': count(keysOfProcess),
+    '`ephemeral` keys per process': count(keysOfProcess),
     expirations: `${count(MAX_EXPIRIES_PER_ENTRY)} per log entry; a million take a minute`,
     'history for watchers': `${mebibytes(HISTORY_BYTES)}, split evenly among maps`,
   }

@@ -181,11 +181,11 @@ describe('start', () => {
       await node.stop()
     }
     expect(ids[0]?.clusterId).toBe(ids[1]?.clusterId)
-    expect(ids[0]?.foundingId).toMatch(/./)
-    expect(ids[0]?.foundingId).not.toBe(ids[1]?.foundingId)
+    expect(ids[0]?.bootstrapId).toMatch(/./)
+    expect(ids[0]?.bootstrapId).not.toBe(ids[1]?.bootstrapId)
     const again = createSingleVoter({ logStore: one.logStore })
     await again.node.start()
-    expect(again.node.status().foundingId).toBe(ids[0]?.foundingId)
+    expect(again.node.status().bootstrapId).toBe(ids[0]?.bootstrapId)
     await again.node.stop()
   })
 

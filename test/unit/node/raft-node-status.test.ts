@@ -63,16 +63,16 @@ describe('status', () => {
     const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e', 'f'] })
     const [learner, ...voters] = cluster!.followers
     await cluster!.settled(leader.demote(learner!.id))
-    expect(voters[0]!.status().lossesBorne).toBeNull()
-    const borne = [leader.status().lossesBorne]
+    expect(voters[0]!.status().faultTolerance).toBeNull()
+    const tolerated = [leader.status().faultTolerance]
     const away: string[] = []
     for (const { id } of [voters[0]!, learner!, voters[1]!]) {
       away.push(id)
       network.isolate(...away)
       await clock.run(200)
-      borne.push(leader.status().lossesBorne)
+      tolerated.push(leader.status().faultTolerance)
     }
-    expect(borne).toEqual([2, 1, 1, 0])
+    expect(tolerated).toEqual([2, 1, 1, 0])
   })
 
   test.each([
@@ -89,10 +89,10 @@ describe('status', () => {
       network.isLost = ({ message }) => message.type === 'appendEntries' && isJoint()
       leader.changeMembership(withVotes('ade')).catch(() => {})
       await cluster!.runUntil(isJoint)
-      expect(leader.status().lossesBorne).toBe(1)
+      expect(leader.status().faultTolerance).toBe(1)
       network.isLost = ({ from, message }) => from === away || message.type === 'appendEntries'
       await clock.run(200)
-      expect([isJoint(), leader.status().lossesBorne]).toEqual([true, 0])
+      expect([isJoint(), leader.status().faultTolerance]).toEqual([true, 0])
     },
   )
 

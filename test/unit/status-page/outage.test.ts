@@ -162,7 +162,7 @@ describe('a missing member', () => {
 test('the page marks queues as out of date while there is no leader', async () => {
   const cluster = await startCluster()
   const counts = { waiting: 0, delayed: 0, running: 3, done: 0, failed: 0 }
-  const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, room: 3, isPaused: false }] }
+  const source = { node: cluster.node('c'), queues: () => [{ name: 'mails', counts, capacity: 3, isPaused: false }] }
   expect((await requestPage(statusPage(source))).words).not.toContain('as last known')
   cluster.network.isolate('c')
   await cluster.clock.run(1_000)

@@ -215,8 +215,8 @@ test('the page lists queues with escaped names and explains why jobs are waiting
   const node = (await startCluster()).node('a')
   const counts = { waiting: 1_200, delayed: 2, running: 0, done: 4, failed: 5 }
   const queues = () => [
-    { name: '<b>mails', counts, room: 0, isPaused: false },
-    { name: 'images', counts, room: 30, isPaused: true },
+    { name: '<b>mails', counts, capacity: 0, isPaused: false },
+    { name: 'images', counts, capacity: 30, isPaused: true },
   ]
   const { words } = await requestPage(statusPage({ node, queues }))
   expect(words).toContain(

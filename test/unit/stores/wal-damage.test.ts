@@ -135,9 +135,9 @@ describe('corruption in a cleanly closed WAL', () => {
 describe('corruption in a WAL after a crash', () => {
   const last = { write: { entries: entries(3, 6, { term: 2 }) } }
 
-  async function openLog(inAWhile?: FileAccess['inAWhile']): Promise<VirtualFiles> {
+  async function openLog(defer?: FileAccess['defer']): Promise<VirtualFiles> {
     const files = new VirtualFiles()
-    const store = openStore(files, { ...immediateAccess(files), inAWhile })
+    const store = openStore(files, { ...immediateAccess(files), defer })
     await store.open()
     await store.write({ entries: entries(1, 3, { term: 1 }) })
     await store.write(last.write)

@@ -49,12 +49,12 @@ function sent(pem: string, ...others: readonly string[]): X509Certificate {
   return Object.defineProperty(new X509Certificate(pem), 'issuerCertificate', { value })
 }
 
-function problemOf(certificate: X509Certificate, ca: string, withdrawn: readonly string[] = []): string | null {
+function problemOf(certificate: X509Certificate, ca: string, revoked: readonly string[] = []): string | null {
   const texts = { ...own, ca }
-  return new Certificates({ ...texts, withdrawn }, texts).problemOf(certificate)
+  return new Certificates({ ...texts, revoked }, texts).problemOf(certificate)
 }
 
-const UNKNOWN = /authority of its certificate is not in tls\.ca, or was withdrawn/
+const UNKNOWN = /authority of its certificate is not in tls\.ca, or was revoked/
 
 describe('certificate chains', () => {
   it.each([[[BETWEEN]], [[own.cert, BETWEEN]], [[BETWEEN, BETWEEN, own.cert]]])(
@@ -71,9 +71,9 @@ describe('certificate chains', () => {
     expect(problemOf(sent(LEAF), ROOT)).toMatch(UNKNOWN)
   })
 
-  it('a certificate is not trusted when it or its issuer is listed in tls.withdrawn', () => {
+  it('a certificate is not trusted when it or its issuer is listed in tls.revoked', () => {
     const [leaf, between] = [LEAF, BETWEEN].map((pem) => new X509Certificate(pem).fingerprint256)
-    expect(problemOf(sent(LEAF, BETWEEN), ROOT, [leaf!])).toBe('its certificate was withdrawn')
+    expect(problemOf(sent(LEAF, BETWEEN), ROOT, [leaf!])).toBe('its certificate was revoked')
     expect(problemOf(sent(LEAF, own.cert, BETWEEN), ROOT, [between!])).toMatch(UNKNOWN)
     // Users often put the whole chain in tls.ca.
     expect(problemOf(sent(LEAF, BETWEEN), ROOT + BETWEEN, [between!])).toMatch(UNKNOWN)

@@ -96,7 +96,7 @@ describe('credentials of TcpTransport', () => {
     [{ tls: { ...tls, rejectUnauthorized: false } }, /unknown option of tls 'rejectUnauthorized'/],
     [{ tls: { key: 'k', cert: 'c' } }, /tls\.ca is missing: use a text or \{ file: path \}/],
     [{ tls: { ...tls, key: { path: 'x' } } }, /'path'/],
-    [{ tls: { ...tls, withdrawn: ['AB:CD'] } }, /tls\.withdrawn has 'AB:CD', which is no SHA-256 fingerprint/],
+    [{ tls: { ...tls, revoked: ['AB:CD'] } }, /tls\.revoked has 'AB:CD', which is no SHA-256 fingerprint/],
     [{ tls: { ...tls, nodeIds: ['a'] } }, /tls\.nodeIds/],
     [{ secret: [] }, /secret is an empty list/],
     [{ secret: 7 }, /secret is no text: use a text or/],

@@ -19,7 +19,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical }
             exp_annotations:
               summary: "atlas has no leader: nothing can be written, and only local reads are answered."
-              mend: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
+              fix: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 5m
         alertname: RaftNoLeader
@@ -38,7 +38,7 @@ tests:
           - exp_labels: { job: atlas, severity: critical, term: "3" }
             exp_annotations:
               summary: "2 nodes of atlas lead in term 3: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-              mend: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+              fix: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 6m
         alertname: RaftTwoLeaders
@@ -55,7 +55,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "atlas has had 10 elections in 10 minutes: leaders are lost again and again, to a slow disk, a busy machine or a bad network."
-              mend: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
+              fix: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 25m
         alertname: RaftRepeatedElections
@@ -74,7 +74,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "An election of atlas took more than 2 s, up to 5 s, until node-1 won it: too few voters answered, or late."
-              mend: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
+              fix: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
               page: docs/how-to/find-what-is-wrong.md#by-symptom
       - eval_time: 20m
         alertname: RaftSlowElection
@@ -95,7 +95,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "Nodes of atlas are in different terms, up to 4: some don't hear the leader."
-              mend: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+              fix: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftSeveralTerms
@@ -103,11 +103,11 @@ tests:
   # RaftVoterMissing: one of five voters restarts at 1m; from 4m to 9m one is away, and the leader changes meanwhile.
   - interval: 1m
     input_series:
-      - { series: 'raft_losses_borne{job="atlas",node="node-1"}', values: "2 1 2 2 1 1 stale" }
-      - { series: 'raft_losses_borne{job="atlas",node="node-2"}', values: "_x6 1x3 2x3" }
+      - { series: 'raft_fault_tolerance{job="atlas",node="node-1"}', values: "2 1 2 2 1 1 stale" }
+      - { series: 'raft_fault_tolerance{job="atlas",node="node-2"}', values: "_x6 1x3 2x3" }
       - { series: 'raft_voters{job="atlas",node="node-1"}', values: "5x13" }
       - { series: 'raft_voters{job="atlas",node="node-2"}', values: "5x13" }
-      - { series: 'raft_losses_borne{job="alone",node="node-1"}', values: "0x13" }
+      - { series: 'raft_fault_tolerance{job="alone",node="node-1"}', values: "0x13" }
       - { series: 'raft_voters{job="alone",node="node-1"}', values: "1x13" }
     alert_rule_test:
       - eval_time: 90s
@@ -119,7 +119,7 @@ tests:
           - exp_labels: { job: atlas, severity: warning }
             exp_annotations:
               summary: "The leader of atlas does not hear all voters: 1 more may fail before nothing can be written."
-              mend: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+              fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 11m
         alertname: RaftVoterMissing
@@ -143,7 +143,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
               summary: "node-2 of atlas is 250 entries behind node-1, which leads: its disk, processor or network is too slow."
-              mend: "Give it a disk, a processor and a network as fast as those of the others."
+              fix: "Give it a disk, a processor and a network as fast as those of the others."
               page: docs/how-to/find-what-is-wrong.md#by-cause
       - eval_time: 8m
         alertname: RaftMemberBehind
@@ -165,7 +165,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
               summary: "node-2 of atlas has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
-              mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
               page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
       - eval_time: 70m
         alertname: RaftMemberLostEntries
@@ -173,7 +173,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-3", severity: warning }
             exp_annotations:
               summary: "node-3 of atlas has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
-              mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
               page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
       - eval_time: 70m
         alertname: RaftMemberBehind
@@ -193,7 +193,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "Writing the log of node-1 of atlas takes up to 0.7 s: each write of a client waits for the disks of a majority."
-              mend: "Stop the node and move its log to a local SSD that nothing else uses."
+              fix: "Stop the node and move its log to a local SSD that nothing else uses."
               page: examples/atlas-kv/docs/run-in-production.md#disks
       - eval_time: 8m
         alertname: RaftSlowDisk
@@ -210,7 +210,7 @@ tests:
           - exp_labels: { job: atlas, severity: info }
             exp_annotations:
               summary: "atlas has an even number of voters, which survives no more losses than one voter less."
-              mend: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
+              fix: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
               page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
       - eval_time: 20m
         alertname: RaftEvenVoters
@@ -227,7 +227,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: critical }
             exp_annotations:
               summary: "Members of atlas have different states after the same entries: clients read different answers."
-              mend: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
+              fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
               page: docs/how-to/deploy-a-new-version.md#notice-rules-that-differ
       - eval_time: 7m
         alertname: RaftDiverged
@@ -244,7 +244,7 @@ tests:
           - exp_labels: { instance: "10.0.0.1:8080", job: atlas, severity: warning }
             exp_annotations:
               summary: "10.0.0.1:8080 gives no metrics: it is down, or Prometheus doesn't reach it or has the wrong password."
-              mend: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
+              fix: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
               page: docs/how-to/watch-a-cluster.md#prometheus
       - eval_time: 7m
         alertname: AtlasNodeAway
@@ -267,7 +267,7 @@ tests:
           - exp_labels: { file: "tls-cert", job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "A certificate of node-1 of atlas ends in 9d 23h 59m 0s (--tls-cert): from then on nobody talks to it."
-              mend: "Write a new one into the same file: it is taken up within seconds, without a restart."
+              fix: "Write a new one into the same file: it is taken up within seconds, without a restart."
               page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
       - eval_time: 7m
         alertname: AtlasCertificateEnds
@@ -286,7 +286,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", severity: warning }
             exp_annotations:
               summary: "The data of atlas fill 95% of the memory that node-1 has for them: at 100 % writes are refused."
-              mend: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
+              fix: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
               page: examples/atlas-kv/docs/limits.md#when-the-memory-is-full
       - eval_time: 12m
         alertname: AtlasMemoryFull

@@ -1,5 +1,5 @@
 # Alerts for Prometheus: `rule_files: [alerts.yml]`. One cluster is one `job`. `promtool test rules alerts.test.yml` tests each of them.
-# `summary` is the problem, `mend` is the fix, and `page` is the project page with details. `atlasctl doctor` finds the cause.
+# `summary` is the problem, `fix` is the fix, and `page` is the project page with details. `atlasctl doctor` finds the cause.
 groups:
   - name: raft
     rules:
@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }} has no leader: nothing can be written, and only local reads are answered."
-          mend: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
+          fix: "Start members until a majority of the voters runs, and look whether they reach each other. Ask 'atlasctl doctor' before you restart one that runs."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftTwoLeaders
@@ -17,7 +17,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} nodes of {{ $labels.job }} lead in term {{ $labels.term }}: they belong to clusters that were created separately, or a node runs on an old copy of its directory."
-          mend: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
+          fix: "Stop writing. 'atlasctl doctor' says which nodes don't belong together: keep the data of one side, and add the other nodes with empty directories."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftRepeatedElections
@@ -25,7 +25,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.job }} has had {{ printf "%.0f" $value }} elections in 10 minutes: leaders are lost again and again, to a slow disk, a busy machine or a bad network.'
-          mend: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
+          fix: "Look at the slowest write and the event loop of each node. Where they can't get better, take a longer --election-timeout."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSlowElection
@@ -34,7 +34,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "An election of {{ $labels.job }} took more than 2 s, up to {{ $value }} s, until {{ $labels.node }} won it: too few voters answered, or late."
-          mend: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
+          fix: "Look whether a majority ran all the time, and at round trips and slowest writes: --election-timeout should be ten times a round trip."
           page: docs/how-to/find-what-is-wrong.md#by-symptom
 
       - alert: RaftSeveralTerms
@@ -45,17 +45,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "Nodes of {{ $labels.job }} are in different terms, up to {{ $value }}: some don't hear the leader."
-          mend: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
+          fix: "Look at firewalls and routes between the Raft ports, in both directions, and whether the leader refuses a node."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftVoterMissing
         # By job, so that a leader change doesn't restart the two minutes. A restart takes less time, and so does promoting a spare.
-        expr: max by (job) (raft_losses_borne < floor((raft_voters - 1) / 2)) >= 0
+        expr: max by (job) (raft_fault_tolerance < floor((raft_voters - 1) / 2)) >= 0
         for: 2m
         labels: { severity: warning }
         annotations:
           summary: "The leader of {{ $labels.job }} does not hear all voters: {{ $value }} more may fail before nothing can be written."
-          mend: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
+          fix: "'atlasctl doctor' and the status page name those that are missing. Start them, or replace those that are lost."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberBehind
@@ -68,7 +68,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} of {{ $labels.job }} is {{ $value }} entries behind {{ $labels.node }}, which leads: its disk, processor or network is too slow."
-          mend: "Give it a disk, a processor and a network as fast as those of the others."
+          fix: "Give it a disk, a processor and a network as fast as those of the others."
           page: docs/how-to/find-what-is-wrong.md#by-cause
 
       - alert: RaftMemberLostEntries
@@ -77,7 +77,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} of {{ $labels.job }} has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
-          mend: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+          fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
           page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
 
       - alert: RaftSlowDisk
@@ -86,7 +86,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'Writing the log of {{ $labels.node }} of {{ $labels.job }} takes up to {{ printf "%.1f" $value }} s: each write of a client waits for the disks of a majority.'
-          mend: "Stop the node and move its log to a local SSD that nothing else uses."
+          fix: "Stop the node and move its log to a local SSD that nothing else uses."
           page: examples/atlas-kv/docs/run-in-production.md#disks
 
       - alert: RaftEvenVoters
@@ -95,7 +95,7 @@ groups:
         labels: { severity: info }
         annotations:
           summary: "{{ $labels.job }} has an even number of voters, which survives no more losses than one voter less."
-          mend: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
+          fix: "Add a voter, or make one a learner by 'atlasctl members demote'. With openCluster, start one more process with a directory."
           page: examples/atlas-kv/docs/run-in-production.md#how-many-nodes
 
       - alert: RaftDiverged
@@ -103,7 +103,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "Members of {{ $labels.job }} have different states after the same entries: clients read different answers."
-          mend: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
+          fix: "'atlasctl doctor' names them. Run the same program everywhere, and replace the members that differ."
           page: docs/how-to/deploy-a-new-version.md#notice-rules-that-differ
 
   - name: atlas
@@ -115,7 +115,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} gives no metrics: it is down, or Prometheus doesn't reach it or has the wrong password."
-          mend: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
+          fix: "Start it; if it stopped by itself, its log says why. If it runs, the page of targets in Prometheus has the error."
           page: docs/how-to/watch-a-cluster.md#prometheus
 
       - alert: AtlasCertificateEnds
@@ -124,7 +124,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "A certificate of {{ $labels.node }} of {{ $labels.job }} ends in {{ humanizeDuration $value }} (--{{ $labels.file }}): from then on nobody talks to it."
-          mend: "Write a new one into the same file: it is taken up within seconds, without a restart."
+          fix: "Write a new one into the same file: it is taken up within seconds, without a restart."
           page: docs/how-to/secure-a-cluster.md#replace-what-gets-old-or-has-leaked
 
       - alert: AtlasMemoryFull
@@ -134,5 +134,5 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The data of {{ $labels.job }} fill {{ humanizePercentage $value }} of the memory that {{ $labels.node }} has for them: at 100 % writes are refused."
-          mend: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
+          fix: "Delete keys, let them expire, or give every node more memory or a higher --maxmemory."
           page: examples/atlas-kv/docs/limits.md#when-the-memory-is-full

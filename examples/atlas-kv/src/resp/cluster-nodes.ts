@@ -66,8 +66,8 @@ export function ownName(status: RaftStatus): string {
   return nameOf(status.id, status)
 }
 
-function nameOf(id: string, { foundingId }: RaftStatus): string {
-  return createHash('sha1').update(`${foundingId}/${id}`).digest('hex')
+function nameOf(id: string, { bootstrapId }: RaftStatus): string {
+  return createHash('sha1').update(`${bootstrapId}/${id}`).digest('hex')
 }
 
 function clusterNode(

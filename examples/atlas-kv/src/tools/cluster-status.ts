@@ -2,6 +2,7 @@
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
+import { type FaultToleranceFields, faultToleranceOf } from './deprecated.js'
 import type { AdminClient, MemberRow, NodesAnswer } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
 import { askForNodesAnyhow } from './nodes-over-resp.js'
@@ -13,13 +14,14 @@ export const ANSWER_MS = 2_000
 const HEARTBEAT_MS = 100
 const MOST_LOOKS = 4
 
-type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk' | 'lossesBorne'> & {
-  readonly role: string
-  /** Whether it has noticed that states differ. */
-  readonly isDiverged: boolean
-  /** All that it says, over HTTP. */
-  readonly status?: unknown
-}
+type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> &
+  FaultToleranceFields & {
+    readonly role: string
+    /** Whether it has noticed that states differ. */
+    readonly isDiverged: boolean
+    /** All that it says, over HTTP. */
+    readonly status?: unknown
+  }
 
 /** A member, and what it says of itself; null where it says nothing. */
 export interface MemberState extends MemberRow {
@@ -32,7 +34,7 @@ export interface ClusterState {
   readonly isJoint: boolean
   readonly members: readonly MemberState[]
   /** How many more voters may fail; null unless the leader says so, which it does over HTTP. */
-  readonly lossesBorne: number | null
+  readonly faultTolerance: number | null
   /** What is wrong, in words; empty for a healthy cluster. */
   readonly problems: readonly string[]
   /** Whether all members have committed and applied the same entries, with the same outcome. */
@@ -80,10 +82,9 @@ function stateOf({ cluster, told }: Inquiry): ClusterState {
     return { ...member, told: typeof answer === 'string' ? null : answer }
   })
   const problems = problemsOf(cluster, told)
-  const said = members.find(({ isLeader }) => isLeader)?.told?.lossesBorne
-  const lossesBorne = typeof said === 'number' ? said : null
+  const faultTolerance = faultToleranceOf(members.find(({ isLeader }) => isLeader)?.told)
   const isConsistent = problems.length === 0 && agree(members)
-  return { leader, term, isJoint, members, lossesBorne, problems, isConsistent }
+  return { leader, term, isJoint, members, faultTolerance, problems, isConsistent }
 }
 
 function agree(members: readonly MemberState[]): boolean {

@@ -17,7 +17,9 @@ const CROWDED_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
 /** `unanswered`: the cluster hears the node, and an operator doesn't. `crowded`: it has turned clients away. */
-export type Complaint = Omit<Finding, 'kind'> & { readonly kind: Finding['kind'] | 'unanswered' | 'crowded' }
+export type Complaint = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
+  readonly kind: Finding['kind'] | 'unanswered' | 'crowded'
+}
 
 interface Examination {
   /** The worst first. */
@@ -53,11 +55,11 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     if (problem === null || found.some(({ members }) => members.includes(id))) return []
     const where = http ?? resp
     const cause = `'${id}' ${problem}${where === null ? '' : ` at ${where}`}, where operators and clients ask it.`
-    const mend = `See whether '${id}' runs, and whether this machine reaches that address.`
-    return [{ kind: 'unanswered', severity: 'warning', cause, mend, members: [id] }]
+    const fix = `See whether '${id}' runs, and whether this machine reaches that address.`
+    return [{ kind: 'unanswered', severity: 'warning', cause, fix, members: [id] }]
   })
   const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(crowding)]
-    .map((each) => ({ ...each, cause: atlasWords(each.cause), mend: atlasWords(each.mend) }))
+    .map((each) => ({ ...each, cause: atlasWords(each.cause), fix: atlasWords(each.fix) }))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
   return { findings, isHealthy: !findings.some(isWrong) }
 }
@@ -90,16 +92,16 @@ function glances(client: AdminClient, addresses: readonly Address[]): Promise<Gl
 }
 
 function silenceAt(place: string, problem: string): Complaint {
-  const mend = 'See whether a node runs there, and whether this machine reaches that address.'
-  return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, mend, members: [] }
+  const fix = 'See whether a node runs there, and whether this machine reaches that address.'
+  return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, fix, members: [] }
 }
 
 /** A member that never reached the others hasn't announced where it can be asked. */
-function withHint(found: Finding, { nodes }: Inquiry['cluster']): Finding {
+function withHint(found: Complaint, { nodes }: Inquiry['cluster']): Complaint {
   const isUnknown = nodes.some(({ id, http, resp }) => found.members.includes(id) && http === null && resp === null)
   if (found.kind !== 'down' || !isUnknown) return found
   const hint = 'Add its HTTP address to --addr, after a comma, to hear what it says itself.'
-  return { ...found, mend: `${found.mend} ${hint}` }
+  return { ...found, fix: `${found.fix} ${hint}` }
 }
 
 /** An older release doesn't report refusals. */
@@ -108,35 +110,35 @@ function crowding(status: RaftStatus): readonly Complaint[] {
   if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= CROWDED_MS) return []
   const seconds = Math.floor(sinceLastMs / 1000)
   const cause = `'${status.id}' had no place for a client ${seconds} s ago, and has turned away ${count} since its start.`
-  const mend =
+  const fix =
     'Close idle connections, or spread the clients over the nodes. If maxclients of INFO is below 10000, raise its limit of open files (ulimit -n, or LimitNOFILE of systemd).'
-  return [{ kind: 'crowded', severity: 'warning', cause, mend, members: [status.id] }]
+  return [{ kind: 'crowded', severity: 'warning', cause, fix, members: [status.id] }]
 }
 
 /** A node whose disk is full stops and can't report it, so the warning comes earlier. */
-function disk(status: RaftStatus): readonly Finding[] {
+function disk(status: RaftStatus): readonly Complaint[] {
   const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
   const space = fewBytes(status.id, room)
   // A file system that makes inodes as it needs them has few once its space is gone.
   return space.length > 0 ? space : fewInodes(status.id, room)
 }
 
-function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskRoom>): readonly Finding[] {
+function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskRoom>): readonly Complaint[] {
   if (typeof freeInodes !== 'number' || typeof inodes !== 'number') return []
   if (freeInodes >= MOST_WORRYING_INODES || freeInodes >= WORRYING_SHARE * inodes) return []
   const cause = `The disk of '${id}' takes few more files: ${freeInodes} of ${inodes} inodes are free (df -i).`
-  const mend =
+  const fix =
     'Remove files there, however small: a node that cannot create files stops, and the others continue without it.'
-  return [{ kind: 'fullDisk', severity: 'warning', cause, mend, members: [id] }]
+  return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
-function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskRoom>): readonly Finding[] {
+function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskRoom>): readonly Complaint[] {
   if (typeof freeBytes !== 'number' || typeof sizeBytes !== 'number') return []
   if (freeBytes >= MOST_WORRYING_BYTES || freeBytes >= WORRYING_SHARE * sizeBytes) return []
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
-  const mend =
+  const fix =
     'Make room, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
-  return [{ kind: 'fullDisk', severity: 'warning', cause, mend, members: [id] }]
+  return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
 function megabytes(bytes: number): number {

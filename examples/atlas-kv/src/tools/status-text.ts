@@ -1,6 +1,7 @@
 // The state of a cluster and its members as text: a table for people, a few lines for each node, or JSON for programs. Pure.
 import type { OutputForm } from '../config/output-form.js'
 import { oneLine, visibleJson } from '../log/one-line.js'
+import { findingWithDeprecatedNames, statusWithDeprecatedNames } from './deprecated.js'
 import type { NodesAnswer } from './admin-client.js'
 import type { ClusterState, MemberState } from './cluster-status.js'
 import { type Complaint, isWrong } from './doctor.js'
@@ -33,11 +34,12 @@ export function membersText({ nodes }: NodesAnswer, form: OutputForm): string {
 
 /** Two lines for each finding, the cause and the fix; only one of them with `simple`. */
 export function findingsText(findings: readonly Complaint[], form: OutputForm): string {
-  if (form === 'json') return jsonText({ healthy: !findings.some(isWrong), findings })
+  if (form === 'json')
+    return jsonText({ healthy: !findings.some(isWrong), findings: findings.map(findingWithDeprecatedNames) })
   if (findings.length === 0) return 'nothing is wrong'
   const cause = ({ severity, cause: text }: Complaint): string => oneLine(`${severity}: ${text}`)
   if (form === 'simple') return findings.map(cause).join('\n')
-  return findings.map((each) => `${cause(each)}\n  ${oneLine(each.mend)}`).join('\n')
+  return findings.map((each) => `${cause(each)}\n  ${oneLine(each.fix)}`).join('\n')
 }
 
 export function jsonText(value: object): string {
@@ -45,7 +47,7 @@ export function jsonText(value: object): string {
 }
 
 /** Without a majority the verdict says what is wrong. */
-function marginOf({ lossesBorne: more }: ClusterState): readonly string[] {
+function marginOf({ faultTolerance: more }: ClusterState): readonly string[] {
   if (more === null || more < 0) return []
   return [`${['no voter', 'one more voter'][more] ?? `${more} more voters`} may fail`]
 }
@@ -56,21 +58,22 @@ function verdictOf({ problems, members, leader, term }: ClusterState): string {
 }
 
 function statusJson(state: ClusterState): object {
-  const { problems, isConsistent, isJoint, leader, term, lossesBorne, members } = state
+  const { problems, isConsistent, isJoint, leader, term, faultTolerance, members } = state
   const nodes = members.map(({ told, isLeader: _, ...member }) => {
     const { role = null, currentTerm = null, commitIndex = null, lastApplied = null } = told ?? {}
     return { ...member, state: role, term: currentTerm, commitIndex, lastApplied }
   })
-  return {
+  const status = {
     healthy: problems.length === 0,
     problems,
     consistent: isConsistent,
     changing: isJoint,
     leader,
     term,
-    lossesBorne,
+    faultTolerance,
     nodes,
   }
+  return statusWithDeprecatedNames(status)
 }
 
 function row(member: MemberState): readonly string[] {

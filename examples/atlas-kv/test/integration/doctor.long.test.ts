@@ -33,7 +33,7 @@ async function waitForFinding(kind: Complaint['kind'], cause: RegExp, ...more: r
   const leader = await cluster.leader()
   await poll(async () => {
     const found = (await doctor(httpOf(leader), ...more)).find((each) => each.kind === kind && cause.test(each.cause))
-    if (found !== undefined) console.log(`${found.severity}: ${found.cause}\n  ${found.mend}`)
+    if (found !== undefined) console.log(`${found.severity}: ${found.cause}\n  ${found.fix}`)
     return found !== undefined
   })
 }

@@ -62,5 +62,5 @@ it.each([
   commits = [10]
   lossesBorne = said
   expect(/^.*may fail$/m.exec(await status())?.[0]).toBe(line)
-  expect(JSON.parse(await status('-o', 'json'))).toMatchObject({ lossesBorne: inJson })
+  expect(JSON.parse(await status('-o', 'json'))).toMatchObject({ faultTolerance: inJson, lossesBorne: inJson })
 })

@@ -24,11 +24,11 @@ export class Certificates {
   /** A warning if peers are likely to reject this node's certificate; otherwise null. */
   readonly warning: string | null
   readonly #authorities: readonly X509Certificate[]
-  readonly #withdrawn: ReadonlySet<string>
+  readonly #revoked: ReadonlySet<string>
   readonly #nodeIds: TcpTlsOptions['nodeIds']
 
   /** @throws RaftError RAFT_INVALID_OPTION when a PEM is invalid, or the key doesn't match the certificate */
-  constructor({ withdrawn, nodeIds }: TcpTlsOptions, { key, cert, ca }: NonNullable<CredentialTexts['tls']>) {
+  constructor({ revoked, nodeIds }: TcpTlsOptions, { key, cert, ca }: NonNullable<CredentialTexts['tls']>) {
     const [own, ...between] = certificatesIn('tls.cert', cert)
     checkPurpose(own)
     if (!isKeyOf(own, key)) {
@@ -37,7 +37,7 @@ export class Certificates {
     this.own = own
     this.clusterId = clusterIdOf(own)
     this.#authorities = certificatesIn('tls.ca', ca)
-    this.#withdrawn = fingerprintsOf(withdrawn)
+    this.#revoked = fingerprintsOf(revoked)
     this.warning = this.#warningAbout(own, between)
     this.#nodeIds = nodeIds
     // `ca` must never be empty, or Node would trust the system's authorities.
@@ -58,8 +58,8 @@ export class Certificates {
   }
 
   #problemWith(certificate: X509Certificate, sent: readonly X509Certificate[]): string | null {
-    const isTrusted = ({ fingerprint256 }: X509Certificate): boolean => !this.#withdrawn.has(fingerprint256)
-    if (!isTrusted(certificate)) return 'its certificate was withdrawn'
+    const isTrusted = ({ fingerprint256 }: X509Certificate): boolean => !this.#revoked.has(fingerprint256)
+    if (!isTrusted(certificate)) return 'its certificate was revoked'
     const authorities = this.#authorities.filter(isTrusted)
     const others = new Set(sent.filter(isTrusted))
     const chain = [certificate]
@@ -71,7 +71,7 @@ export class Certificates {
         chain.push(other)
       }
     }
-    return 'the authority of its certificate is not in tls.ca, or was withdrawn'
+    return 'the authority of its certificate is not in tls.ca, or was revoked'
   }
 
   /**

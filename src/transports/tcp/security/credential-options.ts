@@ -33,6 +33,8 @@ export interface TcpTlsOptions {
    * also refuses everything it has signed.
    * @defaultValue none
    */
+  revoked?: readonly string[] | undefined
+  /** @deprecated Use `revoked`. */
   withdrawn?: readonly string[] | undefined
   /**
    * Returns the ids of the nodes that a certificate is valid for, replacing the rule above. @defaultValue the rule
@@ -67,7 +69,7 @@ export interface TcpCredentials {
 
 /** Names of the credential options. */
 export const CREDENTIAL_KEYS: readonly string[] = ['tls', 'secret', 'insecure']
-const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'withdrawn', 'nodeIds']
+const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'revoked', 'nodeIds']
 const SOURCE_ADVICE = 'a text or { file: path }'
 
 /**
@@ -88,19 +90,19 @@ export function checkCredentials({ tls, secret, insecure }: TcpCredentials): voi
   checkKeys(tls, TLS_KEYS, 'option of tls')
   for (const name of ['key', 'cert', 'ca'] as const) checkSource(`tls.${name}`, tls[name])
   if (tls.nodeIds !== undefined) checkFunction('The TcpTransport option tls.nodeIds', tls.nodeIds, 'a function')
-  fingerprintsOf(tls.withdrawn)
+  fingerprintsOf(tls.revoked)
 }
 
 /** Validates fingerprints and normalizes them to Node's format. @throws RaftError RAFT_INVALID_OPTION */
-export function fingerprintsOf(withdrawn: unknown = []): ReadonlySet<string> {
-  if (!Array.isArray(withdrawn)) invalid('tls.withdrawn', `is ${show(withdrawn)}: use a list of fingerprints`)
-  return new Set(withdrawn.map(fingerprintOf))
+export function fingerprintsOf(revoked: unknown = []): ReadonlySet<string> {
+  if (!Array.isArray(revoked)) invalid('tls.revoked', `is ${show(revoked)}: use a list of fingerprints`)
+  return new Set(revoked.map(fingerprintOf))
 }
 
 function fingerprintOf(text: unknown): string {
   const digits = typeof text === 'string' ? text.replaceAll(':', '').toUpperCase() : ''
   if (!/^[0-9A-F]{64}$/.test(digits)) {
-    invalid('tls.withdrawn', `has ${show(text)}, which is no SHA-256 fingerprint: use 64 hexadecimal digits`)
+    invalid('tls.revoked', `has ${show(text)}, which is no SHA-256 fingerprint: use 64 hexadecimal digits`)
   }
   return (digits.match(/../g) ?? []).join(':')
 }

@@ -5,7 +5,7 @@ export interface View {
   readonly voters: readonly string[]
   /** Members without a vote. */
   readonly others: readonly string[]
-  readonly bears: number
+  readonly faultTolerance: number
 }
 
 export class AppProcesses {

@@ -5,7 +5,7 @@ import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { LocalCluster } from '../../../../dist/cluster/local-cluster.js'
 import type { ClusterAnswer, ClusterCommand } from '../../../../dist/cluster/state/cluster-state.js'
 import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
-import type { Held } from '../../../../dist/cluster/types.js'
+import type { Grant } from '../../../../dist/cluster/types.js'
 import { isRaftError, textOf } from '../../../../dist/errors.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { Incarnation } from '../../../../dist/testing/cluster/incarnation.js'
@@ -174,7 +174,7 @@ export class Member {
     if (kind === 0) await shared.delete(key)
     else if (kind === 1) await shared.update(key, (value = 0) => value + 1)
     else {
-      const ends = [{}, { ttlMs: aliveMs * random.between(0.1, 2) }, { whileAlive: true }][kind % 3]
+      const ends = [{}, { ttlMs: aliveMs * random.between(0.1, 2) }, { ephemeral: true }][kind % 3]
       await shared.set(key, random.integer(0, 9), ends)
     }
   }
@@ -220,11 +220,11 @@ export class Member {
     }
   }
 
-  #begins(what: string, held: Held): void {
+  #begins(what: string, held: Grant): void {
     this.#world.held.begins(this.#recordGrant(what, held))
   }
 
-  #recordGrant(what: string, { token, signal }: Held) {
+  #recordGrant(what: string, { token, signal }: Grant) {
     const { timeline, trace, coverage } = this.#world
     const { gate } = this.#incarnation
     let isTold = signal.aborted

@@ -2,7 +2,7 @@
 // out, and some kill their process.
 import type { Engine } from '../../../../dist/cluster/engine/engine.js'
 import { JobError } from '../../../../dist/cluster/queues/job-error.js'
-import type { Queue, RunningJob, Working } from '../../../../dist/cluster/queues/types.js'
+import type { Queue, RunningJob, Worker } from '../../../../dist/cluster/queues/types.js'
 import { QUEUES_VERSION } from '../../../../dist/cluster/state/queues/limits.js'
 import type { SimulationRandom } from '../../../../dist/testing/base/prng.js'
 import type { QueueChecker } from './queue-checker.js'
@@ -33,7 +33,7 @@ export interface QueueUserOptions {
 
 export class QueueUser {
   readonly #options: QueueUserOptions
-  #working: Working | null = null
+  #working: Worker | null = null
   /** An earlier run that has finished in this process. */
   #former: { readonly id: string; readonly token: number } | null = null
 
@@ -44,9 +44,9 @@ export class QueueUser {
   begin(): void {
     const { queue, random } = this.#options
     this.#working = queue.work((job) => this.#run(job), {
-      atOnce: random.integer(1, 3),
-      atOnceInAll: random.pick([undefined, undefined, 2]),
-      atOncePerGroup: random.pick([undefined, 1, 1]),
+      concurrency: random.integer(1, 3),
+      globalConcurrency: random.pick([undefined, undefined, 2]),
+      groupConcurrency: random.pick([undefined, 1, 1]),
     })
   }
 
@@ -75,7 +75,7 @@ export class QueueUser {
     const { queue, random, engine } = this.#options
     await queue.add(random.pick(KINDS), {
       id: random.pick([undefined, random.pick(IDS)]),
-      inMs: random.pick([0, 0, engine.aliveMs]),
+      delayMs: random.pick([0, 0, engine.aliveMs]),
       attempts: random.integer(1, 3),
       retryMs: engine.aliveMs / 10,
       timeoutMs: random.pick([undefined, undefined, engine.aliveMs]),

@@ -23,7 +23,7 @@ export class FaultBudget {
   }
 
   /** How many more voters may fail, according to a randomly picked process. */
-  bears(): number {
+  faultTolerance(): number {
     const fleet = this.#fleet
     const { newest } = fleet.cluster.invariants.configurations
     const knowsVoters = ({ id }: Pod): boolean =>
@@ -35,7 +35,7 @@ export class FaultBudget {
       const isLost = !fleet.isSound(pod) || pod.state === 'closing'
       return isLost && (fleet.votes(pod) ? !health.missing.includes(pod.id) : this.#failedRecently(pod))
     })
-    return health.bears - unnoticed.length
+    return health.faultTolerance - unnoticed.length
   }
 
   /**
@@ -51,7 +51,7 @@ export class FaultBudget {
     // During joint consensus both the old and the new voters need a quorum, but `health()` reports only on the new
     // ones.
     const inForce = [fleet.configuration, fleet.cluster.leader?.current?.observer.configuration?.configuration]
-    return this.bears() >= 1 && inForce.every((each) => each === undefined || isQuorumOf(each, isLeft))
+    return this.faultTolerance() >= 1 && inForce.every((each) => each === undefined || isQuorumOf(each, isLeft))
   }
 
   /** Returns whether these processes may close. Ready spares take over their votes. */
@@ -60,8 +60,10 @@ export class FaultBudget {
     if (!pods.every((pod) => pod.cluster !== null && pod.hindrance === null)) return false
     if (!pods.some(mayVote)) return true
     if (this.#isChanging) return false
-    const bears = this.bears()
-    return bears >= 0 && pods.filter((pod) => fleet.votes(pod)).length <= bears + this.sparesBeside(pods)
+    const faultTolerance = this.faultTolerance()
+    return (
+      faultTolerance >= 0 && pods.filter((pod) => fleet.votes(pod)).length <= faultTolerance + this.sparesBeside(pods)
+    )
   }
 
   /**

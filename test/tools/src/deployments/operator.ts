@@ -33,7 +33,7 @@ export class Operator {
    */
   async roll(order: 'oneMore' | 'oneLess' | 'restartEach'): Promise<void> {
     const fleet = this.#fleet
-    const isBlind = this.#budget.isCalm && this.#budget.bears() >= 1
+    const isBlind = this.#budget.isCalm && this.#budget.faultTolerance() >= 1
     for (const old of this.#random.shuffle(fleet.running)) {
       if (order === 'oneMore' && !(await this.#addLike([old]))) return
       if (!(await this.#close([old], isBlind))) return
@@ -122,7 +122,7 @@ export class Operator {
   }
 
   #isSound(): Promise<boolean> {
-    return this.#fleet.poll(TURN, () => this.#budget.isCalm && this.#budget.bears() >= 1)
+    return this.#fleet.poll(TURN, () => this.#budget.isCalm && this.#budget.faultTolerance() >= 1)
   }
 
   async #add(count: number): Promise<readonly Pod[]> {

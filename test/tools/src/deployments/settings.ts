@@ -62,7 +62,7 @@ export interface DeploymentSettings {
   /** The values from which a new process's options are picked. */
   readonly kinds: readonly MemberTags['votes'][]
   readonly zones: readonly (string | undefined)[]
-  readonly leads: readonly MemberTags['leads'][]
+  readonly leadership: readonly MemberTags['leadership'][]
   /** Processes that join before anything else happens. */
   readonly joiners: number
   readonly operations: readonly Operation[]
@@ -97,7 +97,7 @@ export function drawDeployments(random: SimulationRandom): DeploymentSettings {
     voters: random.pick([undefined, undefined, undefined, 3, 3, random.pick([1, 5, 7])]),
     kinds: random.pick([['may'], ['may'], ['may', 'may', 'diskless'], ['may', 'may', 'never', 'diskless']] as const),
     zones: random.pick([[undefined], [undefined], ['north', 'south'], ['north', 'south', 'west']]),
-    leads: random.chance(0.1) ? [undefined, 'rather', 'seldom'] : [undefined],
+    leadership: random.chance(0.1) ? [undefined, 'prefer', 'avoid'] : [undefined],
     joiners: Math.min(random.pick(founders < 3 ? [0, 1, 2, 2, 3] : [0, 0, 0, 0, 1, 1, 2]), MAX_PROCESSES - founders),
     operations: Array.from({ length: random.pick([1, 1, 1, 2, 2, 3]) }, () => random.pick(mix)),
     patience,

@@ -31,9 +31,11 @@ function problemOf(fleet: Fleet, voters: readonly Pod[]): string | null {
   if (hasSpare && gone.length > 0) return 'one is gone, and there is a spare'
   if (hasSpare && voters.length > 2 && voters.length % 2 === 0) return 'an even number'
   if (alive < Math.min(able.length, wanted, 2)) return 'what is acknowledged is on one disk'
-  const bears = alive - Math.floor(voters.length / 2) - 1
+  const faultTolerance = alive - Math.floor(voters.length / 2) - 1
   const possible = Math.floor((Math.min(able.length, wanted) - 1) / 2)
-  return bears < possible && gone.every((pod) => isGivenUp(fleet, pod)) ? `they bear ${bears} of ${possible}` : null
+  return faultTolerance < possible && gone.every((pod) => isGivenUp(fleet, pod))
+    ? `they tolerate ${faultTolerance} of ${possible}`
+    : null
 }
 
 /**

@@ -164,11 +164,11 @@ describe('a voter that lacks committed entries', () => {
           severity: 'error',
           cause:
             "There is no leader: entries up to 6 were committed, 'b' and 'c' lack some of them, and nobody is elected without them.",
-          mend: expect.stringMatching(/^Start or reconnect 'a', .* Don't restart 'c' meanwhile/),
+          fix: expect.stringMatching(/^Start or reconnect 'a', .* Don't restart 'c' meanwhile/),
         },
       ])
     }
-    expect(diagnose(connected)[0]!.mend).toContain('accept the loss with recoverCluster.')
+    expect(diagnose(connected)[0]!.fix).toContain('accept the loss with recoverCluster.')
     const { words } = await renderPage(cluster.node('b'), { others: (): RaftStatus[] => [c] })
     expect(words).toMatch(/ c c:1 State Waiting for a leader voter /)
   })

@@ -24,8 +24,8 @@ class Hidden extends Counter {
 
 describe('simulate', () => {
   it('simulate restarts one node from a snapshot, installs one on another, and reports both', async () => {
-    const { restored, doubts } = await simulate({ stateMachine: () => new Counter(), workload, seed: 1 })
-    expect({ restored, doubts }).toEqual({ restored: { restarts: 1, installs: 1 }, doubts: [] })
+    const { restored, warnings } = await simulate({ stateMachine: () => new Counter(), workload, seed: 1 })
+    expect({ restored, warnings }).toEqual({ restored: { restarts: 1, installs: 1 }, warnings: [] })
   })
 
   it.each([
@@ -85,7 +85,7 @@ describe('simulate', () => {
     ],
   ])('simulate reports that restore was not tested when %s', async (_, options, doubt) => {
     const report = await simulate({ stateMachine: () => new Forgetful(), workload, seed: 1, ...options })
-    expect(report.doubts).toEqual([expect.stringMatching(doubt)])
+    expect(report.warnings).toEqual([expect.stringMatching(doubt)])
     expect(report.restored).toEqual({ restarts: 0, installs: 0 })
   })
 
@@ -93,7 +93,7 @@ describe('simulate', () => {
     const made = [new Counter()]
     const options = { workload, seed: 1, liveness: false, cluster: { voters: 1, options: {} } }
     const report = await simulate({ stateMachine: () => made.pop() as Counter, ...options })
-    expect(report.doubts).toEqual([
+    expect(report.warnings).toEqual([
       expect.stringMatching(/^`restore` was not tried, because the option `stateMachine`/),
     ])
   })

@@ -266,15 +266,15 @@ describe('findFault on correct state machines', () => {
     ],
     ['holds a class instance whose internal shape differs after a restore', () => new Treed()],
   ])('findFault accepts a state machine that %s', async (_, create) => {
-    expect(await find(create)).toEqual({ fault: null, doubts: [] })
+    expect(await find(create)).toEqual({ fault: null, warnings: [] })
   })
   it('findFault reports a single doubt for a field that may be a cache under another name', async () => {
     const squares = also((self, { by }) => self.squares.set(by, by * by), {
       squares: new Map(),
     })
-    const { fault, doubts } = await find(() => new squares())
+    const { fault, warnings } = await find(() => new squares())
     expect(fault).toBeNull()
-    expect(doubts).toEqual([
+    expect(warnings).toEqual([
       expect.stringMatching(/^after `restore` the field `squares` doesn't hold what it held before: right for a cache/),
     ])
   })
@@ -290,8 +290,11 @@ describe('findFault on correct state machines', () => {
     const log = ['bolts', 'nuts', 'nuts', 'nuts'].map((item, at) => {
       return { decode: (): Change => ({ item, by: 1 }), context: { index: at + 2, term: 1, timestamp: at } }
     })
-    const { fault, doubts } = await findFault({ create: () => new newest(), log, digest: null })
-    expect({ fault, doubts }).toEqual({ fault: null, doubts: [expect.stringMatching(/`squares`.*right for a cache/)] })
+    const { fault, warnings } = await findFault({ create: () => new newest(), log, digest: null })
+    expect({ fault, warnings }).toEqual({
+      fault: null,
+      warnings: [expect.stringMatching(/`squares`.*right for a cache/)],
+    })
   })
 
   it('findFault reports a doubt, not a fault, if restore is not implemented yet', async () => {
@@ -302,7 +305,7 @@ describe('findFault on correct state machines', () => {
     }
     expect(await find(() => new Unfinished())).toMatchObject({
       fault: null,
-      doubts: ['`restore` was not tried, because it threw before it read anything: later'],
+      warnings: ['`restore` was not tried, because it threw before it read anything: later'],
     })
   })
 })

@@ -94,8 +94,8 @@ describe('docker-compose', () => {
 describe('alerts', () => {
   it('every alert has a summary, a fix and a link to an existing docs section', () => {
     for (const { alert, annotations } of rules) {
-      const { summary = '', mend = '', page = '' } = annotations
-      expect([alert, summary.length > 30, mend.length > 30]).toEqual([alert, true, true])
+      const { summary = '', fix = '', page = '' } = annotations
+      expect([alert, summary.length > 30, fix.length > 30]).toEqual([alert, true, true])
       const [file = '', heading = ''] = page.split('#')
       const path = fileURLToPath(new URL(`../../../../../${file}`, import.meta.url))
       expect([page, existsSync(path)]).toEqual([page, true])

@@ -1,0 +1,20 @@
+// The former names of `helios-raft/status-page`. They are translated here, so the rest of the code knows only the current ones.
+import type { PageNode } from './recorder.js'
+import type { StatusPageQueue } from './view/queues.js'
+
+/** @deprecated Use `StatusPageQueue`, which has `capacity` instead of `room`. */
+export interface PageQueue extends Omit<StatusPageQueue, 'capacity'> {
+  readonly room: number
+}
+
+/** @deprecated Use `StatusPageCluster`. */
+export interface PageCluster {
+  readonly node: PageNode
+  queues(): readonly PageQueue[]
+}
+
+/** The former name wins, because an older program may have copied a summary and changed that field. */
+export function currentQueue(queue: StatusPageQueue | PageQueue): StatusPageQueue {
+  if (!('room' in queue)) return queue
+  return { name: queue.name, counts: queue.counts, isPaused: queue.isPaused, capacity: queue.room }
+}
