@@ -82,7 +82,7 @@ export function checkBoolean(name: string, value: unknown): void {
 /** Validates a simulated time or a duration, in ms. @throws RaftError RAFT_INVALID_OPTION */
 export function checkMs(name: string, value: unknown): number {
   if (typeof value === 'number' && value >= 0 && Number.isFinite(value)) return value
-  return refuse(`${name} is ${show(value)}: use a number of ms from 0 on`)
+  return refuse(`${name} is ${show(value)}: use a non-negative number of ms`)
 }
 
 /** Validates a ratio from 0 to 1. @throws RaftError RAFT_INVALID_OPTION */
@@ -94,6 +94,6 @@ export function checkRatio(name: string, value: unknown): void {
 /** @throws RaftError RAFT_INVALID_OPTION */
 export function checkCount(name: string, value: unknown, min: number): void {
   if (!(Number.isSafeInteger(value) && (value as number) >= min)) {
-    refuse(`${name} is ${show(value)}: use a whole number from ${min} on`)
+    refuse(`${name} is ${show(value)}: use a whole number of at least ${min}`)
   }
 }

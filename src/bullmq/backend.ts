@@ -66,7 +66,9 @@ export function bullmqBackend(
 export function bullmqBackend(cluster: Cluster, extra?: unknown): ReturnType<typeof bullmqBackend> {
   // Ignore a number: `clusters.map(bullmqBackend)` passes the array index as the second argument.
   if (extra !== undefined && typeof extra !== 'number') {
-    refuse(`bullmqBackend takes no options, but got ${show(extra)}: give prefix and the like to each Queue and Worker`)
+    refuse(
+      `bullmqBackend takes no options, but got ${show(extra)}: pass options such as prefix to each Queue and Worker`,
+    )
   }
   const engine = LocalCluster.engineOf(cluster, 'bullmqBackend')
   const link = links.get(engine) ?? new Link(engine)

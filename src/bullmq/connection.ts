@@ -219,7 +219,7 @@ export class Connection extends EventEmitter {
     // reachable.
     do await waiters.settled(pending, { timeoutMs: POLL_MS })
     while (this.#pendingCommands.has(pending) && lease.isValid)
-    const text = 'the worker stops without an answer from the cluster: its job may run again'
+    const text = 'the worker is stopping without a response from the cluster: its job may run again'
     this.#pendingCommands.get(pending)?.(new RaftError('RAFT_TIMEOUT', text, { outcome: 'unknown' }))
   }
 }

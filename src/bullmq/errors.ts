@@ -60,10 +60,10 @@ export function errorOf(refusal: Refusal, { call, id, stage, parentKey }: Call):
 }
 
 const LIMIT_MESSAGES = {
-  queues: `there are ${BULL_LIMITS.queues} queues of BullMQ already: obliterate those that you don't need any more`,
+  queues: `there are ${BULL_LIMITS.queues} BullMQ queues already: obliterate those that you no longer need`,
   clients: `there are ${BULL_LIMITS.clients} instances of Worker and QueueEvents already: close some`,
   schedulers: `there are ${BULL_LIMITS.schedulers} job schedulers already: remove some`,
-  openJobs: `${BULL_LIMITS.openJobs} jobs haven't finished in all queues of BullMQ together: try later, or start more workers`,
-  openSize: `the unfinished jobs in all queues of BullMQ take ${BULL_LIMITS.openSize} characters: try later, or start more workers`,
+  openJobs: `${BULL_LIMITS.openJobs} jobs are unfinished across all BullMQ queues: try later, or start more workers`,
+  openSize: `the unfinished jobs across all BullMQ queues take ${BULL_LIMITS.openSize} characters: try later, or start more workers`,
   metaSize: `the settings of a queue may take ${BULL_LIMITS.metaSize} characters: keep such data in a map of the cluster`,
 } as const

@@ -164,10 +164,10 @@ function isTcp(transport: Transport): transport is TcpTransport {
 function logJoinAddress(node: RaftNode, logger: Logger): void {
   const { configuration, address } = node.status()
   if (configuration.members.length > 1) return
-  const text = `This process is the whole cluster, at ${address}. Others come in with join: '${address}', and an id of their own`
+  const text = `This process is the whole cluster, at ${address}. Others can join with join: '${address}', and an id of their own`
   logger.warn(
     { node: node.id },
-    `${text}. If other copies of this program say the same, each runs every job: give each an id, and list all of them in members`,
+    `${text}. If other instances of this program log this too, each runs every job: give each an id, and list all of them in members`,
   )
 }
 

@@ -41,7 +41,8 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
   const jobs: AddCommand[] = []
   let hasReturned = false
   const checkCanAdd = (): void => {
-    if (hasReturned) refuse('the function of write has returned already: make all its calls at once, without await')
+    if (hasReturned)
+      refuse('the function of write has returned already: make all its calls synchronously, without await')
     if (changes.size + jobs.length < MAX_PARTS) return
     throw new RaftError('RAFT_TOO_LARGE', `one write takes up to ${MAX_PARTS} changes and jobs: split it`)
   }
@@ -74,7 +75,7 @@ function collected(collect: (writes: Writes) => unknown): { changes: MapCommand[
   if (isThenable(returned)) {
     // Suppress the promise's rejection: the function's later calls will throw, and the error below explains why.
     returned.then(undefined, () => {})
-    refuse('the function of write is async: await what you need before, and make all its calls at once')
+    refuse('the function of write is async: await what you need beforehand, and make all its calls synchronously')
   }
   return { changes: [...changes.values()], jobs }
 }

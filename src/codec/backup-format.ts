@@ -117,7 +117,7 @@ export class BackupDecoder {
   /** Validates the first PREAMBLE_BYTES of the backup. */
   preamble(bytes: Uint8Array): void {
     const view = viewOf(bytes)
-    if (view.getUint32(0) !== MAGIC) throw this.corruptionError('it does not begin as a backup does')
+    if (view.getUint32(0) !== MAGIC) throw this.corruptionError('it does not start with the magic number of a backup')
     const version = view.getUint8(4)
     if (version !== VERSION) {
       throw new RaftError(
@@ -198,7 +198,7 @@ export class BackupDecoder {
     }
     const found = this.#digest.digest()
     if (found.some((byte, at) => byte !== announced[at]))
-      throw this.corruptionError('the content before it fails the SHA-256 in its trailer')
+      throw this.corruptionError('its content does not match the SHA-256 in its trailer')
   }
 }
 

@@ -85,7 +85,7 @@ export function checkEntries(message: AppendEntries): string | null {
   let term = message.prevLogTerm
   for (const entry of message.entries) {
     index += 1
-    if (entry.index !== index) return `the entry at place ${index} says that its index is ${entry.index}`
+    if (entry.index !== index) return `expected entry ${index}, found entry ${entry.index}`
     if (entry.term < term) return `entry ${index} has term ${entry.term} after an entry of term ${term}`
     if (entry.term > message.term) return `entry ${index} has term ${entry.term} in a message of term ${message.term}`
     // Validated before it reaches the core, so that a malformed entry from a peer can't stop the node.

@@ -110,7 +110,7 @@ export function oneOf<T extends string | null>(values: readonly T[]): Field<T> {
     read(reader, name) {
       const number = reader.uint8(name)
       const value = values[number]
-      return value === undefined ? reader.fail(`${name} is ${number}, which means nothing`) : value
+      return value === undefined ? reader.fail(`${name} is ${number}, which is not a known value`) : value
     },
   }
 }

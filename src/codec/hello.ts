@@ -89,7 +89,7 @@ export function decodeHello(bytes: Uint8Array): Required<Hello> {
   const format = reader.uint8('the format')
   if (format === 0) reader.fail('its format is 0')
   if (format > FORMAT) {
-    const advice = 'upgrade this node before the others speak only the newer format'
+    const advice = 'upgrade this node before the others drop the older format'
     throw new RaftError('RAFT_VERSION', `A peer's hello has format ${format}, this node knows ${FORMAT}: ${advice}.`)
   }
   const minVersion = reader.uint16('minVersion')
@@ -140,7 +140,7 @@ function textProblem(name: TextName, text: string, sizeBytes: number): string | 
   if (name === 'storeId' && text === '') return 'storeId is empty'
   const limit = name === 'clusterId' ? MAX_CLUSTER_ID_BYTES : MAX_TEXT_BYTES
   if (sizeBytes > limit) return `${name} has ${sizeBytes} bytes, more than ${limit}`
-  return PRINTABLE.test(text) ? null : `${name} holds characters that can't be printed`
+  return PRINTABLE.test(text) ? null : `${name} contains non-printable characters`
 }
 
 function numberProblem(
@@ -156,5 +156,5 @@ function numberProblem(
 }
 
 function invalid(problem: string): never {
-  throw new RaftError('RAFT_INVALID_OPTION', `A hello can't be made: ${problem}.`)
+  throw new RaftError('RAFT_INVALID_OPTION', `A hello can't be encoded: ${problem}.`)
 }

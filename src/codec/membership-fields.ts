@@ -33,7 +33,7 @@ const members: Field<Configuration | null> = {
   read(reader, name) {
     const held = bytes.read(reader, name)
     if (held.byteLength === 0) return null
-    return decodeConfiguration(held) ?? reader.fail(`${name} is not the encoding of members`)
+    return decodeConfiguration(held) ?? reader.fail(`${name} is not a valid member list`)
   },
 }
 
@@ -73,7 +73,7 @@ export const changeOrNone: Field<MembershipChange | null> = {
     const asked = members.read(reader, name)
     if (type === null && asked === null) return null
     if (type === null || asked === null || asked.members.length === 0 || asked.votersOutgoing.length > 0) {
-      return reader.fail(`${name} does not say which members it is about`)
+      return reader.fail(`${name} does not name the members to change`)
     }
     return { type, members: asked.members }
   },

@@ -84,7 +84,7 @@ function decodeByTable(bytes: Uint8Array): Message {
   const number = reader.uint8('the type')
   const layout = layoutsByNumber.get(number) ?? reader.fail(`its type ${number} is unknown`)
   const flags = reader.uint8('the flags')
-  if (flags !== NO_FLAGS) reader.fail(`its flags are ${flags}, which means nothing`)
+  if (flags !== NO_FLAGS) reader.fail(`its flags are ${flags}, but no flags are defined`)
   if (reader.uint8('the reserved byte') !== 0) reader.fail('its reserved byte is not zero')
   const group = reader.uint32('the group id')
   if (group !== ONLY_GROUP) reader.fail(`its group id is ${group}; there is only group ${ONLY_GROUP}`)

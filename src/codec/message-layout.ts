@@ -180,7 +180,7 @@ function checkMessage(message: Message): string | null {
 
 function checkBatch({ confirmed, first, items }: ChannelBatch): string | null {
   if (first <= confirmed) return `its first number ${first} is not after the confirmed one, ${confirmed}`
-  return first - 1 > Number.MAX_SAFE_INTEGER - items.length ? 'its numbers go beyond 2^53 - 1' : null
+  return first - 1 > Number.MAX_SAFE_INTEGER - items.length ? 'its sequence numbers exceed 2^53 - 1' : null
 }
 
 /** Message layouts, keyed by type name. */

@@ -41,7 +41,7 @@ export const snapshotMeta: Field<SnapshotMeta> = {
 /** Validates the fields of an InstallSnapshot against each other. Returns a description of the problem, or null. */
 export function checkSnapshot({ term, meta, sizeBytes, offset, chunk }: InstallSnapshot): string | null {
   const { lastIncludedIndex, lastIncludedTerm, configurationIndex } = meta
-  if (lastIncludedIndex < 1 || lastIncludedTerm < 1) return 'its snapshot holds no entry'
+  if (lastIncludedIndex < 1 || lastIncludedTerm < 1) return 'its snapshot covers no entries'
   if (lastIncludedTerm > term) return `its snapshot is of term ${lastIncludedTerm} in a message of term ${term}`
   if (configurationIndex > lastIncludedIndex) {
     return `the configuration of its snapshot has index ${configurationIndex}, after its last entry ${lastIncludedIndex}`

@@ -60,7 +60,7 @@ export function readConfiguration(
   data: Uint8Array,
 ): { readonly configuration: Configuration } | { readonly problem: string } {
   const configuration = decodeConfiguration(data)
-  if (configuration === null) return { problem: "it doesn't encode members" }
+  if (configuration === null) return { problem: 'it is not a valid member list' }
   const problem = configurationProblem(configuration)
   return problem === null ? { configuration } : { problem }
 }

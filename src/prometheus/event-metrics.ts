@@ -26,13 +26,13 @@ const COUNTERS: readonly Kind[] = [
   },
   {
     name: 'raft_reads_total',
-    help: 'Reads of this node by how fresh they had to be',
+    help: 'Reads on this node, by consistency level',
     label: 'consistency',
     values: ['linearizable', 'lease', 'local'],
   },
   {
     name: 'raft_peer_rollbacks_total',
-    help: 'Times that this node, as the leader, found that the peer had forgotten entries which it had acknowledged',
+    help: 'Times that this node, as the leader, found that the peer had lost acknowledged entries',
     label: 'peer',
   },
 ]
@@ -40,15 +40,15 @@ const COUNTERS: readonly Kind[] = [
 const HISTOGRAMS: readonly Kind[] = [
   {
     name: 'raft_proposal_seconds',
-    help: 'From the call of a proposal to its result; one after the other is timed',
+    help: 'Proposal latency from call to result; sampled one proposal at a time',
   },
   {
     name: 'raft_proposal_stage_seconds',
-    help: 'The stages of the same proposals',
+    help: 'Latency of each stage of the sampled proposals',
     label: 'stage',
     values: ['queue', 'append', 'write', 'commit', 'apply'],
   },
-  { name: 'raft_log_write_seconds', help: 'Writes of the log to its disk' },
+  { name: 'raft_log_write_seconds', help: 'Duration of log writes to disk' },
   {
     name: 'raft_election_seconds',
     help: 'Time from when this node lost its leader until it won the election',

@@ -31,7 +31,7 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   { name: 'raft_ready', help: 'Whether the node can serve: 1 or 0', read: (status) => Number(status.ready) },
   {
     name: 'raft_quorum_ok',
-    help: 'Whether a leader hears a quorum, and another node a leader: 1 or 0',
+    help: 'Whether the node is in contact with a quorum (leader) or a leader (other nodes): 1 or 0',
     read: (status) => Number(status.quorumOk),
   },
   {
@@ -134,7 +134,7 @@ export const PEER_READINGS: readonly Reading<[PeerStatus, RaftStatus]>[] = [
   },
   {
     name: 'raft_peer_lost_entries',
-    help: 'Entries that the peer had acknowledged, has forgotten, and does not have again yet',
+    help: 'Acknowledged entries that the peer has lost and not yet recovered',
     read: ({ lostEntries: lost, matchIndex }) =>
       lost ? Math.max(0, lost.lastIndex - Math.max(matchIndex, lost.firstIndex - 1)) : 0,
   },
@@ -145,12 +145,12 @@ export const PEER_READINGS: readonly Reading<[PeerStatus, RaftStatus]>[] = [
   },
   {
     name: 'raft_peer_last_contact_seconds',
-    help: 'Time since the leader heard the peer; +Inf for not in this term',
+    help: 'Time since the leader last heard from the peer; +Inf if not in this term',
     read: (peer) => seconds(peer.lastContactMs),
   },
   {
     name: 'raft_peer_round_trip_seconds',
-    help: 'The shortest time in which the peer lately answered a heartbeat',
+    help: 'Shortest recent heartbeat round trip to the peer',
     read: ({ roundTripMs = null }) => (roundTripMs === null ? null : roundTripMs / 1_000),
   },
   {

@@ -129,7 +129,7 @@ async function putBack({ part, before }: Replaced, meta: SnapshotMeta, reason: s
     if (before === null) throw new Error(`its state had more than ${MAX_KEPT_BYTES} bytes`)
     await part.machine.restore(streamOf(before), metaFor(meta, part.version))
   } catch (error) {
-    part.damage = `a restore failed (${reason}), and the state from before it could not be put back: ${textOf(error)}`
+    part.damage = `a restore failed (${reason}), and the previous state could not be rolled back: ${textOf(error)}`
   }
 }
 

@@ -90,7 +90,7 @@ export function shapeProblem(shape: LogShape): string | null {
   const outside = configurations.find((at) => at <= baseIndex || at > lastIndex)
   return outside === undefined
     ? null
-    : `a configuration is noted at ${outside}, outside of ${baseIndex + 1}..${lastIndex}`
+    : `a configuration is recorded at ${outside}, outside of ${baseIndex + 1}..${lastIndex}`
 }
 
 /** Returns the fields of RestoredLog that are derived from the shape. */

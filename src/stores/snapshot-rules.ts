@@ -25,7 +25,7 @@ export function metaProblem(meta: SnapshotMeta): string | null {
   if (!Array.isArray(configuration?.members)) return 'it has no list of members'
   if (!Array.isArray(configuration.votersOutgoing)) return 'it has no list of outgoing voters'
   const all: readonly unknown[] = [...configuration.members, ...configuration.votersOutgoing]
-  return all.every(isMember) ? null : 'a member lacks its id or its address, or has a field of another kind'
+  return all.every(isMember) ? null : 'a member lacks its id or its address, or has a field of the wrong type'
 }
 
 /** Returns whether a member's fields have the right types. The node validates their values. */
@@ -71,7 +71,7 @@ export function checkOffset(fromOffset: number, sizeBytes: number): void {
 /** Returns the commit error if the content differs from what the source announced, or null if it matches. */
 export function sourceMismatchError(content: SnapshotSource, source: SnapshotSource): RaftError | null {
   if (content.sizeBytes !== source.sizeBytes) {
-    const sizes = `${content.sizeBytes} bytes came, ${source.sizeBytes} were announced`
+    const sizes = `${content.sizeBytes} bytes were received, ${source.sizeBytes} were announced`
     return new RaftError('RAFT_CORRUPTION', `The received snapshot was dropped: ${sizes}. Fetch it again.`)
   }
   if (equalBytes(content.digest, source.digest)) return null

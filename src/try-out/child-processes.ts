@@ -61,8 +61,8 @@ export class ChildProcesses {
       return this.#print(`Type kill, stop or start and one of ${this.#options.ids.join(', ')}, or quit`)
     }
     const child = this.#running.get(id)
-    if (command === 'start') return child === undefined ? this.#start(id) : this.#print(`${id} runs already`)
-    if (child === undefined) return this.#print(`${id} does not run: type 'start ${id}'`)
+    if (command === 'start') return child === undefined ? this.#start(id) : this.#print(`${id} is already running`)
+    if (child === undefined) return this.#print(`${id} is not running: type 'start ${id}'`)
     this.#print(command === 'kill' ? `killing ${id}` : `stopping ${id}`)
     child.kill(command === 'kill' ? 'SIGKILL' : 'SIGTERM')
   }

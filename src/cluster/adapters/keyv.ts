@@ -91,7 +91,7 @@ function syncFor(map: ReplicatedMap<unknown>, options: KeyvStoreOptions): (() =>
   const { fresh = false } = options
   checkBoolean('fresh', fresh)
   if (!fresh) return null
-  return map instanceof ClusterMap ? () => map.sync() : refuse('fresh needs the map as cluster.map(name) gives it')
+  return map instanceof ClusterMap ? () => map.sync() : refuse('fresh requires a map returned by cluster.map(name)')
 }
 
 /**

@@ -76,7 +76,10 @@ interface OwnRun extends Run {
 }
 
 const MAP = 'node-cron'
-const LOST = { broken: 'was broken off: its process ended while it ran', missed: 'was missed: nobody was there' }
+const LOST = {
+  broken: 'was interrupted: its process exited during the run',
+  missed: 'was missed: no process was available',
+}
 /** Sentinel thrown to abort an `update` without writing. */
 const DECIDED = new Error('another process has decided the run')
 
@@ -186,7 +189,7 @@ class Coordinator implements RunCoordinator {
     for (const each of broken) void this.#reportLost(each, 'broken')
     if (missed !== null) void this.#reportLost(missed, 'missed')
     if (skippedFor !== null)
-      warn(run, `was skipped: that of ${new Date(skippedFor.dueAt).toISOString()} is still at work`)
+      warn(run, `was skipped: the run at ${new Date(skippedFor.dueAt).toISOString()} is still in progress`)
     return skippedFor === null
   }
 

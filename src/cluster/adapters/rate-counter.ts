@@ -96,7 +96,7 @@ export class RateCounter {
     }
     this.#breaker = new CircuitBreaker(options, probe, ({ message }) => {
       const fields = { limiter: name, reason: message }
-      this.#warn(fields, 'A rate limit is counted in this process alone until the cluster answers')
+      this.#warn(fields, 'A rate limit is counted locally in this process until the cluster responds')
     })
     // Open the gate eagerly, so that the first request needn't wait for it. If this fails, that request retries.
     this.#gate.opened(() => FOREVER).catch(() => {})

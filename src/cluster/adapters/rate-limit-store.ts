@@ -88,7 +88,7 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
   const ofExpress: Pick<RateLimitStore, keyof RateLimitStore> = {
     prefix: name,
     async take(key, rule) {
-      if (typeof key !== 'string') refuse(`the key of take is ${show(key)}: use a text`)
+      if (typeof key !== 'string') refuse(`the key of take is ${show(key)}: use a string`)
       checkGivenKeys(
         checkObject('the rule of take', rule, '{ limit, windowMs }'),
         ['limit', 'windowMs'],
@@ -115,7 +115,7 @@ export function rateLimitStore(cluster: Cluster, name: string, options: OutageOp
     },
   }
   // Express accepts any function as a middleware, and the error from calling a class doesn't say how to fix it.
-  const apply = (): never => refuse(`the store '${name}' is no middleware: write app.use(rateLimit({ store }))`)
+  const apply = (): never => refuse(`the store '${name}' is not a middleware: write app.use(rateLimit({ store }))`)
   return new Proxy(Object.assign(routeStoreOf(counter), ofExpress), { apply })
 }
 

@@ -164,6 +164,6 @@ function guarded(what: string, act: () => void): void {
     act()
   } catch (error) {
     if (isRaftError(error, 'RAFT_STOPPED')) return
-    process.emitWarning(`A packet between servers of Socket.IO ${what}: ${textOf(error)}`, 'HeliosRaftWarning')
+    process.emitWarning(`A packet between Socket.IO servers ${what}: ${textOf(error)}`, 'HeliosRaftWarning')
   }
 }

@@ -18,7 +18,7 @@ export class ClusterChannel<M> implements Channel<M> {
   /** @throws RaftError RAFT_INVALID_OPTION */
   constructor(node: AnyRaftNode, name: string) {
     this.#name = checkName('the name of a channel', name)
-    const advice = 'send a number, a text or an object literal in its place'
+    const advice = 'send a number, a string or an object literal instead'
     this.#rules = { ...MSGPACK_RULES, codec: `channel '${name}'`, advice }
     this.#channels = channelsOfNode.get(node) ?? refuse('the node of this cluster is not a RaftNode')
   }

@@ -6,9 +6,9 @@ const MAX_NAME_LENGTH = 1_024
 
 /** @param what - the kind of thing being named. @throws RaftError RAFT_INVALID_OPTION */
 export function checkName(what: string, name: unknown): string {
-  if (typeof name !== 'string') return refuse(`${what} is ${show(name)}: use a text`)
+  if (typeof name !== 'string') return refuse(`${what} is ${show(name)}: use a string`)
   if (name.length === 0 || name.length > MAX_NAME_LENGTH || !isWellFormed(name)) {
-    refuse(`${what} has ${name.length} characters: use 1 to ${MAX_NAME_LENGTH}, and whole ones`)
+    refuse(`${what} has ${name.length} characters: use 1 to ${MAX_NAME_LENGTH}, with no lone surrogates`)
   }
   return name
 }

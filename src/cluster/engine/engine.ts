@@ -272,7 +272,7 @@ export class Engine {
       const { id } = this.node
       this.logger.warn(
         { node: id, reason: textOf(error) },
-        'The others could not be told that this process is closed: they wait for its silence',
+        'Could not notify the cluster that this process has closed: it will be declared dead after aliveMs',
       )
     })
   }

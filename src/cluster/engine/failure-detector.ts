@@ -79,7 +79,7 @@ export class FailureDetector {
     const { node, logger, wrap } = this.#options
     logger.warn(
       { node: node.id, process: id, aliveMs },
-      'A process was silent for too long: what it held is given to others. If a signal ended it, signals: true or close() saves that wait',
+      'A process was silent for too long: its locks, roles and jobs are reassigned. If a signal killed it, signals: true or close() avoids this delay',
     )
     const command = wrap(['processes', { type: 'silent', process, beats }])
     // If this fails, this leader or the next one retries.

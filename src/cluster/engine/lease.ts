@@ -78,7 +78,8 @@ export class Lease {
 
   #endIfExpired(): void {
     if (this.#held.size === 0 || this.isValid) return
-    const text = 'this process had no answer from the cluster for too long: what it held may be given to others'
+    const text =
+      'this process had no response from the cluster for too long: its locks, roles and jobs may be reassigned'
     this.end(this.#ending ?? new RaftError('RAFT_TIMEOUT', text))
   }
 }

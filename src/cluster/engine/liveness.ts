@@ -202,7 +202,8 @@ export class Liveness {
         this.#onAcknowledged(sendTime)
         return answer.process
       }
-      if (answer.type !== 'other') throw new RaftError('RAFT_OVERLOADED', 'the cluster has no room for another process')
+      if (answer.type !== 'other')
+        throw new RaftError('RAFT_OVERLOADED', 'the cluster has reached its limit of processes')
       after = answer.process
     }
   }
@@ -265,9 +266,9 @@ export class Liveness {
     const { logger, node, aliveMs } = this.#options
     logger.warn(
       { node: node.id, aliveMs },
-      'The cluster heard nothing of this process for too long: what it held is free',
+      'The cluster received no heartbeat from this process for too long: its locks, roles and jobs were released',
     )
-    this.lease.end(new RaftError('RAFT_TIMEOUT', 'the cluster heard nothing of this process for too long'))
+    this.lease.end(new RaftError('RAFT_TIMEOUT', 'the cluster received no heartbeat from this process for too long'))
     this.waiters.changed()
     void this.#join()
   }

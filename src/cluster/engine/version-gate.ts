@@ -49,7 +49,7 @@ export class VersionGate {
     // Don't check `wantedVersion`: members that support only this version don't understand a request for a later one.
     if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
     else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
-      const text = `the first use of ${what} needs room for one job of once, and the cluster remembers too many: call again when one is over`
+      const text = `the first use of ${what} needs one free slot for a job of once, and all are in use: call again when one has expired`
       throw new RaftError('RAFT_OVERLOADED', text)
     }
     void this.#poll()
@@ -89,7 +89,7 @@ export class VersionGate {
         : 'one of them has the option maxVersion, or an older version of one of your states'
     return new RaftError(
       'RAFT_VERSION',
-      `${this.#need.what} can be used once every member has said that it knows them, and ${text}`,
+      `${this.#need.what} can be used once every member has reported that it supports them, and ${text}`,
       { retryable: true },
     )
   }

@@ -120,7 +120,7 @@ export class Waiters {
 }
 
 function timeoutError(what: WaitOptions['what']): RaftError {
-  return new RaftError('RAFT_TIMEOUT', `the time was over while this call waited for ${describeWait(what)}`)
+  return new RaftError('RAFT_TIMEOUT', `the call timed out while it waited for ${describeWait(what)}`)
 }
 
 function abortedError(what: WaitOptions['what'], reason: unknown): RaftError {

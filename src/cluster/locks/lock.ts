@@ -47,7 +47,7 @@ export class ClusterLocks {
   warnOfOwnHolder(name: string): void {
     if (this.#warned.has(name)) return
     this.#warned.set(name, true)
-    const text = `A call has waited ${OWN_HOLDER_MS / 1_000} s for the lock '${name}', which this process has itself`
+    const text = `A call has waited ${OWN_HOLDER_MS / 1_000} s for the lock '${name}', which this process itself holds`
     this.engine.logger.warn({ node: this.engine.node.id }, oneLine(`${text}. ${SELF_DEADLOCK_HINT}`))
   }
 }
@@ -77,7 +77,7 @@ class ClusterLock implements Lock {
     checkKeys(options, ['waitMs', 'signal'], 'option of run')
     checkFunction('the second argument of run', task, 'the function to run while this process has the lock')
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
-    if (!(typeof waitMs === 'number' && waitMs >= 0)) refuse(`waitMs is ${show(waitMs)}: use a number of ms from 0 on`)
+    if (!(typeof waitMs === 'number' && waitMs >= 0)) refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
     const held = await this.#take(waitMs, signal)
     try {
       return await this.#engine.run(this.#name, held, task)
@@ -141,7 +141,7 @@ class ClusterLock implements Lock {
     const { node, liveness } = this.#engine
     const { quorumOk, explanation } = node.status()
     if (quorumOk && liveness.lease.isValid) return
-    const text = `lock '${this.#name}': run failed: ${waitMs} ms are over, and the cluster does not answer this process`
+    const text = `lock '${this.#name}': run failed: ${waitMs} ms have passed, and the cluster does not respond to this process`
     throw new RaftError('RAFT_TIMEOUT', explanation === null ? text : `${text}: ${explanation}`)
   }
 

@@ -121,7 +121,7 @@ export class OnceRunner {
     const abortIfExpired = (): void => {
       if (clock.now() < until) return
       stop()
-      abort.abort(new RaftError('RAFT_TIMEOUT', 'the time of the job is over: another process may run it'))
+      abort.abort(new RaftError('RAFT_TIMEOUT', "the job's forMs has expired: another process may run it"))
       // Until this command is applied, no other process may run the job, regardless of log time.
       void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
     }

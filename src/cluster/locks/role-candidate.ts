@@ -73,7 +73,7 @@ export class RoleCandidate implements Role {
         reportError(
           logger,
           fields,
-          held === null ? 'A role could not be asked for' : 'The task of a role failed',
+          held === null ? 'A role could not be requested' : 'The task of a role failed',
           error,
         )
       }

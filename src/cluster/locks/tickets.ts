@@ -83,7 +83,7 @@ export class Tickets {
       // Don't start without a valid lease, because the cluster may declare this process dead.
       return token > 0 && liveness.lease.isValid ? this.#hold(mine, token, options.signal) : undefined
     }
-    return liveness.waiters.until(check, { ...options, what: 'others to give it back', topic: mine.ticket })
+    return liveness.waiters.until(check, { ...options, what: 'the holder to release it', topic: mine.ticket })
   }
 
   #hold(mine: Ticket, token: number, signal: AbortSignal | undefined): Holding {
@@ -98,7 +98,7 @@ export class Tickets {
     if (signal !== undefined) watchAbort(signal, end)
     let given: Promise<void> | null = null
     const release = (): Promise<void> => {
-      end(new RaftError('RAFT_ABORTED', 'it was given back'))
+      end(new RaftError('RAFT_ABORTED', 'the lock or role was released'))
       given ??= this.#leave(mine)
       return given
     }

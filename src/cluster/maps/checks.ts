@@ -56,7 +56,7 @@ export function checkVersion(name: string, version: number | undefined): void {
 /** @throws RaftError RAFT_TOO_LARGE */
 export function checkValueBytes({ length }: Uint8Array): void {
   if (length <= MAP_LIMITS.valueBytes) return
-  const advice = 'keep large things in a file or a store, and their name here'
+  const advice = 'keep large values in a file or another store, and only a reference here'
   throw new RaftError(
     'RAFT_TOO_LARGE',
     `the value takes ${length} bytes, and a map holds up to ${MAP_LIMITS.valueBytes}: ${advice}`,

@@ -69,7 +69,7 @@ export class Autopilot {
     }
     logger.info(
       { node: node.id, voters: voters.join(), gained: promoted.join(), lost: demoted.join() },
-      'Other processes vote now',
+      'The set of voters has changed',
     )
   }
 
@@ -104,7 +104,7 @@ export class Autopilot {
     await node.changeMembership(members, { signal: this.#signal })
     logger.info(
       { node: node.id, members: ids.join() },
-      'Processes that stay away are forgotten: they ask again if they return',
+      'Removed members that stayed offline: they rejoin if they return',
     )
   }
 

@@ -43,7 +43,7 @@ export class SelfRegistration {
         await this.#step(this.#monitor.view(), { signal: liveness.closeSignal, timeoutMs: aliveMs })
       } catch (error) {
         if (isRaftError(error, 'RAFT_STOPPED')) return
-        logger.debug({ node: node.id, reason: textOf(error) }, 'This process could not see to its place yet')
+        logger.debug({ node: node.id, reason: textOf(error) }, 'This process could not update its membership yet')
       }
       await this.#monitor.nextChange(liveness.closeSignal)
     }
@@ -59,7 +59,9 @@ export class SelfRegistration {
       if (tags.votes === 'diskless') await this.#remove(signal)
       else await this.#awaitVoteTransfer(signal)
       if (this.#wasSpare) await this.#demoteIfSecondVoter(signal)
-    }).catch((error: unknown) => logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without a goodbye'))
+    }).catch((error: unknown) =>
+      logger.debug({ node: node.id, reason: textOf(error) }, 'Closing without handing over the vote'),
+    )
     const warning = quorumLossWarning(node.id, await this.#countVoters())
     if (warning !== null) logger.warn({ node: node.id }, warning)
   }

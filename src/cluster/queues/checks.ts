@@ -37,10 +37,10 @@ const NOTHING = new Uint8Array(0)
  */
 export function bytesOf(what: string, value: unknown, most: number = QUEUE_LIMITS.valueBytes): Uint8Array {
   if (value === undefined) return NOTHING
-  const plainAdvice = 'use a number, a text or an object literal in its place'
+  const plainAdvice = 'use a number, a string or an object literal instead'
   const bytes = encodePlain(value, { codec: what, bytes: true, nonFinite: true, advice: plainAdvice })
   if (bytes.length <= most) return bytes
-  const advice = 'keep large things in a file or a store, and their name here'
+  const advice = 'keep large values in a file or another store, and only a reference here'
   throw new RaftError('RAFT_TOO_LARGE', `${what} takes ${bytes.length} bytes, and may take ${most}: ${advice}`)
 }
 

@@ -71,7 +71,7 @@ export class JobEvents {
         all.delete(own)
         if (all.size === 0) this.#awaited.delete(name.number)
       })
-    if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or is forgotten`)
+    if (job === null) throw new RaftError('RAFT_JOB_FAILED', `${what} was cancelled, or has been evicted`)
     if (job.state === 'done') return valueOf(job.result)
     const { message = '', stack = '' } = job.error ?? {}
     const cause = Object.assign(new Error(message), { stack: stack || message })
@@ -132,7 +132,7 @@ export class JobEvents {
     return table.isPaused
       ? ', which is paused'
       : table.workers.size === 0
-        ? ', on which no process works'
+        ? ', which has no worker'
         : ', which is waiting'
   }
 

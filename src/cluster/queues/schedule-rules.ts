@@ -106,7 +106,7 @@ export class ScheduleRules {
       reportError(
         logger,
         { node: node.id, queue, schedule: name },
-        'The rule of a schedule gave no date: it is asked again in a minute',
+        "A schedule's rule returned no date: it is retried in a minute",
         error,
       )
       await liveness.waiters.pause(RULE_RETRY_MS)

@@ -23,7 +23,7 @@ export function withTrialSettings(options: ClusterOptions): ClusterOptions {
   const ids = Object.keys(options.members ?? trial.members)
   if (!ids.includes(trial.id)) {
     refuse(
-      `members has ${ids.join(', ')}, and '${trial.id}' is tried out: say helios-raft try --ids ${ids.join(',')} PROGRAM`,
+      `members has ${ids.join(', ')}, and '${trial.id}' is not among them: run helios-raft try --ids ${ids.join(',')} PROGRAM`,
     )
   }
   // The instances bootstrap their own cluster, so all of them vote.

@@ -70,8 +70,8 @@ export class Quarantine {
     logger.warn(
       { node: node.id },
       `The damaged data of this process is in ${aside}. It starts empty, creates no cluster, and waits until a majority of the ` +
-        `others takes it in: with such a majority nothing needs to be done. To go back, stop it and put that folder in the place of ${folder}. If that majority is lost, use ` +
-        'recoverCluster on a process whose log is whole, or restore a backup',
+        `others admits it: with such a majority nothing needs to be done. To go back, stop it and put that folder in the place of ${folder}. If that majority is lost, use ` +
+        'recoverCluster on a process whose log is intact, or restore a backup',
     )
   }
 

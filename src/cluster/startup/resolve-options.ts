@@ -94,7 +94,7 @@ export async function resolveClusterOptions(
   const id = idOf(options, members)
   const entrance = joinModeOf(id, members, options.join)
   if (checkMs('aliveMs', aliveMs) < MIN_ALIVE_MS) {
-    refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since nobody is heard while a new leader is elected`)
+    refuse(`aliveMs is ${aliveMs}: use at least ${MIN_ALIVE_MS}, since no heartbeat gets through during an election`)
   }
   if (typeof signals !== 'boolean' && typeof signals !== 'function') {
     refuse(`signals is ${show(signals)}: use true or false, or a function to run before the cluster closes`)
@@ -160,7 +160,7 @@ function checkResultCodec(codec: NonNullable<RaftNodeOptions['resultCodec']>): v
   } catch {
     // Reported below.
   }
-  refuse("node.resultCodec can't carry the answers of the cluster, which are plain objects: leave it out")
+  refuse("node.resultCodec can't encode the results of the cluster, which are plain objects: leave it out")
 }
 
 function membersIn({ members }: ClusterOptions): Readonly<Record<string, string>> | null {
@@ -254,7 +254,7 @@ function storageOf({ directory, storage }: ClusterOptions, id: string): RaftStor
   if (storage !== undefined) return storage
   if (typeof directory !== 'string' || directory === '') {
     refuse(
-      `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test. Only a process that comes in by join may do without`,
+      `directory is ${show(directory)}: name a folder that outlives the process, or give storage: memoryStorage() in a test. Only a process that uses join may omit it`,
     )
   }
   return walStorage({ directory: folderOf(directory, id) })

@@ -183,7 +183,7 @@ export class ClusterState implements StateMachine<ClusterCommand, ClusterAnswer>
       } else if (typeof record === 'string') part = partOf(root, record)
       else part?.load(record as object)
     }
-    if (!isComplete) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state has no end')
+    if (!isComplete) throw new RaftError('RAFT_CORRUPTION', 'a snapshot of the cluster state is truncated')
     this.#root = root
     this.#logTime = meta?.lastIncludedTimestamp ?? 0
     this.#versionInForce = meta?.configuration.stateVersion ?? 1

@@ -13,7 +13,7 @@ export function bytesOfValue(map: string, value: unknown): Uint8Array {
     codec: `map '${map}'`,
     bytes: true,
     nonFinite: true,
-    advice: 'store a number, a text or an object literal in its place',
+    advice: 'store a number, a string or an object literal instead',
   })
 }
 

@@ -248,7 +248,7 @@ export class Membership {
       case 'cancelled':
         return new RaftError(
           'RAFT_ABORTED',
-          `the change of the membership was cancelled: ${member === '' ? 'nobody waited for it' : `'${member}' was removed before it had caught up`}`,
+          `the membership change was cancelled: ${member === '' ? 'no caller was waiting for it' : `'${member}' was removed before it had caught up`}`,
         )
     }
   }
@@ -264,7 +264,7 @@ function refusalOf(reason: ChangeRefusal, problem: string): RaftError {
     case 'notLeader':
       return new RaftError(
         'RAFT_CONFIGURATION_PENDING',
-        "another change of the membership is under way: wait for the event 'configuration', then ask again",
+        "another membership change is in progress: wait for the 'configuration' event, then retry",
       )
   }
 }

@@ -154,8 +154,8 @@ export function earlyEnd(
       return { code: isLeaderless ? 'RAFT_NO_LEADER' : 'RAFT_TIMEOUT', how: 'the deadline passed' }
     case 'innerCall': {
       const how =
-        'the call was made by an apply of this node that is still running: if that waits for the call, neither can end, so never ' +
-        'await a call of a node in its own apply; the call was given up'
+        'the call was made from an apply on this node that is still running: awaiting it there deadlocks, so never ' +
+        'await a call to a node inside its own apply; the call was abandoned'
       return { code: 'RAFT_TIMEOUT', how }
     }
   }

@@ -103,7 +103,7 @@ export class Transfers {
       if (call !== undefined) call.hasSteppedDown = true
       return
     }
-    logger.warn({ node, to, reason }, 'Leadership transfer given up')
+    logger.warn({ node, to, reason }, 'Leadership transfer abandoned')
     call?.reject(this.#abandonedError(outcome))
   }
 
@@ -119,7 +119,7 @@ export class Transfers {
           ? `'${to}' was told to take over and did not win an election within ${electionTimeoutMs} ms`
           : `'${to}' did not catch up within ${electionTimeoutMs} ms`
     const after = wasTold ? 'it may still win' : 'this node still leads, and the call may be repeated'
-    return new RaftError('RAFT_TIMEOUT', `the transfer was given up: ${why}; ${after}`, {
+    return new RaftError('RAFT_TIMEOUT', `the transfer was abandoned: ${why}; ${after}`, {
       outcome: wasTold ? 'unknown' : 'rejected',
     })
   }
@@ -143,11 +143,11 @@ export class Transfers {
       case 'notVoter':
         return new RaftError('RAFT_INVALID_OPTION', `'${String(to)}' is not a voter: ${advice}`)
       case 'onlyVoter':
-        return new RaftError('RAFT_INVALID_OPTION', `'${id}' is the only voter: nobody can take over`)
+        return new RaftError('RAFT_INVALID_OPTION', `'${id}' is the only voter: no other node can take over`)
       case 'nobodyHeard':
         return new RaftError(
           'RAFT_TIMEOUT',
-          `none of ${voters} was heard from within ${electionTimeoutMs} ms: nobody can take over now, try again when one of them is back`,
+          `none of ${voters} was heard from within ${electionTimeoutMs} ms: no node can take over now, try again when one of them is back`,
         )
     }
   }

@@ -129,7 +129,7 @@ export class Channels implements Component {
   #admit(name: string, { length }: Uint8Array): void {
     const maxBytes = Math.min(CHANNEL_LIMITS.messageBytes, this.#maxBytes - 2 * name.length)
     if (length > maxBytes) {
-      const advice = 'keep large things in a file or a store, and send their name'
+      const advice = 'keep large payloads in a file or a store, and send a reference'
       const text = `the message takes ${length} bytes, and channel '${name}' carries up to ${maxBytes}: ${advice}`
       throw new RaftError('RAFT_TOO_LARGE', text)
     }

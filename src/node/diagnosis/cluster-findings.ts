@@ -107,13 +107,14 @@ function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null 
   if (typeof peer.refusal === 'string') {
     return finding('refused', 'error', {
       cause: `'${leader}' leads and refuses '${id}': ${peer.refusal}.`,
-      fix: 'Do what the refusal says: no setting lets such a node in.',
+      fix: 'Fix the cause given in the refusal: no option overrides it.',
       members,
     })
   }
   if (!isRunning(own)) return isAbsenceHarmless(id, evidence) ? null : down(evidence, silent)
   if (hasOtherAddress(own, member)) return wrongAddress(member, `it is at ${own.address}`)
-  if (own.suffrage === 'none' && own.leaderContactMs === null) return wrongAddress(member, 'it runs and hears nobody')
+  if (own.suffrage === 'none' && own.leaderContactMs === null)
+    return wrongAddress(member, 'it is running but receives no messages')
   const isOneWay = own.quorumOk && own.leader?.id === leader && own.role !== 'leader'
   return finding('partition', 'error', {
     cause: isOneWay
@@ -127,12 +128,12 @@ function silence(evidence: Evidence, silent: SilentPeer): CurrentFinding | null 
 function down(evidence: Evidence, silent: SilentPeer): CurrentFinding {
   const { leader, peer, member } = silent
   const { id, address, suffrage } = member
-  const since = peer.lastContactMs === null ? 'since it began to lead' : `for ${duration(peer.lastContactMs)}`
+  const since = peer.lastContactMs === null ? 'since it became leader' : `for ${duration(peer.lastContactMs)}`
   const reach = `If it runs, check that the others reach it at ${address}.`
   const fix =
     suffrage === 'voter' && hasAutopilot(evidence)
       ? `${successionText(id, evidence)} ${reach}`
-      : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is lost for good, remove it and add another one.`
+      : `Start '${id}': if it stopped by itself, its log says why. ${reach} If it is permanently lost, remove it and add another one.`
   return finding('down', 'warning', {
     cause: `'${id}' is down: '${leader.id}' leads and has not heard from it ${since}.`,
     fix: fix + marginText(silent),
@@ -184,7 +185,7 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
     return [
       finding('down', 'error', {
         cause: `There is no leader, because ${formatIds(unheard)} ${unheard.length === 1 ? 'is' : 'are'} down: ${needed} of ${voters.length} voters are needed.`,
-        fix: `Start ${formatIds(unheard)}.${noSpare} If a majority is lost for good, recover the cluster from one survivor.`,
+        fix: `Start ${formatIds(unheard)}.${noSpare} If a majority is permanently lost, recover the cluster from one survivor.`,
         members: unheard,
       }),
     ]
@@ -214,7 +215,7 @@ export function leaderless(evidence: Evidence): readonly CurrentFinding[] {
 }
 
 function linksOf({ id, connected = [] }: RaftStatus): string {
-  return `'${id}' is connected to ${connected.length === 0 ? 'nobody' : formatIds(connected)}`
+  return `'${id}' is connected to ${connected.length === 0 ? 'no other node' : formatIds(connected)}`
 }
 
 function membersWithVote(members: readonly Member[]): readonly NodeId[] {

@@ -42,7 +42,7 @@ export function failedNodeFindings({ nodes }: Evidence): readonly CurrentFinding
     if (failure?.systemCode === 'ENOSPC' || failure?.systemCode === 'EDQUOT') {
       return finding('fullDisk', 'error', {
         cause: `'${id}' has stopped because its disk is full: it is out of space (df) or inodes (df -i).`,
-        fix: `Make room on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
+        fix: `Free up space on the disk of '${id}', or give it a larger one, then start it again: it catches up by itself. Leave its directory as it is.`,
         members: [id],
       })
     }

@@ -19,7 +19,7 @@ export function lostEntriesFindings({ leader }: Evidence): readonly CurrentFindi
     const members = [id]
     if (lost.isRepaired) {
       return finding('lostEntries', 'advice', {
-        cause: `'${id}' had forgotten ${entriesText(lost)} and is repaired: ${ROLLBACK_CAUSE}.`,
+        cause: `'${id}' had lost ${entriesText(lost)} and is repaired: ${ROLLBACK_CAUSE}.`,
         fix: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
         members,
       })
@@ -53,7 +53,7 @@ export function findStandstill(running: readonly RaftStatus[]): StandstillFindin
   const lacking = running.filter(({ id, lastIndex }) => members.includes(id) || lastIndex < commitIndex)
   const lack = `${formatIds(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
   const found = finding('standstill', 'error', {
-    cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and nobody is elected without them.`,
+    cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and no node can be elected without them.`,
     fix: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart forgets that they were committed.`,
     members,
   })

@@ -58,7 +58,7 @@ class GracefulStop {
       while (state.role === 'leader') {
         // Wait for any transfer in progress, and start a new one only if that fails.
         const isFree = () => (state.transfer === null ? true : undefined)
-        await this.#until(isFree, 'the transfer of leadership that is under way')
+        await this.#until(isFree, 'the leadership transfer in progress')
         if (state.role === 'leader')
           await this.#calls.transfers.transfer(null, this.#remaining()).catch(ignoreTransferring)
       }
@@ -66,7 +66,7 @@ class GracefulStop {
       await this.#until(isOver, 'leadership to be handed over')
       return true
     } catch (error) {
-      logger.warn({ node: id, reason: textOf(error) }, 'Stopping without a hand-over')
+      logger.warn({ node: id, reason: textOf(error) }, 'Stopping without a leadership transfer')
       return false
     }
   }

@@ -74,7 +74,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   #onPause(pausedMs: number): void {
     this.#logger.warn(
       { node: this.#options.id, pausedMs: Math.round(pausedMs) },
-      `Nothing was sent or heard, because this process stood still for ${Math.round(pausedMs / 1_000)} s: its machine slept, it was suspended, or one turn of its event loop took that long`,
+      `Nothing was sent or received, because this process was paused for ${Math.round(pausedMs / 1_000)} s: its machine slept, it was suspended, or one turn of its event loop took that long`,
     )
   }
 
@@ -178,7 +178,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
       const fields = { node, leader, sizeBytes: message.sizeBytes }
       this.#logger.warn(
         fields,
-        'Large command unanswered, although the leader is heard: it is lost, or the line is slow',
+        'Large command unanswered, although the leader is reachable: it was lost, or the link is slow',
       )
     }
     if (state.role !== 'leader' || state.heartbeatDeadline === this.#checkedDeadline) return
@@ -219,14 +219,14 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     const { id, settings } = this.#options
     const fields = { node: id, tookMs: Math.round(tookMs) }
     if (state.role === 'leader' && hasNoSuccessor(state, { id, settings })) {
-      this.#logger.warn(fields, 'Slow fsync, still under way, and nobody can take over from this leader')
-    } else this.#logger.warn(fields, 'Slow fsync, still under way')
+      this.#logger.warn(fields, 'Slow fsync, still in progress, and no other node can take over from this leader')
+    } else this.#logger.warn(fields, 'Slow fsync, still in progress')
   }
 
   /** Warns that no entry has been applied for too long. */
   onApplyStall(stall: string): void {
     if (!this.#throttle.allows('apply')) return
-    this.#logger.warn({ node: this.#options.id, reason: stall }, 'Slow apply, still under way')
+    this.#logger.warn({ node: this.#options.id, reason: stall }, 'Slow apply, still in progress')
   }
 
   onDiverged({ index, agreedIndex, groups }: Divergence): void {
@@ -279,7 +279,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   }
 
   onBootstrapped(clusterId: string, { currentTerm: term }: CoreView): void {
-    this.#logger.info({ node: this.#options.id, clusterId, term }, 'Founded a cluster')
+    this.#logger.info({ node: this.#options.id, clusterId, term }, 'Bootstrapped a cluster')
   }
 
   onAdopted(clusterId: string, leader: NodeId): void {

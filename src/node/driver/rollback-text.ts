@@ -15,13 +15,13 @@ export function standstillText({ commitIndex, toldBy }: Standstill): string {
 /** Advice on how to end a standstill. `toldBy` had the entries. */
 export function standstillAdvice(toldBy: NodeId): string {
   return (
-    `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are lost for good, accept the loss ` +
+    `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are permanently lost, accept the loss ` +
     'with recoverCluster.'
   )
 }
 
 /** Explains why a member is missing entries that it acknowledged. Worded to follow a colon. */
-export const ROLLBACK_CAUSE: string = 'its disk was put back to an earlier state or loses writes'
+export const ROLLBACK_CAUSE: string = 'its disk was rolled back or loses writes'
 
 /** Formats a range as "entry 4" or "entries 4 to 9". */
 export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
@@ -30,5 +30,5 @@ export function entriesText({ firstIndex, lastIndex }: Pick<LostEntries, 'firstI
 
 /** Describes a member that lost entries and hasn't been repaired yet. */
 export function lostEntriesText(member: NodeId, lost: Pick<LostEntries, 'firstIndex' | 'lastIndex'>): string {
-  return `'${member}' has forgotten ${entriesText(lost)}, which it had acknowledged: ${ROLLBACK_CAUSE}.`
+  return `'${member}' has lost ${entriesText(lost)}, which it had acknowledged: ${ROLLBACK_CAUSE}.`
 }

@@ -366,7 +366,7 @@ function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts
   if (applyStall === null) return null
   const stall = `${applyStall.charAt(0).toUpperCase()}${applyStall.slice(1)}.`
   if (state.role !== 'leader')
-    return `${stall} Until that ends this node answers nobody, and leaves elections to others where it can.`
+    return `${stall} Until that ends this node answers no calls, and leaves elections to others where it can.`
   const hasOthers = state.quorum.incoming.some((id) => id !== options.id)
   return hasOthers
     ? `${stall} This leader asks the other voters to take over, and remains the leader if they are stuck too.`
@@ -377,12 +377,12 @@ function explainApplyStall(state: CoreView, { applyStall, options }: StatusFacts
 function explainStall(state: CoreView, facts: StallFacts & { readonly now: number }): string | null {
   const { since } = state.storageStall
   if (since === null) return null
-  const write = `A write of the log has been under way for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
+  const write = `A log write has been in progress for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
   if (state.role !== 'leader')
     return `${write} Until it ends the node acknowledges nothing and does not start an election.`
   if (!hasNoSuccessor(state, facts)) return `${write} This leader hands over to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
     ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'
     : 'it is the only voter'
-  return `${write} This node remains the leader, because nobody can take over: ${why}.`
+  return `${write} This node remains the leader, because no other node can take over: ${why}.`
 }

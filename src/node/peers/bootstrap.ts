@@ -225,7 +225,7 @@ export function isRefusal(error: unknown): boolean {
 /** Returns advice for a node that has no data but may still be a member. */
 export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>): string {
   if (tagsOf(joinAs) !== null)
-    return `If '${id}' was a member with another disk, the leader makes room for it by itself`
+    return `If '${id}' was a member with another disk, the leader replaces the old member automatically`
   return `If '${id}' is a member already, its disk was lost: remove '${id}' from the cluster first, then add it again`
 }
 

@@ -73,7 +73,7 @@ export class CloneGuard {
       return
     }
     throw identityError(
-      `'${peer}' at ${address} is still connected, and a second process comes with its store: it is let in when the first no longer ` +
+      `'${peer}' at ${address} is still connected, and a second process is connecting with its store: it is admitted when the first no longer ` +
         'answers. If both run, the second has a copy of the disk: stop it, and give its machine an empty directory',
     )
   }

@@ -297,7 +297,7 @@ export class Identity {
     if (heard?.storeId === peer.storeId && peer.bootCount < heard.bootCount) {
       throw identityError(
         `peer '${peer.nodeId}' comes with boot count ${peer.bootCount} and was heard with ${heard.bootCount} before: a copy of its disk ` +
-          'runs elsewhere, or its machine was put back with its memory or with a clock that is behind; stop any copy, set the clock and restart it',
+          'runs elsewhere, or its machine was rolled back with its memory or with a clock that is behind; stop any copy, set the clock and restart it',
       )
     }
   }

@@ -72,7 +72,7 @@ export class Joining {
     if (!this.#isActive || state.log.configurations.length > 0 || this.#isInitialMember) return null
     const places = this.#runtime.options.join.join(', ')
     const problem = this.#problem === null ? '' : `: ${this.#problem}`
-    return `This node asks to be added to the cluster of ${places}, again and again${problem}`
+    return `This node asks to be added to the cluster of ${places}, and keeps retrying${problem}`
   }
 
   begin(): void {
@@ -354,7 +354,7 @@ function explainRefusal(leader: NodeId, own: string, { outcome, problem }: Membe
     case 'invalid':
       return problem
     case 'pending':
-      return `'${leader}' leads, and another change of the membership is under way`
+      return `'${leader}' is the leader, and another membership change is in progress`
     case 'unreachable':
       return `'${leader}' leads and does not reach this node at ${own}: check that address, and the network between the two`
     case 'tooSlow':

@@ -53,7 +53,7 @@ export class MessageSpans {
   }
 
   close(): void {
-    for (const each of this.#awaited) this.#giveUp(each, 'this node stops')
+    for (const each of this.#awaited) this.#giveUp(each, 'this node is stopping')
   }
 
   #giveUp(awaited: Awaited, why: string): void {

@@ -115,7 +115,7 @@ export class ProposalTraces {
   /** Ends the remaining spans when the node stops. */
   close(): void {
     for (const trace of this.#forOthers.keys()) trace.end()
-    for (const trace of [...this.#followed, ...this.#late]) trace.giveUpReplicas('this node stops')
+    for (const trace of [...this.#followed, ...this.#late]) trace.giveUpReplicas('this node is stopping')
   }
 
   #awaitReplicas(trace: ProposalTrace): void {

@@ -187,5 +187,5 @@ const REFUSALS: Readonly<Record<SessionRefusal, string>> = {
   acknowledged: 'its sequence was acknowledged, so its answer is not kept any more; nothing ran now',
   overtaken: 'a later sequence of the session ran first, so this one never will; propose it with a new sequence',
   answersFull: 'the session keeps too many answers: acknowledge those that you no longer need',
-  tableFull: 'the cluster has no room left for sessions: close some, or wait until some expire',
+  tableFull: 'the cluster has reached its session limit: close some, or wait until some expire',
 }

@@ -38,7 +38,7 @@ export class Backups {
     if (this.#running.size >= MAX_BACKUPS) {
       throw new RaftError(
         'RAFT_OVERLOADED',
-        `${MAX_BACKUPS} backups of this node are under way: end one, or back up another node`,
+        `${MAX_BACKUPS} backups of this node are in progress: end one, or back up another node`,
       )
     }
     const backup = new Backup(this.#runtime, this.#context, options)

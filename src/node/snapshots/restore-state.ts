@@ -57,7 +57,7 @@ function warnOfSlowness(
   const lineAfter = (ms: number): Timer => {
     return clock.schedule(clock.now() + ms, () => {
       const tookMs = Math.round(clock.now() - beganAt)
-      logger.warn({ node: id, index, tookMs }, 'Slow restore of a snapshot, still under way')
+      logger.warn({ node: id, index, tookMs }, 'Slow snapshot restore, still in progress')
       timer = lineAfter(2 * ms)
     })
   }

@@ -304,7 +304,7 @@ export class Snapshotter {
 function hungError(waitedMs: number, nextMs: number): RaftError {
   return new RaftError(
     'RAFT_STATE_MACHINE',
-    `the state machine gave no chunk of its snapshot for ${Math.round(waitedMs)} ms, so the snapshot was given up and its signal ` +
+    `the state machine gave no chunk of its snapshot for ${Math.round(waitedMs)} ms, so the snapshot was abandoned and its signal ` +
       `aborted; the log grows until one succeeds, and the next one may take ${nextMs} ms for a chunk`,
   )
 }

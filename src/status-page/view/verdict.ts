@@ -43,7 +43,7 @@ function summaryOf({ leaderId, term, members }: Overview): string {
   const away =
     gone === 0
       ? ''
-      : ` ${counted(gone, 'other has no vote and is', 'others have no vote and are')} away: the cluster forgets those that don't return.`
+      : ` ${counted(gone, 'other has no vote and is', 'others have no vote and are')} away: the cluster removes those that don't return.`
   return heard === all.length
     ? `${leads}, and ${all.length === 1 ? 'is the only member' : `all ${all.length} members take part`}.${away}`
     : `${leads}, and ${heard} of ${all.length} members take part.${away}`

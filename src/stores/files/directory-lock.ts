@@ -43,7 +43,7 @@ const FIRST_POLL_MS = 10
  * gives it several polls to recover.
  */
 const MAX_SILENCE_PER_POLL_MS = 500
-const HEARTBEAT_FILE_LOST = 'the file by which this process shows that it lives was removed or changed'
+const HEARTBEAT_FILE_LOST = 'the heartbeat file of this process was removed or changed'
 
 const owners = new WeakMap<object, string>()
 
@@ -199,7 +199,7 @@ export class Claim {
     await socket.close()
     this.#stopHeartbeat?.()
     const isOwnFile = this.#end === null
-    this.#end ??= noLongerOwned(this.#directory, 'it was given back')
+    this.#end ??= noLongerOwned(this.#directory, 'the lock was released')
     await this.#checking?.catch(() => undefined)
     // After the lock is lost, the heartbeat file may belong to a copy of this process on a cloned machine, so leave it.
     // A leftover file delays the next owner by a few seconds.
@@ -297,7 +297,7 @@ export class Claim {
     }
     const hasPrecedence = text.includes(STATE_OWNER) || (!this.#isOwner && id < this.#id)
     if (state === 'lives' && hasPrecedence)
-      throw this.#lose('another process has the directory', describeProcess(id, text))
+      throw this.#lose('another process owns the directory', describeProcess(id, text))
     return true
   }
 

@@ -33,7 +33,7 @@ export async function ensureDirectory(directory: string): Promise<void> {
       await syncDirectory(dirname(missing))
     }
   } catch (error) {
-    throw fileFailure(`The directory '${directory}' can't be made or used`, error)
+    throw fileFailure(`The directory '${directory}' can't be created or used`, error)
   }
 }
 

@@ -54,7 +54,7 @@ export function inodeAdvice(directory: string): string | null {
     // A file system that allocates inodes on demand reports none in total, or none free once it is full.
     if (files === 0 || ffree >= FEW_INODES || bavail * bsize < SOME_BYTES) return null
     const state = `${ffree} of its ${files} inodes are free (df -i), although ${Math.floor((bavail * bsize) / 1e6)} MB are`
-    return `The file system takes no more files: ${state}. Remove files there, however small`
+    return `The file system is out of inodes: ${state}. Remove files there, however small`
   } catch {
     return null
   }

@@ -25,7 +25,7 @@ export async function warningsAbout(directory: string): Promise<readonly string[
   const type = await typeOf(directory)
   if (type === TMPFS || type === RAMFS) {
     const text = `The log in '${directory}' is stored in memory (${type === TMPFS ? 'tmpfs' : 'ramfs'}): a reboot deletes it`
-    return [`${text}, and with it what this node promised the others. Give it a directory on a disk.`]
+    return [`${text}, including this node's votes and acknowledged entries. Give it a directory on a disk.`]
   }
   if (await syncDirectory(directory)) return []
   const text = `The file system of '${directory}' can't sync a directory: a power cut may lose the newest file of the log`

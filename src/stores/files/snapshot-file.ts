@@ -132,7 +132,7 @@ export class SnapshotFile {
       const skipped = Math.max(0, fromOffset - offset)
       offset += wanted
       if (offset === header.sizeBytes && !equalBytes(hash.digest(), header.digest)) {
-        throw this.#damaged('its content fails its SHA-256')
+        throw this.#damaged('its content does not match its SHA-256')
       }
       if (skipped < wanted) yield skipped === 0 ? chunk : chunk.subarray(skipped)
     } while (offset < header.sizeBytes)

@@ -58,7 +58,7 @@ export function encodeHeader(header: SnapshotHeader): Uint8Array<ArrayBuffer> {
 export function headerLength(fixed: Uint8Array, damage: (reason: string) => RaftError): number {
   if (fixed.byteLength < FIXED_HEADER_BYTES) throw damage(`it ends within its header`)
   const view = new DataView(fixed.buffer, fixed.byteOffset, fixed.byteLength)
-  if (view.getUint32(0) !== MAGIC) throw damage('it does not begin as a snapshot does')
+  if (view.getUint32(0) !== MAGIC) throw damage('it does not start with the magic number of a snapshot')
   const version = fixed[4] ?? 0
   if (version !== VERSION) {
     const text = `A snapshot file has format version ${version}; this release reads ${VERSION}`

@@ -124,7 +124,7 @@ async function checkJournals(
     if (damagedAt !== null) damage ??= damaged(path, unreadable(damagedAt))
   }
   if (highWaterMark === null || (count ?? 0) >= known) return
-  const reason = `its end is lost: the log had come to write ${known}, and the last one there is write ${count ?? 0}`
+  const reason = `its end is lost: the log had reached write ${known}, but the last one found is write ${count ?? 0}`
   throw damaged(join(folder, journalName(highWaterMark.journal)), reason)
 }
 

@@ -123,7 +123,7 @@ function needsSync(folder: string): RaftError {
   const text = `LevelDB can't keep a log in '${folder}': the file system there can't sync a directory, as shares of SMB, 9p and Docker Desktop can't`
   return new RaftError(
     'RAFT_STORAGE',
-    `${text}. Take a directory on a disk of this machine, or the other store: walStorage, or --store wal for Atlas KV.`,
+    `${text}. Use a directory on a local disk, or the other store: walStorage, or --store wal for Atlas KV.`,
   )
 }
 

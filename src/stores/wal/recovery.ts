@@ -102,12 +102,16 @@ function lostEnd({ found, damage }: Finding, highWaterMark: HighWaterMark | null
   const { segment, offset, batchNumber } = found.end
   const { seed } = segment.header
   if (highWaterMark.seed !== seed) {
-    return damaged(place, `The segment '${segment.name}'`, 'it is of another log than was here before, at byte 0')
+    return damaged(
+      place,
+      `The segment '${segment.name}'`,
+      'it belongs to a different log than the one that was here before, at byte 0',
+    )
   }
   if (batchNumber >= highWaterMark.batchNumber) return null
   const count = highWaterMark.batchNumber - batchNumber
   const what = count === 1 ? 'one write is missing' : `${count} writes are missing`
-  const whole = `the log is whole up to entry ${found.state.shape.lastIndex}`
+  const whole = `the log is intact up to entry ${found.state.shape.lastIndex}`
   const isOlder = segment.header.segment < highWaterMark.segment
   const [name, at] = isOlder ? [segmentName(highWaterMark.segment), SEGMENT_HEADER_BYTES] : [segment.name, offset]
   return damage[0] ?? damaged(place, `The segment '${name}'`, `from byte ${at} on ${what}; ${whole}`)
@@ -178,7 +182,7 @@ async function findEnd(file: LogFile, segment: Segment, place: string): Promise<
   const offset = found?.end.offset ?? SEGMENT_HEADER_BYTES
   const later = await laterBatch(file, { offset, mark, number: found === null ? -1 : found.end.batchNumber + 1 })
   if (later === null) return found
-  const whole = found === null ? '' : `; the log is whole up to entry ${found.state.shape.lastIndex}`
+  const whole = found === null ? '' : `; the log is intact up to entry ${found.state.shape.lastIndex}`
   const reason = `the batch at byte ${offset} is not valid, and there is a later one at byte ${later.offset}${whole}`
   throw segment.damage(place, reason)
 }
@@ -192,7 +196,7 @@ function stateAfterBatch(
   const damage = (reason: string) => segment.damage(place, `the batch at byte ${batch.offset}: ${reason}`)
   const metadata = segment.metadataOf(batch, place)
   const before = metadata.checkpoint ?? state
-  if (before === null) throw damage('it begins the segment and does not say what came before')
+  if (before === null) throw damage('it is the first in its segment but has no checkpoint')
   try {
     const change = { ...metadata, entries: segment.indexBatch(batch, place) }
     const accepted = { shape: checkedShape(before, change), segment: segment.header.segment }

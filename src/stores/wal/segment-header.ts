@@ -47,7 +47,7 @@ export function decodeSegmentHeader(bytes: Uint8Array): SegmentHeader | string |
   if (bytes.byteLength < SEGMENT_HEADER_BYTES) return `it has only ${bytes.byteLength} bytes`
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const mark = view.getUint32(CRC_OFFSET)
-  if (view.getUint32(0) !== MAGIC) return 'it does not begin as a segment does'
+  if (view.getUint32(0) !== MAGIC) return 'it does not start with the magic number of a segment'
   if (mark !== crc32(bytes.subarray(0, CRC_OFFSET))) return 'the CRC of its header is wrong'
   const version = view.getUint8(4)
   if (version !== WAL_VERSION) return { version }

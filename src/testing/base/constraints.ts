@@ -37,5 +37,8 @@ export function checkRange(
 
 export function checkNodes(name: string, nodes: readonly NodeId[]): readonly NodeId[] {
   if (nodes.length > 0 && new Set(nodes).size === nodes.length && !nodes.includes('leader')) return nodes
-  throw new RaftError('RAFT_INVALID_OPTION', `${name} is [${nodes.join(', ')}]: name each node once, and one at least`)
+  throw new RaftError(
+    'RAFT_INVALID_OPTION',
+    `${name} is [${nodes.join(', ')}]: list at least one node, without duplicates`,
+  )
 }

@@ -40,5 +40,5 @@ export function fastCheckFor(user: string, load: (name: string) => unknown = req
 export function checkArbitrary(name: string, value: unknown): void {
   const methods = value as Partial<Record<'generate' | 'map', unknown>> | null | undefined
   if (typeof methods?.generate === 'function' && typeof methods.map === 'function') return
-  refuse(`${name} is ${show(value)}: use an arbitrary of fast-check, fc.integer() for one`)
+  refuse(`${name} is ${show(value)}: use a fast-check arbitrary, such as fc.integer()`)
 }

@@ -17,27 +17,27 @@ const ofSnapshot = { ...ofLock, hazard: 'H51' } as const
 export const CLUSTER_LAYER_BUGS: BugTable = {
   'held-from-answer': {
     ...ofLock,
-    description: 'a process counts its time from when its sign of life was answered, not from when it sent it',
+    description: 'a process starts its lease when its heartbeat is acknowledged, instead of when it was sent',
     layer: { rules: { leaseBegins: ({ answeredAt }) => answeredAt } },
   },
   'held-without-drift': {
     ...ofLock,
-    description: 'a process holds what it has for as long as others wait, although its clock may be slower than theirs',
+    description: 'a process holds its lease for the full timeout, with no allowance for clock drift',
     layer: { rules: { leaseMs: (aliveMs) => aliveMs } },
   },
   'held-until-timer': {
     ...ofLock,
-    description: 'a signal aborts by a timer alone, so that a task that stalled is told that it still holds',
+    description: 'an abort signal relies on a timer alone, so a stalled task still appears to hold its lock',
     layer: { breakEngine: ({ liveness }) => void (liveness.lease.controller = () => new AbortController()) },
   },
   'silence-too-short': {
     ...ofLock,
-    description: 'the leader gives up a process after half the time that it may be silent',
+    description: 'the leader declares a process dead after half of its timeout',
     layer: { rules: { isSilent: ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs / 2 } },
   },
   'waiter-that-left-is-granted': {
     ...ofLock,
-    description: 'who gave up waiting for a lock stays in the queue, and is given it',
+    description: 'a waiter that gave up stays in the queue and is granted the lock',
     layer: {
       breakState: broken(({ locks }) => {
         const apply = locks.apply.bind(locks)
@@ -50,7 +50,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'last-waiter-first': {
     ...ofSnapshot,
-    description: 'a snapshot holds those who wait for a lock in another order than that in which they asked',
+    description: 'a snapshot stores the waiters of a lock in reverse order',
     layer: {
       breakState: broken(({ locks }) => {
         const save = locks.save.bind(locks)
@@ -63,7 +63,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'jobs-not-in-snapshot': {
     ...ofSnapshot,
-    description: 'a snapshot lacks the jobs that were taken, so a node restored from it hands them out again',
+    description: 'a snapshot omits claimed jobs, so a node restored from it grants them again',
     layer: { breakState: broken(({ orders }) => void (orders.save = () => [])) },
   },
   'token-given-again': {
@@ -78,7 +78,7 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'job-free-too-early': {
     ...ofLock,
-    description: 'a job that has ended is free for others after a tenth of its time',
+    description: 'a finished job can be claimed again after a tenth of its period',
     layer: {
       breakState: broken(({ orders }) => {
         const apply = orders.apply.bind(orders)
@@ -91,13 +91,12 @@ export const CLUSTER_LAYER_BUGS: BugTable = {
   },
   'job-freed-by-jump': {
     ...ofLock,
-    description: 'a process asks for a job whose time is over only because log time has jumped',
+    description: 'a process claims a job whose period has expired only because log time jumped',
     layer: { breakEngine: ({ jumps }) => void (jumps.isTaken = () => false) },
   },
   'watch-goes-on-behind-gap': {
     ...ofSnapshot,
-    description:
-      'a watcher continues with the next change that its node knows, although a snapshot took the place of some before it',
+    description: 'a watcher resumes at the next known change, although a snapshot replaced earlier changes',
     layer: {
       breakState: (state) => {
         const table = (name: string) => state.parts.maps.table(name)

@@ -4,18 +4,18 @@ import { received, tampered, withMessage } from './tampered-core.js'
 
 export const DISK_ROLLBACK_BUGS: BugTable = {
   'leader-without-known-commit': {
-    description: 'a node is elected although it or its voter was told that more is committed than it holds',
+    description: 'a node is elected although it or its voter knows of committed entries that it lacks',
     hazard: 'H131',
     profile: 'figure8',
     internals: { rules: { holdsKnownCommit: () => true } },
   },
   'match-survives-lost-entries': {
-    description: 'a leader keeps counting what a member acknowledged before its disk was put back',
+    description: 'a leader keeps counting acknowledgements from before the disk of a member was rolled back',
     hazard: 'H24, H131',
     internals: { rules: { isMatchDenied: () => false } },
   },
   'late-answer-counts-again': {
-    description: 'an acknowledgement from before a disk was put back counts when it arrives during the repair',
+    description: 'an acknowledgement from before a disk rollback counts if it arrives during the repair',
     hazard: 'H24, H131',
     profile: 'lateCopies',
     internals: tampered(({ state }) => ({
@@ -28,7 +28,7 @@ export const DISK_ROLLBACK_BUGS: BugTable = {
     })),
   },
   'empty-store-repaired-in-place': {
-    description: 'a leader takes the empty store of a removed member for an old disk',
+    description: 'a leader mistakes the empty store of a removed member for a rolled-back disk',
     hazard: 'H19, H131',
     profile: 'membership',
     internals: tampered(({ state }) => ({
@@ -42,7 +42,7 @@ export const DISK_ROLLBACK_BUGS: BugTable = {
     })),
   },
   'vote-beside-known-leader': {
-    description: 'a node votes in a term whose leader it has heard',
+    description: 'a node votes in a term after hearing from the leader of that term',
     hazard: 'H131',
     profile: 'elections',
     internals: { rules: { voteOfFollower: (votedFor) => votedFor } },

@@ -9,37 +9,37 @@ type Machine = StateMachine<unknown, unknown>
 
 export const DRIVER_BUGS: BugTable = {
   'result-of-another-command': {
-    description: 'a call is found again by its index alone: it gets the result of what took its place',
+    description: 'a call is matched by index alone, so it gets the result of the entry that replaced its own',
     hazard: 'H35',
     internals: { nodeRules: { isOwnEntry: () => true } },
   },
   'appended-called-rejected': {
-    description: 'a call that ends while its command is in a log is told that it was not applied',
+    description: 'a call that fails while its command is in a log is reported as rejected',
     hazard: 'H36',
     internals: { nodeRules: { outcomeOfEnded: (stage) => (stage === 'forwarded' ? 'unknown' : 'rejected') } },
   },
   'forwarded-called-rejected': {
-    description: 'a call whose leader never answered is told that its command was not applied',
+    description: 'a forwarded call that got no response from the leader is reported as rejected',
     hazard: 'H36',
     internals: { nodeRules: { outcomeOfEnded: (stage) => (stage === 'appended' ? 'unknown' : 'rejected') } },
   },
   'calls-open-after-stop': {
-    description: 'stop() leaves the promises of calls open',
+    description: 'stop() leaves the promises of calls pending',
     hazard: 'H101',
     internals: { nodeRules: { ends: (reason) => reason !== 'stopped' } },
   },
   'deadlines-ignored': {
-    description: 'the deadline of a call does not end it',
+    description: 'a call does not fail at its deadline',
     hazard: 'H101, H67',
     internals: { nodeRules: { ends: (reason) => reason !== 'timeout' } },
   },
   'buffer-of-caller-kept': {
-    description: "the log keeps the caller's buffer, which is written over when propose has returned",
+    description: 'the log retains the buffer of the caller, which is overwritten after propose returns',
     hazard: 'H96',
     internals: { nodeRules: { keepEncoded: (encoded) => encoded } },
   },
   'buffer-of-log-given': {
-    description: "the state machine is given the log's own buffer, and writes over it",
+    description: 'the state machine receives the buffer of the log itself, and overwrites it',
     hazard: 'H96, H104',
     internals: {},
     codec: { encode: (command) => bytesCodec.encode(command), decode: (data) => data },
@@ -57,7 +57,7 @@ export const DRIVER_BUGS: BugTable = {
     },
   },
   'applied-before-committed': {
-    description: 'what is durable here is applied, committed or not',
+    description: 'locally durable entries are applied whether or not they are committed',
     hazard: 'H27',
     internals: { nodeRules: { applicable: (_commitIndex, persistedIndex) => persistedIndex } },
   },
@@ -84,17 +84,17 @@ export const DRIVER_BUGS: BugTable = {
     },
   },
   'range-of-earlier-term-sent': {
-    description: 'entries that were asked for in a term that is over are sent under it',
+    description: 'entries that were requested in an earlier term are still sent with that term',
     hazard: 'H98, H128',
     internals: { nodeRules: { maySendRange: () => true } },
   },
   'large-entry-blocks': {
-    description: 'an entry that is larger than a message may be is never sent, nor is anything after it',
+    description: 'an entry that exceeds the message size limit is never sent, and blocks all later entries',
     hazard: 'H124, H34',
     internals: { nodeRules: { endsMessage: (_entryCount, isOverLimits) => isOverLimits } },
   },
   'stall-not-noticed': {
-    description: 'a node that stood still believes what its late timers say',
+    description: 'a node that stalled trusts its overdue timers',
     hazard: 'H105, H16',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -104,7 +104,7 @@ export const DRIVER_BUGS: BugTable = {
     })),
   },
   'stores-closed-during-write': {
-    description: 'stop() closes the stores while a write is under way',
+    description: 'stop() closes the stores while a write is in flight',
     hazard: 'H109',
     internals: { nodeRules: { awaitsWrites: () => false } },
   },

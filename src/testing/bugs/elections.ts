@@ -36,12 +36,12 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'two-votes-a-term': {
-    description: 'a voter grants its vote to everybody who asks in a term',
+    description: 'a voter grants its vote to every candidate in a term',
     hazard: 'H2',
     internals: { rules: { hasVoteFor: () => true } },
   },
   'vote-cleared-on-step-down': {
-    description: 'a candidate that gives way within its term forgets whom it voted for',
+    description: 'a candidate that steps down within its term clears its vote',
     hazard: 'H2',
     internals: tampered(({ state }) => {
       let [term, role] = [state.currentTerm, state.role]
@@ -57,7 +57,7 @@ export const ELECTION_BUGS: BugTable = {
     }),
   },
   'vote-forgotten-at-restart': {
-    description: 'a node comes back with its term but without its vote',
+    description: 'a node restarts with its term but without its vote',
     hazard: 'H1',
     internals: tampered(({ state }) => {
       state.votedFor = null
@@ -66,7 +66,7 @@ export const ELECTION_BUGS: BugTable = {
     }),
   },
   'index-before-term': {
-    description: 'the longer log counts as the newer one, whatever its last term is',
+    description: 'the longer log counts as more up to date, regardless of its last term',
     hazard: 'H3',
     internals: {
       rules: {
@@ -94,7 +94,7 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'answers-counted-not-voters': {
-    description: 'a candidate counts answers instead of voters, so that a duplicate counts twice',
+    description: 'a candidate counts responses instead of voters, so a duplicate counts twice',
     hazard: 'H4',
     internals: tampered(({ state, options }) => ({
       before: (event) => {
@@ -106,7 +106,7 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'pre-votes-counted-as-votes': {
-    description: 'the grants of the pre-vote count as votes in the election',
+    description: 'granted pre-votes count as votes in the election',
     hazard: 'H4',
     internals: tampered(({ state, options }) => {
       let preVotes: readonly NodeId[] = []
@@ -124,12 +124,12 @@ export const ELECTION_BUGS: BugTable = {
     }),
   },
   'half-elects': {
-    description: 'in a cluster of even size half of the voters elect a leader',
+    description: 'in an even-sized cluster, half of the voters can elect a leader',
     hazard: 'H32',
     internals: { rules: { hasWon: (quorum, votes) => votesIn(quorum, votes) >= quorum.incoming.length / 2 } },
   },
   'no-pre-vote': {
-    description: 'a node raises its term without asking first, and everybody listens to it',
+    description: 'a node increments its term without a pre-vote, and leader stickiness is disabled',
     hazard: 'H9, H13',
     internals: {
       ...tampered(({ state, also }) => ({
@@ -141,12 +141,12 @@ export const ELECTION_BUGS: BugTable = {
     },
   },
   'no-stickiness': {
-    description: 'a voter that hears its leader helps to replace it',
+    description: 'a voter grants its vote although it has recently heard from its leader',
     hazard: 'H14',
     internals: { rules: { isSticky: () => false } },
   },
   'no-check-quorum': {
-    description: 'a leader that hears from nobody keeps leading',
+    description: 'a leader that hears from no peer does not step down',
     hazard: 'H13',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -156,14 +156,14 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'lower-term-unanswered': {
-    description: 'a message of a lower term gets no answer, so that its sender never learns the term',
+    description: 'a message from an earlier term gets no response, so its sender never learns the current term',
     hazard: 'H10',
     internals: tampered(({ state }) => ({
       before: (event) => (event.type === 'receive' && event.message.term < state.currentTerm ? null : event),
     })),
   },
   'pre-vote-raises-term': {
-    description: 'a voter takes the term of a pre-vote for its own',
+    description: 'a voter adopts the term of a pre-vote request',
     hazard: 'H11',
     internals: tampered(({ state, also }) => ({
       after: (output, event) => {
@@ -174,7 +174,7 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'refused-votes-reset-timer': {
-    description: 'a voter waits a whole timeout again whenever somebody asks for its vote, even in vain',
+    description: 'a voter resets its election timer on every vote request, even one that it rejects',
     hazard: 'H15',
     internals: tampered(({ state, options }) => ({
       after: (_output, event) => {
@@ -184,7 +184,7 @@ export const ELECTION_BUGS: BugTable = {
     })),
   },
   'term-led-again-after-restart': {
-    description: 'a node that restarts keeps the votes of the term that it was in, and may lead it twice',
+    description: 'a restarted node keeps the votes of its last term, and may lead that term twice',
     hazard: 'H118',
     profile: 'shortLives',
     internals: tampered(({ state, options }) => {
@@ -197,7 +197,7 @@ export const ELECTION_BUGS: BugTable = {
     }),
   },
   'old-leader-obeyed': {
-    description: 'a follower obeys a leader of an earlier term',
+    description: 'a follower accepts messages from the leader of an earlier term',
     hazard: 'H10',
     internals: tampered(({ state }) => ({
       before: (event) => {

@@ -6,7 +6,7 @@ import { received, tampered, withFields } from './tampered-core.js'
 
 export const FORWARD_BUGS: BugTable = {
   'forward-taken-twice': {
-    description: 'a leader does not remember which forwards it has taken: a copy is appended again',
+    description: 'a leader does not deduplicate forwarded proposals, so a duplicate is appended again',
     hazard: 'H37, H115',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -16,7 +16,7 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-overtakes': {
-    description: 'a leader takes a forward whose number is below one that it has taken: calls change places',
+    description: 'a leader accepts a forwarded proposal with a lower number than an accepted one, which reorders calls',
     hazard: 'H115',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -27,7 +27,7 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-taken-in-later-term': {
-    description: 'a leader takes a forward that was meant for a leader of an earlier term, which may have taken it too',
+    description: 'a leader accepts a proposal forwarded to an earlier leader, which may also have accepted it',
     hazard: 'H115',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -41,7 +41,7 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-refused-after-step-down': {
-    description: 'who led forgets what it took, and refuses the copy of a forward that it had appended',
+    description: 'a former leader rejects a duplicate of a forwarded proposal that it had appended',
     hazard: 'H36, H115',
     profile: 'divergence',
     internals: tampered(({ state }) => ({
@@ -52,7 +52,7 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-refused-after-restart': {
-    description: 'who led before its restart refuses the copy of a forward that it had appended',
+    description: 'a restarted former leader rejects a duplicate of a forwarded proposal that it had appended',
     hazard: 'H36, H115',
     profile: 'shortLives',
     internals: tampered(({ state }) => ({
@@ -67,7 +67,7 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-refusal-forgotten': {
-    description: 'a leader that refused a forward takes the copy of it',
+    description: 'a leader accepts a duplicate of a forwarded proposal that it had rejected',
     hazard: 'H115',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -78,14 +78,14 @@ export const FORWARD_BUGS: BugTable = {
     })),
   },
   'forward-answer-of-earlier-boot': {
-    description: 'the answer to a forward of an earlier boot, whose numbers were the same, is taken',
+    description: 'a node accepts the response to a proposal with the same number from an earlier boot',
     hazard: 'H115, H95',
     internals: tampered(({ options: { boot } }) => ({
       before: (event) => withFields(event, 'proposeResponse', { boot }),
     })),
   },
   'forward-result-dropped': {
-    description: "the answer to a forward waits for the leader's disk, and its result, applied meanwhile, is gone",
+    description: 'the response to a forwarded proposal waits for the disk, and its result is lost in the meantime',
     hazard: 'H116',
     internals: {
       nodeRules: { keepsResults: () => false },

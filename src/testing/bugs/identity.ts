@@ -3,13 +3,13 @@ import type { BugTable } from './seeded-bug.js'
 
 export const IDENTITY_BUGS: BugTable = {
   'wiped-member-returns': {
-    description: 'a member whose disk was wiped is let in again, and its votes and acknowledgements count',
+    description: 'a member whose disk was wiped is readmitted, and its votes and acknowledgements count',
     hazard: 'H19, H112',
     profile: 'storage',
     internals: { nodeRules: { isMembersStore: () => true } },
   },
   'lost-store-campaigns': {
-    description: 'a node that was added again campaigns by a configuration that means the store it lost',
+    description: 'a re-added node campaigns under a configuration that refers to its lost store',
     hazard: 'H19',
     profile: 'storage',
     // The commit index learned from the leader would also stop the node from campaigning, unless it restarts at just
@@ -17,19 +17,19 @@ export const IDENTITY_BUGS: BugTable = {
     internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
   'copy-speaks-first': {
-    description: 'a node that was started with a copy of a disk takes part without looking for its original',
+    description: 'a node started from a cloned disk participates without probing for the original',
     hazard: 'H19',
     profile: 'deployments',
     internals: { nodeRules: { checksForOriginal: () => false } },
   },
   'copy-taken-for-restart': {
-    description: 'a member lets a second process on the store of a peer in, although the first still answers',
+    description: 'a member admits a second process with the store of a peer, although the first still responds',
     hazard: 'H19',
     profile: 'deployments',
     internals: { nodeRules: { keepsToEarlierRun: () => false } },
   },
   'founded-twice': {
-    description: 'a founder creates a cluster although the stores of other nodes already belong to one',
+    description: 'an initial member bootstraps a cluster although other stores already belong to one',
     hazard: 'H112',
     profile: 'membership',
     internals: { nodeRules: { isEmptyStore: () => true } },

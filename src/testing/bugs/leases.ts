@@ -5,20 +5,19 @@ import { received, tampered, withFields } from './tampered-core.js'
 
 export const LEASE_BUGS: BugTable = {
   'lease-from-receipt': {
-    description: 'a lease counts from when the answer came, not from when the leader had sent what it answers',
+    description: 'a lease starts when the response arrives, instead of when the leader sent the heartbeat',
     hazard: 'H68',
     profile: 'lease',
     internals: { rules: { leaseBegins: (_sentMs, receivedMs) => receivedMs } },
   },
   'lease-by-stickiness-alone': {
-    description:
-      'a voter keeps no promise: it defends its leader for an election timeout of its own, as without leases',
+    description: 'a voter ignores its lease promise, and relies only on stickiness with its own election timeout',
     hazard: 'H117',
     profile: 'lease',
     internals: { rules: { isPromiseKept: () => false } },
   },
   'lease-ended-by-reset': {
-    description: 'a voter that sees the connection of its leader end owes it nothing any more',
+    description: 'a voter drops its lease promise when the connection to its leader is reset',
     hazard: 'H117',
     profile: 'lease',
     internals: tampered(({ state }) => ({
@@ -30,7 +29,7 @@ export const LEASE_BUGS: BugTable = {
     })),
   },
   'lease-during-transfer': {
-    description: 'a leader keeps using its lease after it told another one to campaign',
+    description: 'a leader keeps using its lease after it has sent TimeoutNow',
     hazard: 'H20, H117',
     profile: 'lease',
     internals: tampered(({ state }) => ({
@@ -40,8 +39,7 @@ export const LEASE_BUGS: BugTable = {
     })),
   },
   'lease-as-long-as-promised': {
-    description:
-      'a leader counts on a promise for as long as it was made, although the clock of the voter may be faster',
+    description: 'a leader relies on the full length of a lease promise, although the clock of the voter may be faster',
     hazard: 'H68',
     profile: 'lease',
     internals: tampered(({ options }) => ({
@@ -52,7 +50,7 @@ export const LEASE_BUGS: BugTable = {
     })),
   },
   'lease-through-suspend': {
-    description: 'a leader trusts a clock that stood still while its machine was suspended',
+    description: 'a leader trusts a clock that stopped while its machine was suspended',
     hazard: 'H117',
     profile: 'lease',
     internals: { rules: { isClockJump: () => false } },

@@ -8,7 +8,7 @@ import type { BugTable, SeededBug } from './seeded-bug.js'
 export const LOG_FILE_BUGS: BugTable = {
   'segment-damage-cut': filesBug(
     'H81',
-    'damage in the middle of a segment is taken for a torn write, and everything after it is truncated',
+    'corruption in the middle of a segment is mistaken for a torn write, and everything after it is truncated',
     (files) => ({
       // Hide the high-water mark file, which would reveal the truncation.
       names: async () => (await files.names()).filter((name) => name !== 'reached'),
@@ -17,7 +17,7 @@ export const LOG_FILE_BUGS: BugTable = {
   ),
   'segment-reused-too-early': filesBug(
     'H53, H84',
-    'the oldest segment is written again, although the log still needs it',
+    'the oldest segment is reused although the log still needs it',
     (files) => ({
       create: async (name, sizeBytes) => {
         const [oldest, ...newer] = (await files.names()).filter((known) => known.endsWith('.wal')).toSorted()

@@ -4,7 +4,7 @@ import { tampered } from './tampered-core.js'
 
 export const LOG_TIME_BUGS: BugTable = {
   'log-time-runs-back': {
-    description: 'a leader stamps entries with its own clock, whatever the last entry says',
+    description: 'a leader stamps entries with its own clock, ignoring the timestamp of the last entry',
     hazard: 'H127',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -17,7 +17,7 @@ export const LOG_TIME_BUGS: BugTable = {
   },
   'log-time-is-wall-clock': {
     description:
-      'a leader stamps entries with its wall clock, and with the last timestamp where that clock came back from a jump',
+      'a leader stamps entries with its wall clock, and repeats the last timestamp after that clock jumps back',
     hazard: 'H127',
     profile: 'lease',
     internals: tampered(({ state }) => ({
@@ -29,7 +29,7 @@ export const LOG_TIME_BUGS: BugTable = {
     })),
   },
   'wall-clock-untried': {
-    description: 'a leader follows its wall clock at once after a jump, which may be over a moment later',
+    description: 'a leader follows a wall clock jump immediately, although the jump may soon be reverted',
     hazard: 'H127',
     profile: 'lease',
     internals: { rules: { isWallClockTried: () => true } },

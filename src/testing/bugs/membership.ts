@@ -19,12 +19,12 @@ export const MEMBERSHIP_BUGS: BugTable = {
   ),
   'change-before-commit': ruleBug(
     'H40, H42',
-    'the next configuration is appended before the one in force is committed',
+    'the next configuration is appended before the current one is committed',
     {
       isConfigurationCommitted: () => true,
     },
   ),
-  'joint-skipped': ruleBug('H41', 'voters that differ by several are changed in one step', {
+  'joint-skipped': ruleBug('H41', 'several voters are changed in one step, without joint consensus', {
     needsJointConsensus: () => false,
   }),
   'joint-half-commits': ruleBug('H41', 'in joint consensus a majority of the new voters commits', {
@@ -33,12 +33,12 @@ export const MEMBERSHIP_BUGS: BugTable = {
   'joint-half-elects': ruleBug('H41', 'in joint consensus a majority of the new voters elects a leader', {
     hasWon: (quorum, votes) => hasQuorum({ ...quorum, outgoing: [] }, votes),
   }),
-  'left-out-leader-stays': ruleBug('H44', 'a leader that the committed configuration leaves out keeps leading', {
+  'left-out-leader-stays': ruleBug('H44', 'a leader that the committed configuration excludes keeps leading', {
     mustDepart: () => false,
   }),
   'left-out-leader-counts-itself': coreBug(
     'H44',
-    'a leader that is left out counts itself all the same',
+    'a leader that is not in the configuration still counts itself in the quorum',
     ({ state, options }) => ({
       after: () => {
         const { incoming, outgoing } = state.quorum
@@ -49,7 +49,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
   ),
   'truncated-configuration-stays': coreBug(
     'H43',
-    'a configuration stays in force when its entry is truncated',
+    'a configuration stays in effect after its entry is truncated',
     ({ state }) => {
       let [epoch, held] = [state.epoch, state.log.configurations.at(-1)]
       return {
@@ -65,7 +65,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
   ),
   'session-not-told-apart': coreBug(
     'H24',
-    'answers of a peer from before it was removed and added again count',
+    'responses that a peer sent before it was removed and re-added still count',
     ({ state }) => ({
       before: (event) => {
         const message = received(event, 'appendEntriesResponse')
@@ -76,7 +76,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
   ),
   'copy-of-change-acts-again': coreBug(
     'H37',
-    'a copy of a request to change the members acts a second time',
+    'a duplicate membership change request takes effect a second time',
     ({ state }) => ({
       before: (event) => {
         if (received(event, 'membershipRequest') !== null && event.type === 'receive')
@@ -93,8 +93,7 @@ export const MEMBERSHIP_BUGS: BugTable = {
     wrappers: { snapshotStore: (store) => withFirstConfiguration(store) },
   },
   'configurations-lost-at-restart': {
-    description:
-      'a store forgets which of its entries are configurations: the bootstrap list is in force after a restart',
+    description: 'a store loses track of its configuration entries, so the bootstrap list is in effect after a restart',
     hazard: 'H43',
     profile: 'membership',
     internals: {},

@@ -27,25 +27,22 @@ const endedAs =
 
 export const QUEUE_BUGS: BugTable = {
   'finish-without-token': bug(
-    'the end of an earlier run, which comes late, ends the run that has the job now',
+    'a late completion from an earlier run finishes the current run of the job',
     rewriteCommands((command, queues) => {
       if (command.type !== 'finish') return command
       return { ...command, token: queues.table(command.queue)?.jobs.get(command.id)?.run?.token ?? 0 }
     }),
   ),
-  'stall-at-close': bug(
-    'a process that closes in good order counts against the jobs that it gives back',
-    endedAs(false),
-  ),
-  'stall-not-counted': bug('a job that kills its process is given to the next one, without end', endedAs(true)),
-  'jobs-die-with-process': bug('the jobs of a process that has ended are dropped', (queues) => {
+  'stall-at-close': bug('a graceful shutdown counts as a stall for the jobs that the process releases', endedAs(false)),
+  'stall-not-counted': bug('a job that kills its process is dispatched again indefinitely', endedAs(true)),
+  'jobs-die-with-process': bug('the jobs of a process that has exited are dropped', (queues) => {
     const ended = queues.processEnded.bind(queues)
     queues.processEnded = (process, context, isClosed) => {
       for (const { queue, id } of queues.jobsOf(process)) queues.apply({ type: 'cancel', queue, id }, process, context)
       ended(process, context, isClosed)
     }
   }),
-  'job-back-at-the-end': bug('the jobs of a process that has ended go to the end of the line', (queues) => {
+  'job-back-at-the-end': bug('the jobs of a process that has exited go to the back of the queue', (queues) => {
     const ended = queues.processEnded.bind(queues)
     queues.processEnded = (process, context, isClosed) => {
       for (const job of queues.jobsOf(process))
@@ -64,14 +61,14 @@ export const QUEUE_BUGS: BugTable = {
     }
   }),
   'room-not-reduced': bug(
-    'a worker is given jobs although its room is used up',
+    'a worker receives jobs although it has no free capacity',
     rewriteCommands((command) => (command.type === 'room' ? { ...command, room: command.room * 100 } : command)),
   ),
   'group-without-limit': bug(
-    'the jobs of a group run side by side whatever groupConcurrency says',
+    'jobs of one group run concurrently despite groupConcurrency',
     rewriteCommands((command) => (command.type === 'room' ? { ...command, atOncePerGroup: undefined } : command)),
   ),
-  'id-counts-twice': bug('a job is added in place of the one of its id that is there', (queues) => {
+  'id-counts-twice': bug('adding a job replaces an existing job with the same id', (queues) => {
     const apply = queues.apply.bind(queues)
     queues.apply = (command, process, context) => {
       if (command.type === 'add')
@@ -80,7 +77,7 @@ export const QUEUE_BUGS: BugTable = {
     }
   }),
   'delay-ignored': bug(
-    'a job that was added for later begins at once',
+    'a delayed job starts immediately',
     rewriteCommands((command) => (command.type === 'add' ? { ...command, inMs: 0 } : command)),
   ),
   'one-attempt-too-many': bug(
@@ -90,7 +87,7 @@ export const QUEUE_BUGS: BugTable = {
     ),
   ),
   'snapshot-without-places': {
-    ...bug('a snapshot lacks the places of jobs in the line', (queues) => {
+    ...bug('a snapshot omits the queue positions of jobs', (queues) => {
       const save = queues.save.bind(queues)
       const PLACE = 10
       queues.save = () =>

@@ -7,7 +7,7 @@ import { received, tampered, type TamperHooks, type TamperTarget, withFields } f
 
 export const READ_BUGS: BugTable = {
   'read-without-round': {
-    description: 'a leader answers its own reads at once, without asking whether anybody still follows it',
+    description: 'a leader serves its own reads immediately, without confirming its leadership',
     hazard: 'H62',
     internals: tampered(({ state }) => ({
       after: (output, event) => {
@@ -16,7 +16,7 @@ export const READ_BUGS: BugTable = {
     })),
   },
   'read-before-own-commit': {
-    description: 'a new leader gives reads a round before an entry of its own term is committed',
+    description: 'a new leader starts a read round before an entry of its own term is committed',
     hazard: 'H63',
     internals: tampered(({ state }) => ({
       after: (output) => {
@@ -30,14 +30,14 @@ export const READ_BUGS: BugTable = {
     })),
   },
   'read-confirmed-by-earlier-answer': {
-    description: 'an answer to a heartbeat that was sent before the read confirms its round',
+    description: 'a response to a heartbeat that was sent before the read confirms its round',
     hazard: 'H64',
     internals: tampered(({ state }) => ({
       before: (event) => withFields(event, 'heartbeatResponse', { round: state.readRound }),
     })),
   },
   'read-joins-round': {
-    description: 'a read joins the round that is on its way already',
+    description: 'a read joins a round that is already in flight',
     hazard: 'H121',
     profile: 'staleReads',
     internals: tampered(({ state }) => ({
@@ -48,7 +48,7 @@ export const READ_BUGS: BugTable = {
     })),
   },
   'read-survives-step-down': {
-    description: 'reads that wait for a round when the leadership ends are answered instead of started again',
+    description: 'reads that are waiting for a round when the leader steps down are served instead of retried',
     hazard: 'H121, H65',
     internals: tampered(({ state }) => ({
       after: (output) => {
@@ -60,7 +60,7 @@ export const READ_BUGS: BugTable = {
     })),
   },
   'read-answer-of-earlier-attempt': {
-    description: 'the answer to an earlier attempt serves the read that waits now',
+    description: 'the response to an earlier attempt serves the currently pending read',
     hazard: 'H65',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -72,13 +72,13 @@ export const READ_BUGS: BugTable = {
   },
   'round-named-after-request': {
     description:
-      'answers to the round of a request also confirm a late copy of it, and the reads that wait before that',
+      'responses to the round of a request also confirm a late duplicate of it, and the reads queued before that',
     hazard: 'H64, H65',
     profile: 'staleReads',
     internals: tampered(namesRoundsAfterRequests),
   },
   'read-answer-of-earlier-boot': {
-    description: 'the answer to a read of an earlier boot, whose numbers were the same, is taken',
+    description: 'a node accepts the response to a read with the same number from an earlier boot',
     hazard: 'H66',
     profile: 'shortLives',
     internals: tampered(({ options: { boot } }) => ({
@@ -102,7 +102,7 @@ export const READ_BUGS: BugTable = {
     internals: { nodeRules: { readIndexOf: (_wanted, given) => given } },
   },
   'staleness-since-arrival': {
-    description: 'a follower calls its state as fresh as the last heartbeat that arrived',
+    description: 'a follower treats its state as fresh as of the arrival of the last heartbeat',
     hazard: 'H121',
     internals: tampered(({ state }) => ({
       after: (_output, event) => {
@@ -113,13 +113,14 @@ export const READ_BUGS: BugTable = {
     })),
   },
   'staleness-without-quorum-age': {
-    description: 'a follower forgets that its leader may have been without a quorum for a while',
+    description: 'a follower ignores that its leader may have been without a quorum for a while',
     hazard: 'H121',
     profile: 'staleReads',
     internals: tampered(() => ({ before: (event) => withFields(event, 'heartbeat', { quorumAgeMs: 0 }) })),
   },
   'quorum-age-since-arrival': {
-    description: 'a leader counts the age of its quorum from when answers came, not from when it had asked',
+    description:
+      'a leader measures the age of its quorum from when responses arrived, not from when it sent the heartbeats',
     hazard: 'H68, H121',
     profile: 'staleReads',
     internals: tampered(() => ({ before: (event) => withFields(event, 'heartbeatResponse', { echoMs: event.now }) })),

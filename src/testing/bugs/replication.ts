@@ -14,7 +14,7 @@ export const REPLICATION_BUGS: BugTable = {
     internals: { rules: { countsForCommit: () => true } },
   },
   'answers-do-not-wait': {
-    description: 'an answer leaves as soon as its own Output has nothing to write, before earlier writes are durable',
+    description: 'a response is sent as soon as its own Output has nothing to write, before earlier writes are durable',
     hazard: 'H111',
     internals: { answersWait: ({ writes }) => writes },
   },
@@ -31,7 +31,7 @@ export const REPLICATION_BUGS: BugTable = {
     },
   },
   'leader-replaces-entry': {
-    description: 'a leader puts a command in place of its last entry, if that is not committed yet',
+    description: 'a leader overwrites its last entry with a new command if that entry is not committed yet',
     hazard: 'H22',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -46,7 +46,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'previous-term-unchecked': {
-    description: 'a follower accepts entries after one whose term differs from what the leader says',
+    description: 'a follower accepts entries although prevLogTerm does not match',
     hazard: 'H25',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -57,15 +57,14 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'commit-follows-leader': {
-    description: 'a follower commits what it holds up to leaderCommit, verified or not',
+    description: 'a follower commits its entries up to leaderCommit, whether or not they are verified',
     hazard: 'H23',
     internals: withState((stateOf) => ({
       followerCommit: (leaderCommit) => Math.min(leaderCommit, stateOf().log.lastIndex),
     })),
   },
   'acknowledges-last-index': {
-    description:
-      'a follower acknowledges the last entry that it holds instead of what was verified, heartbeats included',
+    description: 'a follower acknowledges its last entry instead of the last verified one, even on heartbeats',
     hazard: 'H25',
     internals: tampered(({ state }) => ({
       after: (output, event) => {
@@ -86,7 +85,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'completion-of-overwritten-counts': {
-    description: 'a write that completes makes durable what has meanwhile replaced its entries',
+    description: 'a completed write marks the entries that have since replaced its own as durable',
     hazard: 'H26',
     profile: 'divergence',
     internals: tampered(({ state }) => ({
@@ -107,7 +106,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'sole-voter-skips-disk': {
-    description: 'a leader that is the only voter commits before its disk',
+    description: 'a leader that is the only voter commits entries before they are durable',
     hazard: 'H7',
     internals: tampered(({ state }) => ({
       after: (output) => {
@@ -120,12 +119,12 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'half-commits': {
-    description: 'in a cluster of even size half of the voters commit',
+    description: 'in an even-sized cluster, half of the voters can commit',
     hazard: 'H32',
     internals: { rules: { replicatedIndex: (quorum, matchIndexOf) => upperMedian(quorum, matchIndexOf) } },
   },
   'match-moves-on-refusal': {
-    description: 'a refusal moves matchIndex to the index that was asked for',
+    description: 'a rejection advances matchIndex to the requested index',
     hazard: 'H24',
     internals: tampered(() => ({
       before: (event) => {
@@ -147,7 +146,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'acknowledgements-of-earlier-terms': {
-    description: 'a leader counts acknowledgements that it was given when it led an earlier term',
+    description: 'a leader counts acknowledgements from an earlier term that it led',
     hazard: 'H24',
     profile: 'divergence',
     internals: tampered(({ state }) => ({
@@ -159,7 +158,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'next-index-stays': {
-    description: 'a leader never goes back where a follower refuses',
+    description: 'a leader never decrements nextIndex when a follower rejects entries',
     hazard: 'H28',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -169,7 +168,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'window-stays-full': {
-    description: 'a leader waits forever for the acknowledgement of what was lost',
+    description: 'a leader waits forever for the acknowledgement of lost entries',
     hazard: 'H29',
     internals: tampered(({ state }) => ({
       before: (event) => {
@@ -190,7 +189,7 @@ export const REPLICATION_BUGS: BugTable = {
     })),
   },
   'slower-follower-counts-as-told': {
-    description: 'a commit counts as told to a follower that has yet to acknowledge the entry',
+    description: 'a commit counts as announced to a follower that has not yet acknowledged the entry',
     hazard: 'H30',
     internals: tampered(({ state }) => ({
       after: () => {

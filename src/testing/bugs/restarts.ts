@@ -7,7 +7,7 @@ import { tampered } from './tampered-core.js'
 
 export const RESTART_BUGS: BugTable = {
   'promise-forgotten-at-restart': {
-    description: 'a voter that restarts knows nothing of what it promised its leader',
+    description: 'a restarted voter loses its lease promise to the leader',
     hazard: 'H69',
     profile: 'lease',
     internals: atStart((state) => {
@@ -15,8 +15,7 @@ export const RESTART_BUGS: BugTable = {
     }),
   },
   'no-promise-after-restart': {
-    description:
-      'a voter that restarts takes its longest promise for one that is not stored yet, and never promises again',
+    description: 'a restarted voter treats its longest lease promise as not yet persisted, and never promises again',
     hazard: 'H69',
     profile: 'lease',
     internals: atStart((state) => {
@@ -24,13 +23,13 @@ export const RESTART_BUGS: BugTable = {
     }),
   },
   'promise-before-durable': {
-    description: 'a voter promises its leader more time than its store holds: a restart forgets that',
+    description: 'a voter promises a longer lease than it has persisted, which a restart loses',
     hazard: 'H69',
     profile: 'lease',
     internals: { rules: { isPromiseDurable: () => true } },
   },
   'term-forgotten-at-restart': {
-    description: 'a node comes back in the term of its last entry, whatever it has seen since',
+    description: 'a node restarts in the term of its last entry, ignoring later terms that it has seen',
     hazard: 'H2',
     internals: atStart((state) => {
       const currentTerm = lastTerm(state.log)
@@ -46,14 +45,14 @@ export const RESTART_BUGS: BugTable = {
     }),
   },
   'fresh-at-restart': {
-    description: 'a node that restarts takes its state for as new as its start',
+    description: 'a restarted node treats its state as fresh as of its startup',
     hazard: 'H70',
     internals: atStart((state) => {
       state.freshAt = state.now
     }),
   },
   'log-time-forgotten-at-restart': {
-    description: 'a node that restarts has only its own clock for log time, whatever the last entry says',
+    description: 'a restarted node takes log time from its own clock, ignoring the timestamp of the last entry',
     hazard: 'H127',
     internals: atStart((state) => {
       state.logTime = 0
@@ -61,7 +60,7 @@ export const RESTART_BUGS: BugTable = {
     }),
   },
   'log-time-not-taken-from-snapshot': {
-    description: 'a follower takes no log time from a snapshot that it installs',
+    description: 'a follower ignores the log time of a snapshot that it installs',
     hazard: 'H127',
     profile: 'snapshots',
     internals: tampered(({ state }) => {
@@ -95,7 +94,7 @@ export const RESTART_BUGS: BugTable = {
     }),
   },
   'log-kept-before-snapshot': {
-    description: 'a log that ends before the snapshot, after a crash between the two, is not reset at the start',
+    description: 'a log that ends before the snapshot, after a crash during an install, is not reset at startup',
     hazard: 'H55',
     profile: 'snapshots',
     internals: {},
@@ -111,7 +110,7 @@ export const RESTART_BUGS: BugTable = {
     },
   },
   'founding-forgotten-at-restart': {
-    description: 'a founder that restarts forgets whom it still has to bring in',
+    description: 'a bootstrapping node that restarts loses track of the members that it still has to add',
     hazard: 'H112',
     profile: 'membership',
     internals: atStart((state) => {

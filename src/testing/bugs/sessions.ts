@@ -4,19 +4,19 @@ import type { BugTable } from './seeded-bug.js'
 
 export const SESSION_BUGS: BugTable = {
   'session-retry-renumbered': {
-    description: 'a command of a session that is sent again gets a number of its own',
+    description: 'a retried session command gets a new sequence number',
     hazard: 'H114, H71',
     profile: 'sessions',
     internals: { nodeRules: { sequenceOfAttempt: (sequence, attempt) => sequence + attempt - 1 } },
   },
   'session-answer-not-kept': {
-    description: 'what a command of a session returned is forgotten: a retry is told that it never ran',
+    description: 'the result of a session command is not cached, so a retry is reported as never having run',
     hazard: 'H114',
     profile: 'sessions',
     internals: { nodeRules: { isSessionAnswerKept: () => false } },
   },
   'sessions-not-in-snapshot': {
-    description: 'a snapshot holds the state and not the sessions: a node restored from it has none',
+    description: 'a snapshot omits the sessions, so a node restored from it has none',
     hazard: 'H51, H114',
     profile: 'sessions',
     internals: { nodeRules: { keepsSessionsInSnapshots: () => false } },

@@ -12,11 +12,11 @@ type Machine = StateMachine<unknown, unknown>
 export const SNAPSHOT_BUGS: BugTable = {
   'snapshot-taken-before-durable': storeBug(
     'H53',
-    'a snapshot counts as soon as its commit has begun: the log is compacted up to a snapshot that a crash may lose',
+    'a snapshot counts once its commit has started, so the log is compacted to a snapshot that a crash may lose',
     (store) => ({ create: async (meta, source) => hastySink(await store.create(meta, source), store) }),
   ),
   'compaction-beyond-snapshot': {
-    description: 'the log forgets all that is applied, whatever the snapshot holds of it',
+    description: 'the log discards all applied entries, even those that the snapshot does not cover',
     hazard: 'H53',
     profile: 'snapshots',
     internals: tampered(({ state }) => ({
@@ -27,7 +27,7 @@ export const SNAPSHOT_BUGS: BugTable = {
     })),
   },
   'trailing-entries-not-kept': {
-    description: 'the log forgets everything that a snapshot covers, including the trailing entries',
+    description: 'the log discards everything that a snapshot covers, including the trailing entries',
     hazard: 'H58',
     profile: 'snapshots',
     internals: tampered(() => ({
@@ -42,21 +42,21 @@ export const SNAPSHOT_BUGS: BugTable = {
     internals: { nodeRules: { compactableIndex: ({ byEntries }) => byEntries } },
   },
   'compaction-ignores-peers': {
-    description: 'a leader forgets what peers that it hears have not got yet',
+    description: 'a leader discards entries that responsive peers have not received yet',
     hazard: 'H58',
     profile: 'snapshots',
     internals: { rules: { isWaitedFor: () => false } },
   },
   'snapshot-claims-one-more': storeBug(
     'H51',
-    'a snapshot says that it holds one entry more than it does: after a restart that one is left out',
+    'a snapshot claims to include one entry more than it does, so a restart skips that entry',
     (store) => ({
       create: (meta, source) => store.create({ ...meta, lastIncludedIndex: meta.lastIncludedIndex + 1 }, source),
     }),
   ),
   'snapshot-restored-as-earlier': storeBug(
     'H51',
-    'a snapshot is restored as if it ended one entry earlier: that one is applied a second time',
+    'a snapshot is restored as if it ended one entry earlier, so that entry is applied twice',
     (store) => ({ latest: async () => earlier(await store.latest()) }),
   ),
   'command-behind-snapshot-skipped': machineBug(
@@ -79,7 +79,7 @@ export const SNAPSHOT_BUGS: BugTable = {
   ),
   'snapshot-streams-live-state': machineBug(
     'H52',
-    'the state of a snapshot is read when its first bytes are on the disk, and not when it is asked for',
+    'a snapshot reads the state after its first bytes are on disk, instead of when it is requested',
     (machine) => ({
       snapshot: async function* (context) {
         yield new Uint8Array()
@@ -88,7 +88,7 @@ export const SNAPSHOT_BUGS: BugTable = {
     }),
   ),
   'apply-during-checkpoint': {
-    description: 'entries are applied while the state machine still makes ready for a snapshot',
+    description: 'entries are applied while the state machine is still preparing a snapshot',
     hazard: 'H52',
     profile: 'snapshots',
     internals: {
@@ -99,13 +99,13 @@ export const SNAPSHOT_BUGS: BugTable = {
   },
   'damaged-snapshot-restored': storeBug(
     'H60',
-    'a snapshot that fails its digest is restored all the same',
+    'a snapshot that fails its digest check is restored anyway',
     (store) => ({
       latest: async () => withoutDamage(await store.latest()),
     }),
   ),
   'log-reset-at-start': {
-    description: 'the log is taken for one that ends before the snapshot, and is reset: the later entries are lost',
+    description: 'the log is wrongly treated as ending before the snapshot and is reset, which loses the later entries',
     hazard: 'H54',
     profile: 'snapshots',
     internals: {},
@@ -127,7 +127,7 @@ export const SNAPSHOT_BUGS: BugTable = {
     },
   },
   'hung-snapshot-awaited': {
-    description: 'a snapshot that the state machine never ends is waited for, and no other one is taken',
+    description: 'a hung snapshot is awaited forever, and no further snapshot is taken',
     hazard: 'H53',
     profile: 'liveness',
     internals: { nodeRules: { isSnapshotHung: () => false } },

@@ -9,14 +9,10 @@ import type { BugTable, SeededBug } from './seeded-bug.js'
 const lastBatches = new WeakMap<VirtualDisk, LogIndex>()
 
 export const STORAGE_BUGS: BugTable = {
-  'failed-write-repeated': storeBug(
-    'H78',
-    'a write that failed is written again, and then taken for durable',
-    (store) => ({
-      write: (batch) => store.write(batch).catch(() => store.write(batch)),
-    }),
-  ),
-  'failed-write-ignored': storeBug('H78', 'the error of a write is lost: the node continues', (store) => ({
+  'failed-write-repeated': storeBug('H78', 'a failed write is retried, and then treated as durable', (store) => ({
+    write: (batch) => store.write(batch).catch(() => store.write(batch)),
+  })),
+  'failed-write-ignored': storeBug('H78', 'a write error is swallowed, and the node continues', (store) => ({
     write: (batch) => store.write(batch).catch(() => undefined),
   })),
   'write-not-synced': storeBug('H79', 'a write resolves before it is durable', (store) => {
@@ -29,12 +25,12 @@ export const STORAGE_BUGS: BugTable = {
       close: () => last.then(() => store.close()),
     }
   }),
-  'batch-cut-short': storeBug('H80', 'of a batch with several entries the last one is not written', (store) => ({
+  'batch-cut-short': storeBug('H80', 'the last entry of a multi-entry batch is not written', (store) => ({
     write: ({ entries, ...batch }) =>
       store.write(entries === undefined ? batch : { ...batch, entries: cutShort(entries) }),
   })),
   'entries-before-hard-state': {
-    ...storeBug('H80', 'entries and hard state are two writes: a crash may fall between', (store) => ({
+    ...storeBug('H80', 'entries and hard state are written separately, so a crash may fall between them', (store) => ({
       write: async (batch) => {
         const { hardState, ...rest } = batch
         if (hardState === undefined || rest.entries === undefined) return store.write(batch)
@@ -44,12 +40,16 @@ export const STORAGE_BUGS: BugTable = {
     })),
     profile: 'divergence',
   },
-  'truncated-suffix-stays': storeBug('H84', 'entries beyond what replaces them are not dropped', (store, { disk }) => ({
-    write: (batch) => store.write(withOldSuffix(batch, disk)),
-  })),
+  'truncated-suffix-stays': storeBug(
+    'H84',
+    'an overwrite does not drop the old entries beyond the new ones',
+    (store, { disk }) => ({
+      write: (batch) => store.write(withOldSuffix(batch, disk)),
+    }),
+  ),
   'read-error-is-empty-log': storeBug(
     'H88',
-    'a read error at the start is taken for an empty log',
+    'a read error at startup is treated as an empty log',
     (store, process) => ({
       open: async () => {
         const log = await store.open()
@@ -60,7 +60,7 @@ export const STORAGE_BUGS: BugTable = {
   ),
   'last-batch-lost': storeBug(
     'H81',
-    'the last batch is taken for torn at the start, and cut off',
+    'the last batch is treated as torn at startup, and truncated',
     (store, { disk }) => ({
       open: async () => {
         const log = await store.open()
@@ -76,14 +76,14 @@ export const STORAGE_BUGS: BugTable = {
   ),
   'boot-count-not-stored': storeBug(
     'H66, H115',
-    'the identity of the store is not written: each boot is the first',
+    'the identity of the store is not written, so every boot counts as the first',
     (store) => ({
       write: ({ identity, ...batch }) => (identity === undefined ? store.write(batch) : Promise.resolve()),
     }),
   ),
   'durable-noted-as-committed': storeBug(
     'H23',
-    'the last durable entry is noted as committed, and a start applies it',
+    'the last durable entry is recorded as committed, and is applied at startup',
     (store, { disk }) => ({
       noteCommitted: async (position) => {
         const { index, term } = disk.entries.at(-1) ?? position
@@ -93,7 +93,7 @@ export const STORAGE_BUGS: BugTable = {
   ),
   'commit-note-cut-to-log': storeBug(
     'H23, H131',
-    'a note of what is committed counts up to the end of a log that lacks its entry',
+    'a recorded commit position beyond the end of the log is clamped to the last entry',
     (store, { disk }) => ({
       noteCommitted: async (position) => await store.noteCommitted?.(position),
       open: async () => {
@@ -103,18 +103,14 @@ export const STORAGE_BUGS: BugTable = {
       },
     }),
   ),
-  'large-entry-not-read': storeBug(
-    'H34',
-    'a read that may bring fewer bytes than its first entry has brings none',
-    (store) => ({
-      read: async (first, last, maxBytes) => {
-        const entries = await store.read(first, last, maxBytes)
-        // The byte limit is irrelevant when a single entry is requested.
-        const isOverLimit = first < last && (entries[0]?.data.length ?? 0) > maxBytes
-        return isOverLimit ? [] : entries
-      },
-    }),
-  ),
+  'large-entry-not-read': storeBug('H34', 'a read returns nothing if its first entry exceeds maxBytes', (store) => ({
+    read: async (first, last, maxBytes) => {
+      const entries = await store.read(first, last, maxBytes)
+      // The byte limit is irrelevant when a single entry is requested.
+      const isOverLimit = first < last && (entries[0]?.data.length ?? 0) > maxBytes
+      return isOverLimit ? [] : entries
+    },
+  })),
 }
 
 function storeBug(

@@ -11,19 +11,19 @@ export const TRANSFER_BUGS: BugTable = {
     internals: { rules: { isCaughtUp: () => true } },
   },
   'proposals-during-transfer': {
-    description: 'a leader that hands over takes proposals all the same: the target need never catch up',
+    description: 'a leader accepts proposals during a leadership transfer, so the target may never catch up',
     hazard: 'H20',
     profile: 'liveness',
     internals: { rules: { takesProposals: () => true } },
   },
   'transfer-never-given-up': {
-    description: 'a leader whose target is away waits for it forever, and so do all proposals',
+    description: 'a leader waits forever for an unreachable transfer target, which blocks all proposals',
     hazard: 'H20',
     profile: 'liveness',
     internals: { rules: { isTransferOver: () => false } },
   },
   'slow-disk-hands-to-slower': {
-    description: 'a leader whose disk takes too long hands over to a voter that has no more on its own',
+    description: 'a leader with a slow disk transfers leadership to a voter that has persisted no more than it has',
     hazard: 'H87, H125',
     internals: { rules: { isAheadOfStall: () => true } },
   },
@@ -40,13 +40,13 @@ export const TRANSFER_BUGS: BugTable = {
     internals: { rules: { isCutOffFromEntries: () => false } },
   },
   'lost-forward-untold': {
-    description: 'a follower never tells its leader that large commands get lost on their way there',
+    description: 'a follower never reports to its leader that large forwarded commands are being lost',
     hazard: 'H132',
     profile: 'liveness',
     internals: { rules: { isForwardOverdue: () => false } },
   },
   'every-candidate-disturbs': {
-    description: 'each vote is asked for as if the leader had told the candidate to campaign: nobody is sticky',
+    description: 'every vote request is marked as a leadership transfer, which bypasses leader stickiness',
     hazard: 'H20, H9',
     profile: 'liveness',
     internals: tampered(() => ({

@@ -6,7 +6,7 @@ import type { BugTable } from './seeded-bug.js'
 
 export const TRANSPORT_BUGS: BugTable = {
   'bulk-waits-for-its-dial': {
-    description: 'entries wait for a connection of their own, though another one with the peer lives',
+    description: 'entries wait for their own connection, although another connection to the peer is open',
     hazard: 'H94, H95',
     profile: 'tcp',
     internals: {},
@@ -21,20 +21,20 @@ export const TRANSPORT_BUGS: BugTable = {
   },
   'long-message-taken-for-silence': {
     description:
-      'the receiver of a long message says nothing until it has all of it, so on a slow line the sender hangs up',
+      'the receiver of a long message is silent until it has all of it, so on a slow link the sender disconnects',
     hazard: 'H95',
     profile: 'tcp',
     internals: {},
     wrappers: { tcpPlatform: withRule({ notifiesOfArrival: () => false }) },
   },
   'large-probe-repeated': {
-    description: 'large entries that are still on a slow line are sent again with each heartbeat',
+    description: 'large entries that are still in transit on a slow link are resent with each heartbeat',
     hazard: 'H93',
     profile: 'tcp',
     internals: { nodeRules: { asksFirst: () => false } },
   },
   'unknown-name-given-up': {
-    description: 'a name that once did not resolve is never looked up again',
+    description: 'a host name that failed to resolve once is never looked up again',
     hazard: 'H47',
     profile: 'tcp',
     internals: {},

@@ -11,14 +11,14 @@ const appended = new Map<NodeId, number>()
 
 export const VERSION_BUGS: BugTable = {
   'version-raised-by-quorum': {
-    description: 'the next version of the state machine comes when a majority can apply it',
+    description: 'the state machine version is raised as soon as a majority supports it',
     hazard: 'H74',
     internals: {
       rules: { commonStateVersion: (versions) => versions.toSorted((a, b) => b - a)[versions.length >> 1] ?? 0 },
     },
   },
   'version-holds-at-append': {
-    description: 'a version holds from when its entry is appended on, instead of from its place in the log on',
+    description: 'a version takes effect when its entry is appended, instead of at its position in the log',
     hazard: 'H74',
     internals: tampered(({ state, options }) => {
       const note = (): void =>
@@ -34,7 +34,7 @@ export const VERSION_BUGS: BugTable = {
   },
   'version-lost-in-snapshot': {
     profile: 'snapshots',
-    description: 'after a snapshot the first version applies again',
+    description: 'the state machine version reverts to 1 after a snapshot',
     hazard: 'H74, H51',
     internals: { nodeRules: { versionOfSnapshot: () => 1 } },
   },

@@ -40,23 +40,23 @@ const ofVotes = { hazard: 'H48', profile: 'deployments', internals: {} } as cons
 export const VOTE_BUGS: BugTable = {
   'votes-shrink-at-silence': {
     ...ofVotes,
-    description: 'a voter that is gone and not heard loses its vote without a long wait, although no spare takes it',
+    description: 'an unreachable voter is demoted after only a short wait, although no spare replaces it',
     layer: demoteWhen(({ isGone, isLongGone, isAway }) => isGone && isAway && !isLongGone),
   },
   'goodbye-without-spare-drops-vote': {
     ...ofVotes,
-    description: 'a voter that closes loses its vote, although no spare takes it',
+    description: 'a voter that shuts down is demoted, although no spare replaces it',
     layer: demoteWhen(({ isGone, isAway }) => isGone && !isAway),
   },
   'below-three-by-itself': {
     ...ofVotes,
-    description: 'a voter on whose return nobody counts loses its vote, however few are left',
+    description: 'a voter that has been gone for long is demoted, however few voters remain',
     layer: demoteWhen(({ isLongGone }) => isLongGone),
   },
   'spare-not-caught-up-votes': {
     ...ofVotes,
     hazard: 'H46',
-    description: 'a spare is chosen for a vote although it does not answer or has not caught up',
+    description: 'a spare is promoted although it is unresponsive or has not caught up',
     layer: withFalseHealth(({ votes }) => (votes ? {} : { isResponsive: true, isHealthy: true })),
   },
   'diskless-gets-vote': {
@@ -67,7 +67,7 @@ export const VOTE_BUGS: BugTable = {
   },
   'close-does-not-wait-for-spare': {
     ...ofVotes,
-    description: 'a voter that closes ends before a spare has its vote',
+    description: 'a voter that shuts down exits before a spare has replaced it',
     layer: {
       breakProcess: (_, members) => {
         const close = members.close.bind(members)
@@ -78,13 +78,13 @@ export const VOTE_BUGS: BugTable = {
   'forgotten-never-asks-again': {
     ...ofVotes,
     hazard: 'H45',
-    description: 'a process that was forgotten while it was away waits for a leader that will never speak to it',
+    description: 'a process that was removed while it was away waits for the leader instead of rejoining',
     layer: { breakProcess: ({ node }) => void (node.rejoin = () => {}) },
   },
   'closed-spare-gets-vote': {
     ...ofVotes,
     hazard: 'H46',
-    description: 'a spare that closes ends at once, and the leader still gives it the vote that it had planned',
+    description: 'a spare that shuts down exits immediately, and the leader still promotes it as planned',
     layer: {
       breakProcess: (engine, members) => {
         const { node } = engine
@@ -106,7 +106,7 @@ export const VOTE_BUGS: BugTable = {
   },
   'every-spare-gets-vote': {
     ...ofVotes,
-    description: 'a spare gets a vote although that makes an even number, or more than are wanted',
+    description: 'a spare is promoted although the number of voters becomes even, or exceeds the target',
     layer: {
       rules: {
         wantedVoters: (seen, wanted) => {
@@ -120,7 +120,7 @@ export const VOTE_BUGS: BugTable = {
   'nobody-is-forgotten': {
     ...ofVotes,
     hazard: 'H45',
-    description: 'a process without a vote stays on the list however long it is gone',
+    description: 'a non-voting process is never removed, however long it is gone',
     layer: {
       breakProcess: ({ node }) => {
         const change = node.changeMembership.bind(node)
@@ -134,7 +134,7 @@ export const VOTE_BUGS: BugTable = {
   'lost-disk-blocks-its-name': {
     ...ofVotes,
     hazard: 'H19',
-    description: 'the leader makes no room for a process that comes back without its disk',
+    description: 'the leader does not remove the old membership of a process that returns without its disk',
     layer: {
       breakProcess: ({ node }) => {
         const remove = node.removeMember.bind(node)
@@ -155,7 +155,8 @@ export const VOTE_BUGS: BugTable = {
   'damaged-disks-found-anew': {
     ...ofVotes,
     hazard: 'H88, H112',
-    description: 'a founder that has set its damaged folder aside starts with its list, as if it were new',
+    description:
+      'an initial member that quarantined its corrupt folder starts with its bootstrap list, as if it were new',
     layer: {
       breakDisk: (disk) => {
         disk.adjustMembership = (place) => ({ ...place, [HEALING]: { checksLog: true, hasLostData: false } })
@@ -165,19 +166,19 @@ export const VOTE_BUGS: BugTable = {
   'wiped-founder-founds-with-damaged': {
     ...ofVotes,
     hazard: 'H88, H112',
-    description: 'a process that has set its damaged folder aside lets a founder with an empty disk take it for new',
+    description: 'a process that quarantined its corrupt folder appears new to an initial member with an empty disk',
     layer: withFalseHealing({ hasLostData: false }),
   },
   'older-damage-unseen': {
     ...ofVotes,
     hazard: 'H88',
-    description: 'a start looks only at the end of the log, so damage before that is never set aside',
+    description: 'startup checks only the end of the log, so earlier corruption is never quarantined',
     layer: withFalseHealing({ checksLog: false }),
   },
   'damaged-folder-replaced': {
     ...ofVotes,
     hazard: 'H88',
-    description: 'a second damaged folder takes the place of the first',
+    description: 'a second quarantined folder overwrites the first',
     layer: {
       breakDisk: (disk, folders) => {
         const aside = `${disk.folder}.damaged-1`

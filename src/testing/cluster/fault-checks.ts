@@ -141,7 +141,7 @@ function checkGroups(name: string, value: unknown): void {
   checkArray(name, value, "an array of groups, [['n1'], ['n2', 'n3']]").forEach((group, at) => {
     checkArray(`${name}[${at}]`, group, 'an array of nodes').forEach((node, place) => {
       checkNode(`${name}[${at}][${place}]`, node)
-      if (seen.has(node)) refuse(`${name} has ${show(node)} twice: a node is in one group`)
+      if (seen.has(node)) refuse(`${name} has ${show(node)} twice: each node may be in only one group`)
       seen.add(node)
     })
   })
@@ -156,7 +156,7 @@ function checkSpan(name: string, value: unknown): void {
   const span = checkArray(name, value, '[min, max]')
   if (span.length !== 2) refuse(`${name} has ${span.length} numbers: use [min, max]`)
   const [min, max] = [checkMs(`${name}[0]`, span[0]), checkMs(`${name}[1]`, span[1])]
-  if (min > max) refuse(`${name} is [${min}, ${max}]: the smaller one comes first`)
+  if (min > max) refuse(`${name} is [${min}, ${max}]: min must not be greater than max`)
 }
 
 function optional(check: FieldCheck): FieldCheck {

@@ -157,7 +157,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   #setClockRate(process: SimulatedProcess<Command, Result, SM>, ratio: number): void {
     const { slowest, fastest } = this.#cluster.clockRates
     if (!(ratio >= slowest && ratio <= fastest)) {
-      const range = `from ${slowest} to ${fastest}: beyond it nothing is promised (maxClockDriftRatio)`
+      const range = `from ${slowest} to ${fastest}: the guarantees do not hold outside this range (maxClockDriftRatio)`
       throw new RaftError('RAFT_INVALID_OPTION', `the clockRate of ${process.id} is ${ratio}: use a ratio ${range}`)
     }
     process.clocks.setRate(ratio)

@@ -47,7 +47,7 @@ export async function* framesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerat
     held.splice(0, held.length, bytes)
     heldBytes = bytes.length
   }
-  if (offset === 0) throw damagedAt(0, 'it ends before its first whole piece')
+  if (offset === 0) throw damagedAt(0, 'it ends before its first complete frame')
 }
 
 /** Returns the error for corruption at `offset`. */
@@ -86,17 +86,17 @@ export function splitSegment({ payload, offset }: FlightFrame): { header: Flight
 function frameBytes(bytes: Uint8Array, offset: number): number {
   const [kind] = bytes
   if (kind === undefined) return FRAME_HEADER_BYTES
-  if (kind !== FRAME.segment && kind !== FRAME.records) throw damagedAt(offset, `no piece begins with ${kind}`)
+  if (kind !== FRAME.segment && kind !== FRAME.records) throw damagedAt(offset, `unknown frame kind ${kind}`)
   if (bytes.length < FRAME_HEADER_BYTES) return FRAME_HEADER_BYTES
   const length = viewOf(bytes).getUint32(1)
   if (length > MAX_FRAME_BYTES)
-    throw damagedAt(offset, `a piece of ${length} bytes, and none has more than ${MAX_FRAME_BYTES}`)
+    throw damagedAt(offset, `a frame of ${length} bytes exceeds the maximum of ${MAX_FRAME_BYTES}`)
   return FRAME_HEADER_BYTES + length
 }
 
 function frameAt(bytes: Uint8Array, { offset, length }: { offset: number; length: number }): FlightFrame {
   const payload = bytes.subarray(FRAME_HEADER_BYTES, length)
-  if (crc32(payload) !== viewOf(bytes).getUint32(5)) throw damagedAt(offset, 'the checksum of a piece is wrong')
+  if (crc32(payload) !== viewOf(bytes).getUint32(5)) throw damagedAt(offset, 'frame checksum mismatch')
   return { kind: bytes[0] as number, offset, payload }
 }
 

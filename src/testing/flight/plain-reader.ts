@@ -10,7 +10,7 @@ const MAX_REDACTED_BYTES = 256 * 1024 * 1024
 let shared = new Uint8Array(0)
 
 function zeros(count: number): Uint8Array {
-  if (count > MAX_REDACTED_BYTES) throw new TypeError(`${count} bytes that were left out`)
+  if (count > MAX_REDACTED_BYTES) throw new TypeError(`${count} redacted bytes exceed the limit`)
   if (count > shared.length) shared = new Uint8Array(count)
   return shared.subarray(0, count)
 }
@@ -131,7 +131,7 @@ export class PlainReader {
   #text(tag: number): string {
     if (tag === TAG.knownText) {
       const known = this.#texts[this.#varint()]
-      if (known === undefined) throw new TypeError('a text that was never defined')
+      if (known === undefined) throw new TypeError('a reference to an undefined string')
       return known
     }
     if (tag !== TAG.newText && tag !== TAG.longText) throw new TypeError(`a text of the kind ${tag}`)
@@ -164,7 +164,7 @@ export class PlainReader {
       value += (byte & 0x7f) * 2 ** shift
       if (byte < 0x80) return value
     }
-    throw new TypeError('a number that does not end')
+    throw new TypeError('an unterminated varint')
   }
 
   /** Reads the number of values that follow. Each takes at least one byte. */
@@ -182,6 +182,7 @@ export class PlainReader {
   }
 
   #need(count: number): void {
-    if (this.#at + count > this.#bytes.length) throw new TypeError(`${count} bytes are needed, and the piece ends`)
+    if (this.#at + count > this.#bytes.length)
+      throw new TypeError(`${count} bytes are needed, but the frame ends first`)
   }
 }

@@ -90,7 +90,7 @@ export class PlainWriter {
       case 'object':
         return value === null ? this.byte(TAG.null) : this.#nested(value)
       default:
-        throw new TypeError(`${kindOf(value)} is no plain data`)
+        throw new TypeError(`${kindOf(value)} is not plain data`)
     }
   }
 

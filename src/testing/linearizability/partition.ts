@@ -54,7 +54,7 @@ function checkTimes({ invokedMs, returnedMs, outcome }: Operation<unknown, unkno
   if (invokedMs < Number.POSITIVE_INFINITY && (outcome === 'unknown' || returnedMs >= invokedMs)) return
   throw new RaftError(
     'RAFT_INVALID_OPTION',
-    `an operation was invoked at ${invokedMs} and returned at ${returnedMs}: use a finite time, and one that isn't before it`,
+    `an operation was invoked at ${invokedMs} and returned at ${returnedMs}: invokedMs must be finite, and returnedMs must not be earlier`,
   )
 }
 

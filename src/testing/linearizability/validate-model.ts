@@ -43,11 +43,11 @@ function mutatesState<State, Input, Output>(
 ): boolean {
   // Copy the state, because `init` may return the same object every time.
   let state = faithfulCopy(model.init())
-  if (isPromise(state)) refuse('init of the model returned a promise: leave async out')
+  if (isPromise(state)) refuse('the init method of the model returned a promise: make it synchronous')
   for (const operation of operations) {
     const [before, output] = [copyOf(state), outputOf(operation)]
     const next = model.step(state, operation.input, output)
-    if (isPromise(next)) refuse('step of the model returned a promise: leave async out')
+    if (isPromise(next)) refuse('the step method of the model returned a promise: make it synchronous')
     // A state that can't be copied, such as one with functions, can't be compared either.
     if (before === null) return false
     if (!isDeepStrictEqual(before, copyOf(state))) return true

@@ -58,7 +58,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     answersWait: () => false,
   },
   'answers-do-not-wait': {
-    description: 'an answer leaves as soon as its own Output has nothing to write, before earlier writes are durable',
+    description: 'a response is sent as soon as its own Output has nothing to write, before earlier writes are durable',
     hazard: 'H111',
     model: 'elections',
     breaks: 'election safety',
@@ -205,7 +205,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     rules: { isPromiseKept: () => false },
   },
   'lease-from-receipt': {
-    description: 'a lease counts from when the answer came, not from when the leader had sent what it answers',
+    description: 'a lease starts when the response arrives, instead of when the leader sent the heartbeat',
     hazard: 'H68',
     model: 'lease',
     breaks: 'reads are linearizable',
@@ -219,7 +219,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     recovered: (disk) => ({ ...recovered(disk), leasePromiseMs: 0 }),
   },
   'lease-during-transfer': {
-    description: 'a leader keeps using its lease after it told another one to campaign',
+    description: 'a leader keeps using its lease after it has sent TimeoutNow',
     hazard: 'H20, H117',
     model: 'lease-transfer',
     breaks: 'reads are linearizable',
@@ -273,7 +273,7 @@ export const REMOVED_GUARDS: Readonly<Record<string, RemovedGuard>> = Object.fre
     rules: { voteOfFollower: (votedFor) => votedFor },
   },
   'quorum-raises-version': {
-    description: 'the next version of the state machine comes when a majority can apply it',
+    description: 'the state machine version is raised as soon as a majority supports it',
     hazard: 'H74',
     model: 'versions',
     breaks: 'all members can apply the next version',

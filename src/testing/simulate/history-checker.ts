@@ -35,7 +35,7 @@ function check<Input, Output>(
     return checkLinearizability(model, history, { timeoutMs: SEARCH_TIMEOUT_MS })
   } catch (error) {
     if (isRaftError(error)) throw error
-    const message = `the option \`model\` threw '${textOf(error)}', so the history was not judged`
+    const message = `the option \`model\` threw '${textOf(error)}', so the history was not checked`
     throw new RaftError('RAFT_INVALID_OPTION', message, { cause: error })
   }
 }

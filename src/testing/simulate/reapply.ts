@@ -22,7 +22,7 @@ export async function reapplyLog(
   cluster: Omit<Parameters<typeof runSnapshotScenario>[0], 'tried'>,
 ): Promise<SnapshotScenarioResult> {
   if (tried.log.length === 0) {
-    const warning = 'no command was applied, so neither `snapshot` nor `restore` was tried: give it a `workload`'
+    const warning = 'no command was applied, so neither `snapshot` nor `restore` was tested: pass a `workload`'
     return { ...UNTESTED, warnings: [warning] }
   }
   let failure: string | null = null
@@ -41,7 +41,9 @@ export async function reapplyLog(
     const isWhole = rehearsal.fault !== null || (rehearsal.restarts > 0 && rehearsal.installs > 0)
     const missing = isWhole
       ? []
-      : ['no node was restarted from a snapshot, or none got one from another: only `restore` alone was tried']
+      : [
+          'no node was restarted from a snapshot, or none received one from a peer: `restore` was tested only in isolation',
+        ]
     return { ...rehearsal, warnings: [...found.warnings, ...missing] }
   } catch (error) {
     if (failure === null) throw error

@@ -307,7 +307,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
   #expectNoPromise<T>(name: string, returned: T): T {
     if (!isPromise(returned)) return returned
     returned.catch(() => {})
-    const message = `${name} returned a promise: it must look at the state machine at once, so leave async out`
+    const message = `${name} returned a promise: it must read the state machine synchronously, so remove async`
     this.#wrongOption ??= new RaftError('RAFT_INVALID_OPTION', message)
     throw this.#wrongOption
   }

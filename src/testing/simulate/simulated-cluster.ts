@@ -175,7 +175,9 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
    */
   advance(ms: number): Promise<void> {
     if (!(Number.isFinite(ms) && ms >= 0))
-      return Promise.reject(new RaftError('RAFT_INVALID_OPTION', `advance(${show(ms)}): use a number of ms from 0 on`))
+      return Promise.reject(
+        new RaftError('RAFT_INVALID_OPTION', `advance(${show(ms)}): use a non-negative number of ms`),
+      )
     return this.#serialized(() => this.#run(ms))
   }
 
@@ -187,7 +189,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
    */
   async settle<T>(promise: Promise<T>): Promise<T> {
     if (typeof (promise as Partial<Promise<T>> | null | undefined)?.then !== 'function')
-      refuse(`settle(${show(promise)}): use a promise of a node, settle(node.propose(command))`)
+      refuse(`settle(${show(promise)}): pass a promise returned by a node, such as settle(node.propose(command))`)
     let isSettled = false
     const settle = (): void => {
       isSettled = true
@@ -196,7 +198,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     await this.#serialized(() => this.#run(SETTLE_BOUND_MS, () => isSettled))
     if (isSettled) return promise
     const reason = 'the promise of a process that crashed never settles, nor one that waits for real I/O'
-    const message = `a promise is still open after ${SETTLE_BOUND_MS} ms of the simulation: ${reason}`
+    const message = `a promise is still pending after ${SETTLE_BOUND_MS} ms of the simulation: ${reason}`
     throw new RaftError('RAFT_TIMEOUT', message, { outcome: 'unknown' })
   }
 
@@ -290,7 +292,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     if (cluster.eventCount >= lastEvent)
       throw new RaftError(
         'RAFT_OVERLOADED',
-        `more than ${MAX_EVENTS_PER_CALL} events in one call: the cluster runs wild`,
+        `more than ${MAX_EVENTS_PER_CALL} events in one call: the cluster appears to be in a livelock`,
       )
   }
 

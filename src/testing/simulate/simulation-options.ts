@@ -64,7 +64,7 @@ export function guardStateMachine<SM extends AnyStateMachine>(make: () => SM): (
     const stateMachine = make()
     checkMethods('what stateMachine() returned', stateMachine, ['apply', 'snapshot', 'restore'])
     if (made.has(stateMachine)) {
-      refuse('stateMachine() returned one object twice: make a new one for each node and each restart')
+      refuse('stateMachine() returned the same object twice: create a new one for each node and each restart')
     }
     made.add(stateMachine)
     return stateMachine

@@ -21,7 +21,7 @@ const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one} and is ${other}`
 const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restore and ${other} with it`
 
 /** Appended to a difference that shows only in a field. */
-const UNSEEN = ' (if that is no state, say what is by the option `digest`)'
+const UNSEEN = ' (if this field is not state, use the `digest` option to define what is)'
 
 export interface MachineUnderTest {
   /** Creates a new state machine on each call. */
@@ -76,7 +76,7 @@ export async function findMutatedResult({
   }
   const changed = given.find(({ answer, text }) => textOfState(answer) !== text)
   if (changed === undefined) return null
-  return `${changed.tell(print(changed.answer))}: \`apply\` must return a copy of what it goes on changing`
+  return `${changed.tell(print(changed.answer))}: \`apply\` must return a copy of any object that it mutates later`
 }
 
 /** Describes how the second, restored replica differs from the first, or returns null if they match. */
@@ -107,7 +107,7 @@ class Trial {
       (await this.stateThatDiffers([one, other], ON_TWO_NODES))
     if (difference === null) return null
     if (read.size === 0)
-      return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a variable of the module?`
+      return `two state machines that applied the same commands differ: ${difference}. Do they share something, such as a module-level variable?`
     const sources = [...read].join(' and ')
     const advice = sources.includes('clock')
       ? 'use `context.timestamp`'
@@ -142,7 +142,7 @@ class Trial {
     const bytes = await original.snapshot()
     const isLagging = replica.changed().size > 0
     const problem = await replica.restore(bytes, original, isLagging ? Math.ceil(bytes.length / 7) : bytes.length)
-    if (problem !== null) return `\`restore\` failed on what \`snapshot\` gave: ${problem}`
+    if (problem !== null) return `\`restore\` failed on the output of \`snapshot\`: ${problem}`
     const difference = await this.stateThatDiffers([original, replica], BEFORE_AND_AFTER)
     return difference === null ? null : `${when} the state differs: ${difference}`
   }
@@ -223,7 +223,7 @@ class Trial {
 /** Returns the warning for a field. It omits the values, so that it is emitted only once across many runs. */
 function cacheWarningOf(name: string): string {
   const other = `after \`restore\` the field \`${name}\` doesn't hold what it held before`
-  return `${other}: right for a cache, which fills again, and wrong for anything else. The option \`digest\` says what counts`
+  return `${other}: this is fine for a cache, which refills, but a bug for anything else. The option \`digest\` says what counts`
 }
 
 /** Stands in for the result of an `apply` that threw. */

@@ -12,7 +12,7 @@ function commitCase(
   body: (fixture: LogFixture, note: NoteCommitted) => Promise<void>,
 ): ConformanceCase<LogFixture> {
   return {
-    name: `noteCommitted, if there is one: ${name}`,
+    name: `noteCommitted, if implemented: ${name}`,
     body: async (fixture) => {
       await fixture.open()
       if (fixture.store.noteCommitted === undefined) return
@@ -23,30 +23,33 @@ function commitCase(
 }
 
 export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
-  commitCase('the last note is there after a close, and nothing else has changed', async (fixture, note) => {
+  commitCase('the last recorded position survives a restart, and nothing else changes', async (fixture, note) => {
     const before = await fixture.restart()
     expectEqual(before.committed, undefined, 'committed before any note')
     await note({ index: 2, term: 2 })
     await note({ index: 4, term: 2 })
     const noted = { ...before, committed: { index: 4, term: 2 } }
     expectEqual(await fixture.restart(), noted, 'open() after two notes')
-    expectEqual(await fixture.restart(), noted, 'open() after a life without a note')
+    expectEqual(await fixture.restart(), noted, 'open() after a run without noteCommitted')
     await fixture.expectLog(commands(1, 5, 2), 'the log after notes')
   }),
-  commitCase('a lower note replaces a higher one', async (fixture, note) => {
+  commitCase('a lower position replaces a higher one', async (fixture, note) => {
     await note({ index: 4, term: 2 })
     await fixture.restart()
     await note({ index: 0, term: 0 })
     expectEqual((await fixture.restart()).committed?.index ?? 0, 0, 'the index of a note that was taken back')
   }),
-  commitCase('a note may overlap a write, and outlasts writes and a compaction', async (fixture, note) => {
-    await Promise.all([fixture.store.write({ entries: commands(6, 8, 2) }), note({ index: 5, term: 2 })])
-    await fixture.store.write({ entries: commands(7, 9, 2) })
-    await fixture.store.compact(3)
-    expectEqual((await fixture.restart()).committed, { index: 5, term: 2 }, 'committed')
-    expectEqual(await fixture.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
-  }),
-  commitCase('a crash leaves one of the notes or none, never a mixture', async (fixture, note) => {
+  commitCase(
+    'it may overlap a write, and the position survives later writes and a compaction',
+    async (fixture, note) => {
+      await Promise.all([fixture.store.write({ entries: commands(6, 8, 2) }), note({ index: 5, term: 2 })])
+      await fixture.store.write({ entries: commands(7, 9, 2) })
+      await fixture.store.compact(3)
+      expectEqual((await fixture.restart()).committed, { index: 5, term: 2 }, 'committed')
+      expectEqual(await fixture.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
+    },
+  ),
+  commitCase('a crash leaves one of the recorded positions or none, never a mixture', async (fixture, note) => {
     const far = 2 ** 40
     await note({ index: 4, term: 2 })
     await fixture.store.write({ hardState: { currentTerm: far, votedFor: null }, resetTo: { index: far, term: far } })

@@ -57,7 +57,7 @@ const truncation: readonly Case[] = [
     },
   },
   {
-    name: 'configuration entries are found at open, those truncated or compacted are not',
+    name: 'open returns the configuration entries, except truncated or compacted ones',
     body: async (fixture) => {
       await fixture.open()
       const all = [1, 3, 5, 8].map((index) => configurationEntry(index, 1))
@@ -83,7 +83,7 @@ const truncation: readonly Case[] = [
 
 const positions: readonly Case[] = [
   {
-    name: 'compaction forgets the prefix and remembers its last term',
+    name: 'compaction discards the prefix and retains its last term',
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: [...commands(1, 10, 1), ...commands(11, 20, 2)] })
@@ -103,7 +103,7 @@ const positions: readonly Case[] = [
     },
   },
   {
-    name: 'compaction goes at most to the last entry, and the log continues from there',
+    name: 'compaction is clamped to the last entry, and the log continues from there',
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: [...commands(1, 3, 1), command(4, 2)] })
@@ -116,7 +116,7 @@ const positions: readonly Case[] = [
     },
   },
   {
-    name: 'a long prefix is compacted whole',
+    name: 'a long prefix is compacted completely',
     body: async (fixture) => {
       await fixture.open()
       for (let first = 1; first <= 5000; first += 1000)
@@ -128,7 +128,7 @@ const positions: readonly Case[] = [
     },
   },
   {
-    name: 'resetTo replaces the whole log by a position, forward and backward',
+    name: 'resetTo discards the whole log and moves its base forward or backward',
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: commands(1, 10, 1) })
@@ -149,7 +149,7 @@ const positions: readonly Case[] = [
     },
   },
   {
-    name: 'within a batch resetTo comes before entries, and hard state goes with both',
+    name: 'a batch applies resetTo before its entries, and stores the hard state with both',
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ entries: commands(1, 60, 1) })

@@ -80,7 +80,7 @@ const durability: readonly Case[] = [
     },
   },
   {
-    name: 'identity survives a crash, also without its optional parts, and later writes leave it alone',
+    name: 'identity survives a crash, with or without its optional fields, and later writes preserve it',
     body: async (fixture) => {
       await fixture.open()
       await fixture.store.write({ identity: IDENTITY })
@@ -153,7 +153,7 @@ const durability: readonly Case[] = [
         'the sizes of the payloads',
       )
       const same = found[0]?.data.every((byte, at) => byte === entries[0]?.data[at]) ?? false
-      expectThat(same, 'a payload of 3 MB came back with other bytes')
+      expectThat(same, 'a payload of 3 MB was read back with different bytes')
     },
   },
 ]
@@ -199,7 +199,7 @@ const reading: readonly Case[] = [
     },
   },
   {
-    name: 'a read during a write sees the log before it or after it, whole',
+    name: 'a read concurrent with a write sees either the old log or the new one, never a mixture',
     body: async (fixture) => {
       await fixture.open()
       let before: readonly LogEntry[] = commands(1, 40, 1)

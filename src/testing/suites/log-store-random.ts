@@ -14,7 +14,7 @@ const MAX_SEED = 2 ** 32 - 1
 /** Creates the case for one random sequence. @param seed - @defaultValue random */
 export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogFixture> {
   return {
-    name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes equals the model',
+    name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes matches the model',
     body: async (fixture) => {
       let step = 0
       try {

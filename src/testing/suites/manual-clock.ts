@@ -51,7 +51,7 @@ export class ManualClock implements Clock {
 
   /** Advances time. Due timers fire in deadline order, and each sees the time at which it was due. */
   advance(ms: number): void {
-    if (!(ms >= 0)) throw new RaftError('RAFT_INVALID_OPTION', `advance(${ms}): use a number of ms from 0 on`)
+    if (!(ms >= 0)) throw new RaftError('RAFT_INVALID_OPTION', `advance(${ms}): use a non-negative number of ms`)
     const untilMs = this.#now + ms
     // A timer scheduled by another timer's callback waits for the next call, even if it is already due.
     const due = [...this.#timers].filter(({ atMs }) => atMs <= untilMs).sort((one, other) => one.atMs - other.atMs)
@@ -82,7 +82,7 @@ export class ManualClock implements Clock {
       if (scheduler !== undefined && scheduler.count() > 0) await scheduler.waitOne()
       else if (!this.#advanceToNext(untilMs)) break
     }
-    const message = `a promise is still open after ${Math.round(this.#now)} ms of the clock, and nothing can settle it in time`
+    const message = `a promise is still pending after ${Math.round(this.#now)} ms of the clock, and nothing can settle it in time`
     throw new RaftError('RAFT_TIMEOUT', message, { outcome: 'unknown' })
   }
 

@@ -41,7 +41,7 @@ const committing: readonly Case[] = [
     },
   },
   {
-    name: 'a snapshot without content is one',
+    name: 'an empty snapshot is valid and survives a crash',
     body: async (fixture) => {
       await fixture.open()
       await fixture.commit(3, new Uint8Array())
@@ -61,7 +61,7 @@ const committing: readonly Case[] = [
     },
   },
   {
-    name: 'a crash half way leaves the previous snapshot the latest (H53)',
+    name: 'after a crash before commit, the previous snapshot is still the latest (H53)',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(5000, 3)
@@ -131,7 +131,7 @@ const choosing: readonly Case[] = [
     },
   },
   {
-    name: 'indexes are compared as numbers, not as texts (H83)',
+    name: 'indexes are compared as numbers, not as strings (H83)',
     body: async (fixture) => {
       await fixture.open()
       for (const index of [9, 10, 99, 100, 2 ** 32 - 1, 2 ** 32, 2 ** 48]) {
@@ -173,7 +173,7 @@ const choosing: readonly Case[] = [
     },
   },
   {
-    name: 'several reads of one snapshot run side by side, and one may end early',
+    name: 'several reads of one snapshot can run concurrently, and one may end early',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(MIB, 10)
@@ -191,7 +191,7 @@ const choosing: readonly Case[] = [
 
 const receiving: readonly Case[] = [
   {
-    name: 'a received snapshot of another digest is refused by RAFT_CORRUPTION and replaces nothing (H60)',
+    name: 'a received snapshot with the wrong digest is rejected with RAFT_CORRUPTION and replaces nothing (H60)',
     body: async (fixture) => {
       await fixture.open()
       const [old, wanted] = [contentOf(500, 1), contentOf(60_000, 2)]
@@ -213,7 +213,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a received snapshot of another size is refused by RAFT_CORRUPTION (H91)',
+    name: 'a received snapshot with the wrong size is rejected with RAFT_CORRUPTION (H91)',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(1000, 3)
@@ -233,7 +233,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a partial of the same meta and digest resumes where it stopped after a restart or a crash',
+    name: 'a partial snapshot with the same meta and digest resumes where it stopped after a restart or a crash',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(400_000, 4)
@@ -253,7 +253,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'a partial of another digest, meta or size is not continued (H56)',
+    name: 'a partial snapshot with a different digest, meta or size is not resumed (H56)',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(50_000, 5)
@@ -278,7 +278,7 @@ const receiving: readonly Case[] = [
     },
   },
   {
-    name: 'an aborted transfer is forgotten',
+    name: 'an aborted transfer is discarded',
     body: async (fixture) => {
       await fixture.open()
       const content = contentOf(5000, 8)

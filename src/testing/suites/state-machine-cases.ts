@@ -8,13 +8,13 @@ import { SNAPSHOT_CASES } from './state-machine-snapshots.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
 const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, no randomness, no I/O that may differ'
-const KEEPS_NOTHING = 'apply keeps and changes nothing of its input'
+const KEEPS_NOTHING = 'apply neither retains nor modifies its input'
 
 const applying: readonly StateMachineCase[] = [
   // This case runs first, because it describes a bug using names from the user's program.
   rule({
     name: 'all nodes hold the same state',
-    contract: 'what apply does is decided by its commands, and a snapshot holds the whole state',
+    contract: 'apply depends only on its commands, and a snapshot holds the whole state',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
       const { fault, warnings } = await findFault(fixture.underTest(log))
@@ -45,7 +45,7 @@ const applying: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'apply changes nothing of its command',
+    name: 'apply does not modify its command',
     contract: KEEPS_NOTHING,
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {
@@ -59,7 +59,7 @@ const applying: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'apply keeps no bytes of its command',
+    name: 'apply does not retain the buffers of its command',
     contract: `${KEEPS_NOTHING}: the buffer that a command was decoded from may be used again`,
     input: (fixture) => fixture.fc.record({ log: fixture.log(), next: fixture.log(4) }),
     body: async (fixture, { log, next }) => {
@@ -74,7 +74,7 @@ const applying: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a result stays as it is when later commands are applied',
+    name: 'a result does not change when later commands are applied',
     contract: 'the result of apply is handed to the caller of propose: it is a value, not a view of the state',
     input: (fixture) => fixture.log(),
     body: async (fixture, log) => {

@@ -29,8 +29,8 @@ const snapshots: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a snapshot holds the state of its call, whatever is applied while it is pulled',
-    contract: `${AS_OF_THE_CALL}. The first chunk is pulled in the turn in which the iterable is had`,
+    name: 'a snapshot holds the state at the time of the call, even if commands are applied while it streams',
+    contract: `${AS_OF_THE_CALL}. The first chunk is pulled in the same turn in which the iterable is obtained`,
     input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
     body: async (fixture, { before, during }) => {
       const replica = await fixture.applied(before)
@@ -44,8 +44,8 @@ const snapshots: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a chunk is a Uint8Array that is not touched any more once it is handed out',
-    contract: 'the chunks of a snapshot are written to a store and sent to others later than the next one is pulled',
+    name: 'a snapshot chunk is a Uint8Array that is not modified after it is yielded',
+    contract: 'the chunks of a snapshot may still be written to a store or sent to peers after the next one is pulled',
     input: (fixture) => fixture.fc.record({ before: fixture.log(), during: fixture.log(6) }),
     body: async (fixture, { before, during }) => {
       const given: { readonly chunk: Uint8Array; readonly copy: Uint8Array }[] = []
@@ -57,8 +57,8 @@ const snapshots: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a snapshot that is given up leaves everything as it was',
-    contract: 'a snapshot may be given up at any chunk: its signal is aborted and `return` of its iterator is called',
+    name: 'an aborted snapshot leaves the state unchanged',
+    contract: 'a snapshot may be abandoned at any chunk: its signal is aborted and `return` of its iterator is called',
     input: (fixture) => fixture.fc.record({ log: fixture.log(), pulls: fixture.fc.nat(3), next: fixture.log(4) }),
     body: async (fixture, { log, pulls, next }) => {
       const replica = await fixture.applied(log)
@@ -90,7 +90,7 @@ const restores: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'restore takes its bytes in chunks of any size',
+    name: 'restore accepts chunks of any size',
     contract:
       'the chunks of a restore are split differently by stores and transports: only the concatenated bytes are the same',
     input: (fixture) => {
@@ -107,7 +107,7 @@ const restores: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'restore replaces what was there before',
+    name: 'restore replaces the existing state',
     contract: WHOLE,
     input: (fixture) => fixture.fc.record({ old: fixture.log(), log: fixture.log(), next: fixture.log(4) }),
     body: async (fixture, { old, log, next }) => {
@@ -117,7 +117,7 @@ const restores: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a restore whose chunks fail half way rejects and leaves the state as it was',
+    name: 'a restore whose stream fails midway rejects and leaves the state unchanged',
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {
@@ -132,7 +132,7 @@ const restores: readonly StateMachineCase[] = [
     },
   }),
   rule({
-    name: 'a restore that rejects a stream that ends too early leaves the state as it was',
+    name: 'a restore that rejects a truncated stream leaves the state unchanged',
     contract: ALL_OR_NOTHING,
     input: arbBrokenRestore,
     body: async (fixture, { old, log, share, next }) => {

@@ -97,7 +97,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
         for (let number = 1; number <= 500; number += 1) a.sendTo(b, make(number))
         await fixture.until(
           () => b.numbersFrom('a').includes(501),
-          'the last of a row of messages arrives',
+          'the last message of a sequence arrives',
           () => a.sendTo(b, make(501)),
         )
         const numbers = b.numbersFrom('a').slice(before)
@@ -108,7 +108,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'never delivers within the call of send',
+    name: 'never delivers synchronously from within send',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       let isSending = false
@@ -130,7 +130,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'gives each receiver bytes of its own (H96)',
+    name: 'gives each receiver its own copy of the bytes (H96)',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       const c = await fixture.started('c')
@@ -173,7 +173,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'leaves out a message beyond maxMessageBytes and continues',
+    name: 'drops a message larger than maxMessageBytes and keeps the connection',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       if (a.transport.maxMessageBytes > LARGEST_TESTED_BYTES) return
@@ -186,7 +186,7 @@ export const TRANSPORT_MESSAGE_CASES: readonly ConformanceCase<TransportFixture>
     },
   },
   {
-    name: 'does not let control wait for all of the bulk that was sent before it (H94)',
+    name: 'does not block a control message behind all earlier bulk messages (H94)',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       const count = 60

@@ -71,7 +71,7 @@ class StubNode implements TransportLocal {
     if (this.isRefusing) {
       this.refusals += 1
       this.#onChange()
-      throw new RaftError('RAFT_IDENTITY', `'${this.id}' takes nobody in this case`)
+      throw new RaftError('RAFT_IDENTITY', `'${this.id}' rejects every peer in this case`)
     }
     this.bootsSeen.push(bootCount)
     this.#onChange()
@@ -173,7 +173,10 @@ export class TransportFixture {
         repeat()
         look()
       }, REPEAT_MS)
-      const giveUp = setTimeout(() => end(new Error(`waited ${PATIENCE_MS} ms in vain until ${what}`)), PATIENCE_MS)
+      const giveUp = setTimeout(
+        () => end(new Error(`timed out after ${PATIENCE_MS} ms waiting until ${what}`)),
+        PATIENCE_MS,
+      )
       this.#waiting.add(look)
       repeat()
       look()

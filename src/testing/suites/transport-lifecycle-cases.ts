@@ -6,7 +6,7 @@ import { bulk, control, type TransportFixture } from './transport-fixture.js'
 
 export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixture>[] = [
   {
-    name: 'says that a peer is up, on both ends, when the first message has passed',
+    name: 'reports a peer as up on both ends once the first message is delivered',
     async body(fixture) {
       const [a, b] = [await fixture.started('a'), await fixture.started('b')]
       await fixture.connect(a, b)
@@ -20,7 +20,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'answers without an address on the connection by which the peer spoke',
+    name: 'replies without an address over the connection that the peer opened',
     async body(fixture) {
       const [a, b] = [await fixture.started('a'), await fixture.started('b')]
       b.onReceive = (from, message) => {
@@ -35,7 +35,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'answers a peer that spoke on the bulk lane only',
+    name: 'replies to a peer that has sent only on the bulk lane',
     async body(fixture) {
       const [a, b] = [await fixture.started('a'), await fixture.started('b')]
       b.onReceive = (from) => b.transport.send({ id: from }, control(2))
@@ -62,7 +62,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'tells who lost a peer that stopped: reset, once',
+    name: 'reports reset exactly once when a peer stops',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       await fixture.until(() => a.statusesOf('b').length > 0, 'a is told of b')
@@ -72,7 +72,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'finds a peer again that has stopped and started, and reads the new hello',
+    name: 'reconnects to a restarted peer, using the current hello',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       await b.transport.stop()
@@ -89,7 +89,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'finds out who is at an address without a message, if it can',
+    name: 'whoIsAt, if implemented, identifies the node at an address without delivering a message',
     async body(fixture) {
       const [a, b] = [await fixture.started('a'), await fixture.started('b')]
       if (a.transport.whoIsAt === undefined) return
@@ -97,7 +97,10 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
       expectEqual([...b.received, ...b.statuses], [], 'what b was told')
       await b.transport.stop()
       const reason = await a.transport.whoIsAt(b.address).catch((error: unknown) => error)
-      expectThat(isError(reason) && reason.message !== '', 'nobody was there, and no reason was given')
+      expectThat(
+        isError(reason) && reason.message !== '',
+        'whoIsAt did not reject with a reason for an unreachable address',
+      )
     },
   },
   {
@@ -136,7 +139,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'delivers no message before both have accepted the hello of the other',
+    name: 'delivers no message until both hellos are accepted',
     async body(fixture) {
       const [a, b] = [await fixture.started('a'), await fixture.started('b')]
       let wasEarly = false
@@ -148,7 +151,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'ignores what is sent before start and after stop',
+    name: 'ignores messages sent before start or after stop',
     async body(fixture) {
       const a = await fixture.node('a')
       const b = await fixture.started('b')
@@ -164,7 +167,7 @@ export const TRANSPORT_LIFECYCLE_CASES: readonly ConformanceCase<TransportFixtur
     },
   },
   {
-    name: 'stops more than once, without having been started, and is silent afterwards',
+    name: 'stop is idempotent, works without start, and no callbacks follow it',
     async body(fixture) {
       const [a, b] = await fixture.pair()
       await Promise.all([a.transport.stop(), a.transport.stop()])

@@ -34,7 +34,7 @@ export class Timeline {
    * means never.
    */
   schedule(atMs: number, fire: () => void): Scheduled {
-    if (Number.isNaN(atMs)) throw new RangeError('an event needs a time, and NaN is none')
+    if (Number.isNaN(atMs)) throw new RangeError('the time of an event must not be NaN')
     const scheduled: Scheduled = { atMs: Math.max(atMs, this.#nowMs), sequence: this.#sequence++, fire, cancel }
     if (atMs === Number.POSITIVE_INFINITY) return scheduled
     if (this.#heap.length >= MAX_SCHEDULED) throw new RangeError(`more than ${MAX_SCHEDULED} events wait at once`)

@@ -32,7 +32,7 @@ export class Links {
     if (!Number.isSafeInteger(seed)) invalid('seed', seed, 'a whole number')
     const [min, max] = typeof latencyMs === 'number' ? [latencyMs, latencyMs] : latencyMs
     if (!(min >= 0 && max >= min && max <= MAX_LATENCY_MS)) {
-      invalid('latencyMs', latencyMs, 'a number of milliseconds from 0 on, or a rising pair of them')
+      invalid('latencyMs', latencyMs, 'a non-negative number of milliseconds, or a [min, max] pair of them')
     }
     if (!(lossRatio >= 0 && lossRatio <= 1)) invalid('lossRatio', lossRatio, 'a number from 0 to 1')
     this.#random = seeded(seed)

@@ -234,8 +234,8 @@ export class ConnectionManager implements ConnectionOwner {
     const hasFallbackMode = isWanted && this.#hasFallbackMode(connection, counter)
     if (counter === 'failedDials' && !isWanted) this.#counters.record(counter)
     else if (counter !== null) {
-      const who = id === null ? 'a stranger' : `'${id}'`
-      this.#counters.record(counter, `the connection with ${who} at ${connection.remote} was given up: ${reason}`, kind)
+      const who = id === null ? 'an unknown client' : `'${id}'`
+      this.#counters.record(counter, `the connection with ${who} at ${connection.remote} was closed: ${reason}`, kind)
     }
     if (id === null || connection.lane === null) return
     if (peer?.ended(connection.lane, connection, hasFallbackMode) === true) this.#report(id, status)

@@ -181,9 +181,9 @@ export class Connection {
     const owesPing = this.#silentSweeps === 0 && this.#owner.platform.rules.notifiesOfArrival(this.#muteSweeps)
     if (!this.isEstablished) {
       if (this.#silentSweeps < HELLO_SWEEPS) return
-      this.close({ status: 'closed', counter: 'lateHellos', reason: 'no hello came in time' })
+      this.close({ status: 'closed', counter: 'lateHellos', reason: 'no hello arrived in time' })
     } else if (this.#silentSweeps >= SILENT_SWEEPS) {
-      this.close({ status: 'closed', counter: 'silentPeers', reason: 'nothing was heard for too long' })
+      this.close({ status: 'closed', counter: 'silentPeers', reason: 'the peer stopped responding' })
     } else if (this.#silentSweeps >= PING_SWEEPS || this.#receiptWaiters.length > 0 || owesPing) {
       this.#ping()
     }

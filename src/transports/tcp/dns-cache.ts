@@ -89,5 +89,5 @@ export class DnsCache {
 }
 
 function lookupTimeoutError(host: string): NodeJS.ErrnoException {
-  return Object.assign(new Error(`no answer about the name ${host} came in time`), { code: 'ETIMEOUT' })
+  return Object.assign(new Error(`the DNS lookup of ${host} timed out`), { code: 'ETIMEOUT' })
 }

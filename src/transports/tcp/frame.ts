@@ -131,7 +131,7 @@ export class FrameParser {
 
   #checkHeader(): void {
     const magic = this.#view.getUint16(0)
-    if (magic === TLS_MAGIC) this.#fail('it begins TLS, and this node has neither tls nor a secret')
+    if (magic === TLS_MAGIC) this.#fail('it starts a TLS handshake, but this node has neither tls nor a secret')
     if (magic !== MAGIC) this.#fail(`it begins with 0x${magic.toString(16).padStart(4, '0')}, which is not ours`)
     const version = this.#view.getUint8(2)
     if (version !== VERSION) this.#fail(`its version is ${version}, not ${VERSION}`)

@@ -64,7 +64,7 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
     invalid('maxFrameBytes', maxFrameBytes, `not a whole number from ${MIN_FRAME_BYTES} to ${MAX_FRAME_BYTES}`)
   }
   if (!isWithin(maxQueuedBytes, maxFrameBytes, Number.MAX_SAFE_INTEGER)) {
-    invalid('maxQueuedBytes', maxQueuedBytes, `not a whole number from maxFrameBytes (${maxFrameBytes}) on`)
+    invalid('maxQueuedBytes', maxQueuedBytes, `not a whole number of at least maxFrameBytes (${maxFrameBytes})`)
   }
   if (onWarning !== undefined && typeof onWarning !== 'function') invalid('onWarning', onWarning, 'not a function')
   return Object.freeze({

@@ -37,10 +37,10 @@ export async function ownAddressTowards(
     const [host] = likeliest
     if (host !== undefined && (routed.length > 0 || likeliest.length === 1)) return formatHostPort({ host, port: 0 })
     const problem =
-      `this machine finds no way to ${remote.map(formatHostPort).join(', ')}, so it can't tell at which address the members reach it ` +
+      `this machine has no route to ${remote.map(formatHostPort).join(', ')}, so it can't tell at which address the members reach it ` +
       `(it has ${likeliest.join(', ') || 'only loopback'})`
     if (performance.now() >= until) refuse(`${problem}: check the name in join, or give listen`)
-    if (isFirst) onWarning(`Waiting up to ${ROUTE_TIMEOUT_MS / 1000} s: ${problem}. With listen it would start at once`)
+    if (isFirst) onWarning(`Waiting up to ${ROUTE_TIMEOUT_MS / 1000} s: ${problem}. Set listen to start immediately`)
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
   }
 }

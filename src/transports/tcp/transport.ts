@@ -176,7 +176,7 @@ export class TcpTransport implements Transport {
   addressProblem(address: string): string | null {
     const place = parseHostPort(address)
     if (place === null) return "is not host:port: write it as 'host:7000' or '[::1]:7000'"
-    return place.port === 0 ? 'has port 0, which nobody can dial: give the port that it listens on' : null
+    return place.port === 0 ? "has port 0, which can't be dialled: give the port that it listens on" : null
   }
 
   /**
@@ -225,7 +225,7 @@ export class TcpTransport implements Transport {
 
   /** Warns that the listener is unprotected, even if `onWarning` is not set. */
   #warnOfInsecurity(address: string): void {
-    const warning = `${address} takes messages from every machine that reaches it: nothing encrypts or authenticates them`
+    const warning = `${address} accepts messages from any machine that can reach it: nothing encrypts or authenticates them`
     this.#warn(warning)
   }
 

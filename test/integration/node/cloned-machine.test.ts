@@ -160,7 +160,7 @@ describe('a cloned member', () => {
       expect(await machines.node('b').propose(1, PATIENT)).toMatchObject({ result: ++sum })
     }
 
-    const both = new RegExp(`at 127.0.0.1:\\d+ was given up: 'b' at ${machines.addresses.get('b')} is still connected`)
+    const both = new RegExp(`at 127.0.0.1:\\d+ was closed: 'b' at ${machines.addresses.get('b')} is still connected`)
     for (const id of ['a', 'c']) expect(machines.members.get(id)?.warnings.join('\n')).toMatch(both)
     // An election that needs the vote of b.
     await machines.node('a').stop()

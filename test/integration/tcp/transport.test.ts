@@ -239,7 +239,7 @@ describe('TcpTransport, connections', () => {
     for (let number = 0; number < 1000; number += 1) a.transport.send({ id: 'b', address }, control(number))
     await until(() => a.transport.counters.failedDials === 1, 'the dial has failed')
     expect(a.transport.counters.droppedMessages).toBe(1000)
-    expect(a.warnings).toEqual([expect.stringMatching(/'b' at 127\.0\.0\.1:\d+ was given up: ECONNREFUSED/)])
+    expect(a.warnings).toEqual([expect.stringMatching(/'b' at 127\.0\.0\.1:\d+ was closed: ECONNREFUSED/)])
     a.transport.send({ id: 'b', address }, control(1))
     a.transport.send({ id: 'b', address }, control(2))
     for (let turn = 0; turn < 200; turn += 1) await new Promise((resolve) => setImmediate(resolve))

@@ -213,7 +213,7 @@ describe('noOverlap', () => {
       await one.complete(1)
       expect([await one.run(3), await other.run(4), lost]).toEqual([false, true, []])
       expect(warnings[0]).toMatch(
-        /'billing' at \S+00:02:00.000Z was skipped: that of \S+00:01:00.000Z is still at work/,
+        /'billing' at \S+00:02:00.000Z was skipped: the run at \S+00:01:00.000Z is still in progress/,
       )
     },
   )

@@ -305,7 +305,7 @@ describe('message codec, snapshots', () => {
     const encoded = encodeMessage(most)
     expect(decodeMessage(encoded)).toEqual(most)
     new DataView(encoded.buffer).setUint16(8 + 7 * 8 + 5, 65)
-    expect(() => decodeMessage(encoded)).toThrow(/configuration is not the encoding of members/)
+    expect(() => decodeMessage(encoded)).toThrow(/configuration is not a valid member list/)
   })
 })
 

@@ -71,7 +71,7 @@ describe('the configuration codec', () => {
   it('readConfiguration describes the problem with malformed bytes or an invalid configuration', () => {
     const configuration = { members: [member('a')], votersOutgoing: [] }
     expect(readConfiguration(encodeConfiguration(configuration))).toEqual({ configuration })
-    expect(readConfiguration(Uint8Array.of(7))).toEqual({ problem: "it doesn't encode members" })
+    expect(readConfiguration(Uint8Array.of(7))).toEqual({ problem: 'it is not a valid member list' })
     const nobody = { members: [], votersOutgoing: [] }
     expect(readConfiguration(encodeConfiguration(nobody))).toEqual({ problem: 'there is no voter' })
   })

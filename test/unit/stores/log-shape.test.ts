@@ -60,7 +60,7 @@ describe('log shape', () => {
     ['a term run past the last index', { lastIndex: 4 }, 'in a log that ends at 4'],
     ['term runs that do not increase', { runs: [shape.runs[0], { first: 2, term: 1 }] as never }, "doesn't follow"],
     ['a first term below the base term', { baseTerm: 2 }, "doesn't follow term 2"],
-    ['a configuration index outside the log', { configurations: [6] }, 'a configuration is noted at 6'],
+    ['a configuration index outside the log', { configurations: [6] }, 'a configuration is recorded at 6'],
   ]
   test.each(contradictions)('shapeProblem detects %s (H84)', (_, change, message) => {
     expect(shapeProblem(shape)).toBeNull()

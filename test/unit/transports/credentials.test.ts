@@ -94,12 +94,12 @@ describe('credentials of TcpTransport', () => {
   it.each<[object, RegExp]>([
     [{ tls: true }, /tls is true: use an object with key, cert and ca/],
     [{ tls: { ...tls, rejectUnauthorized: false } }, /unknown option of tls 'rejectUnauthorized'/],
-    [{ tls: { key: 'k', cert: 'c' } }, /tls\.ca is missing: use a text or \{ file: path \}/],
+    [{ tls: { key: 'k', cert: 'c' } }, /tls\.ca is missing: use a string or \{ file: path \}/],
     [{ tls: { ...tls, key: { path: 'x' } } }, /'path'/],
-    [{ tls: { ...tls, revoked: ['AB:CD'] } }, /tls\.revoked has 'AB:CD', which is no SHA-256 fingerprint/],
+    [{ tls: { ...tls, revoked: ['AB:CD'] } }, /tls\.revoked has 'AB:CD', which is not a SHA-256 fingerprint/],
     [{ tls: { ...tls, nodeIds: ['a'] } }, /tls\.nodeIds/],
     [{ secret: [] }, /secret is an empty list/],
-    [{ secret: 7 }, /secret is no text: use a text or/],
+    [{ secret: 7 }, /secret is no text: use a string or/],
     [{ insecure: 'yes' }, /insecure is 'yes': use true or false/],
   ])('TcpTransport rejects the malformed credentials %j', (credentials, reason) => {
     expect(() => resolveOptions({ listen: '127.0.0.1:0', ...credentials })).toThrow(reason)

@@ -76,7 +76,7 @@ groups:
         expr: increase(raft_peer_rollbacks_total[1h]) > 0 or raft_peer_lost_entries > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.peer }} of {{ $labels.job }} has forgotten entries that it had acknowledged: its disk was put back to an earlier state or loses writes."
+          summary: "{{ $labels.peer }} of {{ $labels.job }} has lost entries that it had acknowledged: its disk was rolled back or loses writes."
           fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
           page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
 

@@ -70,6 +70,6 @@ export function raftCredentials({
 export function raftWarnings(logger: Logger): (warning: string) => void {
   return (warning) => {
     // The node itself logs, once, that a peer is down. Starting peers close connections too; a peer that refuses one says why.
-    if (!/ was given up: (E[A-Z]+\b|the other side ended it)/.test(warning)) logger.warn({}, warning)
+    if (!/ was closed: (E[A-Z]+\b|the other side ended it)/.test(warning)) logger.warn({}, warning)
   }
 }

@@ -145,7 +145,7 @@ export class JoinLoop {
   }
 }
 
-/** The members send nothing to a store that they don't know, because it has forgotten its votes. */
+/** The members send nothing to a store that they don't know, because it has lost its votes. */
 function strangerAdvice(id: string): string {
   return (
     `'${id}' is a member, but the cluster doesn't contact this node: the id is known with another store (was its disk lost?), ` +

@@ -65,7 +65,7 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
     await poll(async () => (await cluster.status(survivor)).leader === null)
     expect(await cluster.status(wiped)).toMatchObject({ role: 'follower', currentTerm: 0, leader: null, lastIndex: 0 })
     expect(await cluster.status(survivor)).toMatchObject({ currentTerm: before.currentTerm, suffrage: 'voter' })
-    expect(again.stdout).not.toMatch(/Starting election|Vote granted|Founded a cluster/)
+    expect(again.stdout).not.toMatch(/Starting election|Vote granted|Bootstrapped a cluster/)
 
     cluster.startNode(third)
     for (const id of [survivor, third]) {

@@ -66,7 +66,7 @@ describe('a cluster with TLS on every port and a password', () => {
     const cluster = await AtlasCluster.start([], await protection())
     const { id, raft } = cluster.node('node-1')
     const stranger = connectPlain(raft, '127.0.0.1', () => void stranger.write('HELR'))
-    await cluster.processes.get(id)?.waitForOutput('it speaks without TLS')
+    await cluster.processes.get(id)?.waitForOutput('it does not use TLS')
     stranger.destroy()
   })
 

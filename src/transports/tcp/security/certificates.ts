@@ -32,7 +32,7 @@ export class Certificates {
     const [own, ...between] = certificatesIn('tls.cert', cert)
     checkPurpose(own)
     if (!isKeyOf(own, key)) {
-      invalid('tls.key', 'is not the key of tls.cert: give the two that were made together')
+      invalid('tls.key', 'does not match tls.cert: use the key that the certificate was issued for')
     }
     this.own = own
     this.clusterId = clusterIdOf(own)
@@ -98,7 +98,7 @@ export class Certificates {
     try {
       const ids: unknown = this.#nodeIds(certificate)
       if (Array.isArray(ids) && ids.includes(nodeId)) return null
-      return `its certificate doesn't speak for '${nodeId}', says tls.nodeIds`
+      return `its certificate is not valid for '${nodeId}' according to tls.nodeIds`
     } catch (error) {
       return `tls.nodeIds failed on its certificate: ${textOf(error)}`
     }

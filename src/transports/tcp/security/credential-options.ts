@@ -102,14 +102,14 @@ export function fingerprintsOf(revoked: unknown = []): ReadonlySet<string> {
 function fingerprintOf(text: unknown): string {
   const digits = typeof text === 'string' ? text.replaceAll(':', '').toUpperCase() : ''
   if (!/^[0-9A-F]{64}$/.test(digits)) {
-    invalid('tls.revoked', `has ${show(text)}, which is no SHA-256 fingerprint: use 64 hexadecimal digits`)
+    invalid('tls.revoked', `has ${show(text)}, which is not a SHA-256 fingerprint: use 64 hexadecimal digits`)
   }
   return (digits.match(/../g) ?? []).join(':')
 }
 
 function checkSource(option: string, source: unknown): void {
   if (typeof source === 'string' || ArrayBuffer.isView(source)) return
-  if (!isOptions(source)) invalid(option, `is ${source === undefined ? 'missing' : 'no text'}: use ${SOURCE_ADVICE}`)
+  if (!isOptions(source)) invalid(option, `is ${source === undefined ? 'missing' : 'not a text'}: use ${SOURCE_ADVICE}`)
   checkKeys(source, ['file'], `part of the TcpTransport option ${option}`)
   const { file } = source as { readonly file?: unknown }
   if (typeof file !== 'string' || file === '') invalid(option, `has a wrong file, ${show(file)}: use a path`)

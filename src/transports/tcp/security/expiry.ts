@@ -12,7 +12,7 @@ export function problemOfTime(certificate: X509Certificate, nowMs: number): stri
   const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
   if (nowMs >= from && nowMs <= to) return null
   const when =
-    nowMs < from ? `is not valid before ${new Date(from).toISOString()}` : `ended on ${new Date(to).toISOString()}`
+    nowMs < from ? `is not valid before ${new Date(from).toISOString()}` : `expired on ${new Date(to).toISOString()}`
   return `${when}, so other nodes would refuse it now: give it another one, or set the clock of this machine`
 }
 
@@ -24,7 +24,7 @@ export class ExpiryWarner {
     const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
     if (nowMs < to - Math.min(AHEAD_MS, (to - from) / 10) || nowMs - this.#warnedAtMs < DAY_MS) return null
     this.#warnedAtMs = nowMs
-    const when = `${nowMs < to ? 'ends' : 'ended'} on ${new Date(to).toISOString()}`
+    const when = `${nowMs < to ? 'expires' : 'expired'} on ${new Date(to).toISOString()}`
     return `the certificate of this node ${when}: other nodes refuse it from then on; give it a new one`
   }
 

@@ -60,7 +60,7 @@ export class Gate {
       }
       if (!this.modes.includes('plain')) {
         return guarded.refuse(
-          new Refusal('rejectedPlain', 'it speaks without TLS, which only insecure: true would allow'),
+          new Refusal('rejectedPlain', 'it does not use TLS, which only insecure: true would allow'),
         )
       }
       guarded.open({ securityMode: 'plain' })
@@ -105,7 +105,7 @@ export class Gate {
   }
 
   #tolerate({ counter, message, kind }: Refusal): void {
-    this.#counters.record(counter, `a connection is taken only because insecure is true: ${message}`, kind)
+    this.#counters.record(counter, `a connection is accepted only because insecure is true: ${message}`, kind)
   }
 
   #acceptorOf(credentials: Credentials): TlsAcceptor | null {
@@ -129,7 +129,7 @@ function encrypt(
     if (securityMode === 'secret' && keyId !== null) proof = { securityMode, keyId }
     if (securityMode === 'certificate' && certificate !== undefined && socket.authorized)
       proof = { securityMode, certificate }
-    const problem = proof === null ? 'it shows no certificate' : credentials.problemOf(proof, null)
+    const problem = proof === null ? 'it presented no certificate' : credentials.problemOf(proof, null)
     if (proof !== null && problem === null) guarded.open(proof)
     else guarded.refuse(new Refusal('rejectedCertificates', problem ?? ''))
   })

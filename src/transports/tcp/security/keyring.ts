@@ -129,7 +129,10 @@ export class Keyring {
       const text = textOf(error)
       this.#problem = { text, looks: text === this.#problem.text ? this.#problem.looks + 1 : 1 }
       if (this.#problem.looks !== 2) return
-      this.#context.counters.record('failedReloads', `new credentials are not taken, the old ones stay in use: ${text}`)
+      this.#context.counters.record(
+        'failedReloads',
+        `the new credentials were rejected, and the old ones stay in use: ${text}`,
+      )
     }
   }
 

@@ -29,7 +29,7 @@ export function refusalOfClient(code: string, modes: readonly SecurityMode[]): R
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it ended the TLS handshake with ${code}`)
   const isSecret = code.includes('PSK') || code.includes('BAD_RECORD_MAC') || !modes.includes('certificate')
   if (isSecret) return new Refusal('rejectedSecrets', `it does not know a secret that is accepted here (${code})`)
-  return new Refusal('rejectedCertificates', `it began no TLS 1.3 with a certificate (${code})`)
+  return new Refusal('rejectedCertificates', `it did not start a TLS 1.3 handshake with a certificate (${code})`)
 }
 
 /** Builds the refusal for a failed outgoing handshake. Returns null if the error is not a TLS error. */
@@ -37,6 +37,6 @@ export function refusalOfServer(code: string, mode: SecurityMode): Refusal | nul
   if (code.includes('_ALERT_')) return new Refusal('refusedByPeers', `it refused our ${mode} (${code})`)
   if (CERTIFICATE_PROBLEMS.has(code)) return refusalOfCertificate(code)
   return code.startsWith('ERR_SSL_')
-    ? new Refusal('failedDials', `it does not speak TLS as this node does (${code})`)
+    ? new Refusal('failedDials', `its TLS settings are incompatible with this node (${code})`)
     : null
 }

@@ -65,7 +65,7 @@ export class TlsAcceptor {
     const keyId = this.#keyIds.get(socket)
     if (socket.getProtocol() === 'TLSv1.2' && keyId !== undefined) return { securityMode: 'secret', keyId }
     const certificate = socket.getPeerX509Certificate()
-    if (certificate === undefined) return new Refusal('rejectedCertificates', 'it shows no certificate', 'none')
+    if (certificate === undefined) return new Refusal('rejectedCertificates', 'it presented no certificate', 'none')
     if (!socket.authorized) return refusalOfCertificate(String(socket.authorizationError))
     const problem = this.#credentials.problemOf({ securityMode: 'certificate', certificate }, null)
     return problem === null

@@ -58,8 +58,7 @@ const lossOf = (cluster: TestCluster, peer: string) =>
     .peers.find(({ id }) => id === peer)?.lostEntries
 
 describe('a member with a rolled-back disk', () => {
-  const LOSS =
-    "'b' has forgotten entries 4 to 8, which it had acknowledged: its disk was put back to an earlier state or loses writes"
+  const LOSS = "'b' has lost entries 4 to 8, which it had acknowledged: its disk was rolled back or loses writes"
 
   /** Returns a cluster whose leader has detected the loss, with the repair messages being dropped. */
   async function underRepair() {
@@ -101,7 +100,7 @@ describe('a member with a rolled-back disk', () => {
     expect([await metric('lost_entries', 'b'), await metric('rollbacks_total', 'b')]).toEqual([0, 1])
     const { words } = await renderPage(cluster.node('a'))
     expect(words).toContain('The cluster is healthy')
-    expect(words).toContain("Advice: 'b' had forgotten entries 4 to 8 and is repaired")
+    expect(words).toContain("Advice: 'b' had lost entries 4 to 8 and is repaired")
   })
 
   test("a member's rollback counter is dropped from the metrics when the member is removed", async () => {
@@ -163,7 +162,7 @@ describe('a voter that lacks committed entries', () => {
           kind: 'standstill',
           severity: 'error',
           cause:
-            "There is no leader: entries up to 6 were committed, 'b' and 'c' lack some of them, and nobody is elected without them.",
+            "There is no leader: entries up to 6 were committed, 'b' and 'c' lack some of them, and no node can be elected without them.",
           fix: expect.stringMatching(/^Start or reconnect 'a', .* Don't restart 'c' meanwhile/),
         },
       ])

@@ -54,7 +54,7 @@ describe('a leader whose apply hangs', () => {
     expect(leader.status()).toMatchObject({ role: 'follower', ready: false })
     expect(leader.status().explanation).toMatch(/^The state machine has been applying entry 2 for 1[6-9]\d\d ms\. /)
     expect(warnings).toEqual([
-      expect.stringMatching(/^Slow apply, still under way: the state machine has been applying/),
+      expect.stringMatching(/^Slow apply, still in progress: the state machine has been applying/),
     ])
     release()
     await cluster.runUntil(() => leader.status().lastApplied === cluster.leader.status().lastApplied)

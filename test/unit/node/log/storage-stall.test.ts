@@ -35,7 +35,7 @@ function hang(node: TestNode): Promise<unknown> {
   return proposed
 }
 
-const stalls = (): Line[] => lines.filter(({ message }) => message.startsWith('Slow fsync, still under way'))
+const stalls = (): Line[] => lines.filter(({ message }) => message.startsWith('Slow fsync, still in progress'))
 
 describe('a leader whose disk hangs', () => {
   test('a leader whose disk hangs logs a warning and is replaced after 2 × electionTimeoutMs plus one election', async () => {
@@ -47,7 +47,7 @@ describe('a leader whose disk hangs', () => {
     expect(cluster.leader.id).not.toBe(leader.id)
     expect(leader.status()).toMatchObject({ role: 'follower', persistedIndex: 1 })
     expect(leader.status().explanation).toMatch(
-      /^A write of the log has been under way for 3\d\d ms: .*not start an election/,
+      /^A log write has been in progress for 3\d\d ms: .*not start an election/,
     )
     expect(stalls()).toEqual([{ fields: { node: leader.id, tookMs: 300 }, message: 'Slow fsync, still under way' }])
     const next = cluster.settled(cluster.leader.propose(bytes(2)))
@@ -80,10 +80,10 @@ describe('a leader whose disk hangs', () => {
   })
 
   test.each([
-    [['a'], /remains the leader, because nobody can take over: it is the only voter\.$/],
+    [['a'], /remains the leader, because no other node can take over: it is the only voter\.$/],
     [
       ['a', 'b'],
-      /remains the leader, because nobody can take over: it hears no voter .*, or no quorum without itself\.$/,
+      /remains the leader, because no other node can take over: it hears no voter .*, or no quorum without itself\.$/,
     ],
   ])(
     'a leader with a hung disk stays leader, warns and explains why when the voters are %j',

@@ -127,7 +127,7 @@ describe('flightRecorder', () => {
     watched.step({ type: 'tick', now: 1_002 })
     watched.detach()
     expect(warnings).toEqual([
-      ['Flight recorder stopped', { node: 'a', reason: expect.stringContaining('function is no plain data') }],
+      ['Flight recorder stopped', { node: 'a', reason: expect.stringContaining('function is not plain data') }],
     ])
   })
 
@@ -179,7 +179,7 @@ describe('replay of a recording', () => {
     expect(await refusalOf(bent)).toMatch(/^RAFT_CORRUPTION: the recording is damaged at byte \d+: the checksum/)
     expect(await refusalOf(recording.subarray(0, 100))).toMatch(/^RAFT_CORRUPTION: .* ends before its first whole/)
     expect(await refusalOf(Buffer.concat([recording, Buffer.from('x')]))).toMatch(
-      new RegExp(`damaged at byte ${recording.length}: no piece begins with 120`),
+      new RegExp(`damaged at byte ${recording.length}: unknown frame kind 120`),
     )
   })
 

@@ -97,7 +97,7 @@ describe('PlainWriter and PlainReader', () => {
     const cycle: { self?: unknown } = {}
     cycle.self = cycle
     expect(() => roundTrip([cycle])).toThrow('deeper than 32')
-    expect(() => roundTrip([{ big: 1n }])).toThrow('a bigint is no plain data')
+    expect(() => roundTrip([{ big: 1n }])).toThrow('a bigint is not plain data')
   })
 
   it('PlainReader throws on truncated input instead of reading past the end', () => {

@@ -83,12 +83,12 @@ describe('testStateMachine on correct state machines', { timeout: 360_000 }, () 
 
 const DETERMINISTIC = 'apply reads no clock and draws no random numbers'
 const SAME = 'two instances that apply one log give the same results and hold the same state'
-const AS_OF_CALL = 'a snapshot holds the state of its call, whatever is applied while it is pulled'
+const AS_OF_CALL = 'a snapshot holds the state at the time of the call, even if commands are applied while it streams'
 const ANY_MOMENT = 'restoring a snapshot of any moment gives the state of that moment, and behaves the same afterwards'
-const REPLACES = 'restore replaces what was there before'
-const BROKEN = 'a restore whose chunks fail half way rejects and leaves the state as it was'
-const SHORT = 'a restore that rejects a stream that ends too early leaves the state as it was'
-const CHUNKS = 'a chunk is a Uint8Array that is not touched any more once it is handed out'
+const REPLACES = 'restore replaces the existing state'
+const BROKEN = 'a restore whose stream fails midway rejects and leaves the state unchanged'
+const SHORT = 'a restore that rejects a truncated stream leaves the state unchanged'
+const CHUNKS = 'a snapshot chunk is a Uint8Array that is not modified after it is yielded'
 
 /** Each faulty machine, the case that detects it, and the expected message. */
 const WRONG: readonly [name: string, found: string, message: RegExp][] = [
@@ -101,19 +101,19 @@ const WRONG: readonly [name: string, found: string, message: RegExp][] = [
   ['ForgetsField', ANY_MOMENT, /the result of the command 1 that followed is \{"written":1,"keys":1\}, it must be/],
   ['Lazy', AS_OF_CALL, /the state is|notes, where there were/],
   ['LateFirstChunk', AS_OF_CALL, /the state is/],
-  ['Mutates', 'apply changes nothing of its command', /apply changed its command to/],
+  ['Mutates', 'apply does not modify its command', /apply changed its command to/],
   ['ClearsFirst', BROKEN, /after a restore that rejected: the state is/],
   ['TakesPartial', BROKEN, /after a restore that rejected: the state is/],
   ['TakesPartial', SHORT, /after a restore that rejected: the state is/],
   ['Appends', REPLACES, /what was restored over another state: the state is/],
   ['SwallowsFailure', BROKEN, /restore resolved although its chunks failed/],
   ['MapOrder', ANY_MOMENT, /the result of the command 1 that followed is "[abc]", it must be "[abc]"/],
-  ['AliasedResult', 'a result stays as it is when later commands are applied', /the result of command 1 was new Map/],
+  ['AliasedResult', 'a result does not change when later commands are applied', /the result of command 1 was new Map/],
   ['ReusesBuffer', CHUNKS, /chunk 1, looked at when the snapshot was over, is/],
   ['TextChunks', CHUNKS, /snapshot gave a chunk that is a string, not a Uint8Array/],
   ['ChangesBySnapshot', 'taking snapshots changes nothing', /the result of command 1 after a snapshot is/],
-  ['LockedBySnapshot', 'a snapshot that is given up leaves everything as it was', /after a snapshot was given up/],
-  ['ChunkIsLine', 'restore takes its bytes in chunks of any size', /JSON/],
+  ['LockedBySnapshot', 'an aborted snapshot leaves the state unchanged', /after a snapshot was given up/],
+  ['ChunkIsLine', 'restore accepts chunks of any size', /JSON/],
   ['NothingForNothing', 'the snapshot of a new state machine can be restored', /the snapshot ends within a line/],
   ['Throws', SAME, /apply threw 'a note needs a text', which stops the node: to refuse a command, return a value/],
 ]
@@ -132,7 +132,7 @@ describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () =
 
   it("testStateMachine catches a state machine that retains its command's buffer", async () => {
     const failed = await failures(() => new machines.KeepsBytes() as never, { command: bytes })
-    expect([...failed.keys()]).toEqual(['apply keeps no bytes of its command'])
+    expect([...failed.keys()]).toEqual(['apply does not retain the buffers of its command'])
     expect([...failed.values()][0]).toMatch(/"log":\[Uint8Array\.from\(\[0\]\)\],"next":\[\]/)
   })
 

@@ -94,7 +94,7 @@ async function replaceNode(scene: MaintenanceScene): Promise<void> {
   const { cluster, wanted, strength, lasting, onStep } = scene
   await cluster.process(wanted).crash()
   cluster.wipe(wanted)
-  // Something like systemd restarts it before the operator arrives. It has forgotten its votes, so the others must refuse it.
+  // Something like systemd restarts it before the operator arrives. It has lost its votes, so the others must refuse it.
   const startsEarly = strength < 0.5
   if (startsEarly) {
     cluster.start(wanted)
