@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { freePorts } from './dist/cluster/free-ports.js'
+import { freePorts } from '../scripts/compat/free-ports.mjs'
 
 const ROUNDS = Number(process.env.ROUNDS ?? 5)
 const LONE_WRITES = Number(process.env.LONE_WRITES ?? 60)

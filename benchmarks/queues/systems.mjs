@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
 import { join, resolve } from 'node:path'
-import { freePorts } from '../dist/cluster/free-ports.js'
+import { freePorts } from '../../scripts/compat/free-ports.mjs'
 import { familyOf } from './processes.mjs'
 
 const PACKAGES = ['bullmq@6.7.12', 'ioredis@5', 'pg@8']
