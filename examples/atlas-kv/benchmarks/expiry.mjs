@@ -17,7 +17,7 @@ for (let index = 1; index <= count; index++) {
   if (index % 10_000 === 0) await nextTurn()
 }
 
-/** Keys whose memory isn't free yet. */
+/** Returns the number of keys whose memory has not been freed yet. */
 const held = () =>
   machine.state
     .database(0)
@@ -31,7 +31,7 @@ let [turns, clock, processor] = [0, 0, 0]
 let [at, cpu] = [performance.now(), process.cpuUsage()]
 machine.apply({ type: 'tick' }, { index: count + 1, term: 1, timestamp: due, version: 2 })
 const left = machine.state.size
-// The sweep frees a thousand keys in each turn.
+// The sweep frees 1,000 keys per event loop turn.
 for (const last = count / 1_000 + 10; turns < last; turns++) {
   await nextTurn()
   clock = Math.max(clock, performance.now() - at)

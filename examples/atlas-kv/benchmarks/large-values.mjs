@@ -1,4 +1,4 @@
-// What large values cost: `node examples/atlas-kv/benchmarks/large-values.mjs [SECONDS]` on a built package. Each row gets three fresh node
+// Measures the cost of large values: `node examples/atlas-kv/benchmarks/large-values.mjs [SECONDS]` on a built package. Each row gets three fresh node
 // processes. One client writes small values to the leader, one at a time; in most rows a second client writes large values the same way.
 // Each figure is shown with its ratio to the first row of its table.
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { freeNodes } from '../dist/tools/local-cluster.js'
 import { formatTable } from '../dist/tools/table.js'
 
 const MB = 1_000_000
-/** Until the code is compiled. */
+/** Time for the JIT compiler to warm up. */
 const WARM_UP_MS = 1_500
 const seconds = Number(process.argv[2] ?? 5)
 if (!(seconds > 0)) throw new Error('usage: node large-values.mjs [SECONDS]')
@@ -30,7 +30,7 @@ async function write(port, key, bytes) {
 }
 
 async function measure(limit, largeBytes) {
-  // The nodes inherit it.
+  // The node processes inherit this variable.
   process.env.ATLAS_MAX_VALUE = limit
   const directory = mkdtempSync(join(tmpdir(), 'atlas-large-'))
   const cluster = new DemoCluster({ nodes: await freeNodes(), directory, store: null, security: null })

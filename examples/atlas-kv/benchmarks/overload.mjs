@@ -18,7 +18,7 @@ const TICK_MS = 20
 const WARM_UP_MS = 7_000
 const seconds = Number(process.argv[2] ?? 10)
 
-/** One connection. It counts replies by what they say, and knows when each command was sent. */
+/** A connection that counts replies by outcome and tracks each command's send time. */
 class Client {
   counts = { ok: 0, late: 0, refused: 0, unknown: 0 }
   unanswered = 0
@@ -61,7 +61,7 @@ class Client {
   }
 }
 
-/** The replies that 50 clients get per second. `drive` starts them sending and returns a function that stops them. */
+/** Measures the replies per second across 50 clients. `drive` starts the load and returns a function that stops it. */
 async function phase(port, drive) {
   const clients = Array.from({ length: CLIENTS }, (_, i) => new Client(port, i))
   const end = drive(clients)

@@ -1,14 +1,20 @@
-// The Atlas KV programs in a clone, bundled like those in the package: they start in less than half the time. The compiled files are kept,
-// and run instead if anything was compiled after the bundling.
+// Locates the bundled Atlas KV programs in a git clone. Like those in the package, they start in less than half the
+// time. The unbundled files are kept, and are used if anything was compiled after the bundles were built.
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const at = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
 
-/** Under `dist`, at the same depth as the files being bundled, because those refer to other files by relative path. */
+/**
+ * Bundle directory under `dist`. It is at the same depth as the bundled files, because they refer to other files by
+ * relative path.
+ */
 export const FOLDER = 'joined'
-/** Its timestamp is the start of the bundling. It is compared with that of the file the compiler writes at the end of a build. */
+/**
+ * Marker file whose mtime is the time bundling started. It is compared with the mtime of the compiler's build info
+ * files.
+ */
 export const MARK = at('examples/atlas-kv/dist/.joined')
 const BUILDS = ['dist/core/.tsbuildinfo', 'dist/.src.tsbuildinfo', 'examples/atlas-kv/dist/.tsbuildinfo'].map(at)
 /** Some packages are bundled too. npm writes this file at the end of each install. */
@@ -24,10 +30,10 @@ export const areJoined = () => {
   return isCompiled() && [...BUILDS, INSTALL].every((file) => timeOf(file) <= joinedAt)
 }
 
-/** Atlas KV is compiled, and its programs are missing or stale. */
+/** Whether Atlas KV is compiled but its bundles are missing or stale. */
 export const canBeJoined = () => isCompiled() && !areJoined()
 
-/** The URL of a bundled program; null if it has to run from its compiled files. */
+/** Returns the URL of a bundled program, or null if the unbundled files must be used. */
 export function joinedProgram(name) {
   const file = join(dirname(MARK), FOLDER, `${name}.js`)
   return areJoined() && existsSync(file) ? pathToFileURL(file) : null

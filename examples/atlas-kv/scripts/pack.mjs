@@ -17,7 +17,7 @@ const NOT_RUN = /\.(map|tsbuildinfo|joined)$|dist[\\/]commonjs$/
 
 const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
 
-/** Where Node would find a package, seen from a directory of this clone; null if it isn't installed. */
+/** Resolves a package's directory from `from` as Node would. Returns null if the package isn't installed. */
 function installed(name, from) {
   for (let at = from; ; at = dirname(at)) {
     const candidate = join(at, 'node_modules', name)
@@ -26,7 +26,7 @@ function installed(name, from) {
   }
 }
 
-/** A package of this clone: what a user of it runs. */
+/** Copies the files that users need at run time from one of this repository's packages. */
 function copyOwn(from, to, folders) {
   const filter = (path) => !NOT_RUN.test(path)
   for (const name of ['package.json', 'LICENSE', 'README.md', ...folders]) {
@@ -35,7 +35,7 @@ function copyOwn(from, to, folders) {
   }
 }
 
-/** Copies what a package depends on, and what that depends on, to the same places below `stage`. */
+/** Copies a package's transitive dependencies to the same relative paths under `stage`. */
 function copyDependencies(from, stage, done = new Set()) {
   const { dependencies = {}, optionalDependencies = {} } = manifestIn(from)
   for (const name of Object.keys({ ...dependencies, ...optionalDependencies })) {
@@ -51,7 +51,10 @@ function copyDependencies(from, stage, done = new Set()) {
   }
 }
 
-/** What a package has in a node_modules of its own is copied when something depends on it. */
+/**
+ * Whether `path` is in the package's nested node_modules. Nested packages are copied only when something depends on
+ * them.
+ */
 const isNested = (found, path) => relative(found, path).split(sep)[0] === 'node_modules'
 
 const target = resolve(process.argv[2] ?? source)
@@ -62,7 +65,7 @@ try {
   await joinPrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
   for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
   packDocs({ root, source, stage })
-  // Alerts name their pages by the path in a clone.
+  // Alerts link to their doc pages by repository path, which differs in the package.
   for (const name of ['alerts.yml', 'alerts.test.yml']) {
     const file = join(stage, 'deploy/monitoring', name)
     writeFileSync(file, readFileSync(file, 'utf8').replaceAll('examples/atlas-kv/docs/', 'docs/'))

@@ -5,12 +5,14 @@ import { dirname, join, relative, sep } from 'node:path'
 import { LINK } from '../../../scripts/release/packed-library.mjs'
 
 /**
- * Copies the `docs` of the package and of the library into one folder next to its README, and fixes all their links.
- * @param places - `root`: of the clone; `source`: of the package in it; `stage`: where it is put together, its own files already
+ * Copies the `docs` of the package and of the library into one folder next to the package's README, and rewrites their
+ * links.
+ * @param places - `root`: the repository root; `source`: the package's directory; `stage`: the staging directory, which
+ * already contains the package's own files
  */
 export function packDocs({ root, source, stage }) {
   for (const from of [root, source]) cpSync(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
-  /** Where a file from the clone is in the package; null if it isn't included. */
+  /** Maps a repository path to its path in the package, or to null if the file isn't included. */
   const placeOf = (path) => {
     const from = [source, root].find((directory) => isWithin(directory, path))
     if (from === undefined || (from === root && !isWithin(join(root, 'docs'), path))) return null

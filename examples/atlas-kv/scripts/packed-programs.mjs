@@ -14,7 +14,7 @@ const JOINED = ['helios-raft', 'msgpackr', 'eventemitter3', 'yaml', 'hono', '@ho
 
 const isOf = (id) => (name) => id === name || id.startsWith(`${name}/`)
 
-/** @param places - `from`: the compiled `dist`; `to`: the `dist` that gets the folder with the joined programs */
+/** @param places - `from`: the compiled `dist`; `to`: the `dist` in which to create the bundle directory */
 export async function joinPrograms({ from, to }) {
   const bundle = await rolldown({
     input: PROGRAMS.map((name) => join(from, `${name}.js`)),

@@ -5,14 +5,14 @@ import { FAULT_KINDS, type FaultKind } from './faults/plan.js'
 
 interface ChaosArguments {
   readonly forMs: number
-  /** Null: a new one for each run. */
+  /** Null to use a random seed for each run. */
   readonly seed: bigint | null
   readonly kinds: readonly FaultKind[]
   readonly breakage: Breakage | null
   readonly keeps: boolean
   /** Directory for a copy of each history; null for none. */
   readonly historiesTo: string | null
-  /** Even where the run could have networks of its own. */
+  /** Use proxies even where network namespaces are available. */
   readonly wantsProxies: boolean
   readonly wantsHelp: boolean
 }
@@ -32,7 +32,7 @@ export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M | --sec
 kinds: ${FAULT_KINDS.join(', ')}
 With certificate, every port has TLS. With upgrade, the cluster starts on an earlier release, which is built from git.`
 
-/** @throws UsageError that names the argument and the value */
+/** @throws UsageError naming the invalid argument and its value */
 export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
   const text = { type: 'string' } as const
   const flag = { type: 'boolean' } as const

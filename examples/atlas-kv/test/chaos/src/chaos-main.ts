@@ -1,5 +1,6 @@
-// `npm run chaos`: real nodes of Atlas KV under faults and load, and whether their clients were told the truth. Tells what it does while
-// it runs, and ends with lines of key=value on stdout. Exit code 0 when everything held, 1 if not, 2 for a wrong command line.
+// `npm run chaos`: runs real Atlas KV nodes under faults and load, and checks the responses that their clients
+// received. Logs progress and finishes with key=value lines on stdout. Exits with 0 if all checks pass, 1 if any fails,
+// and 2 on a usage error.
 import { randomBytes } from 'node:crypto'
 import { constants } from 'node:os'
 import { UsageError } from '../../../../../test/tools/dist/base/command-line.js'
@@ -57,7 +58,7 @@ function withoutUpgrade(kinds: readonly FaultKind[]): readonly FaultKind[] {
   return others
 }
 
-/** Ctrl+C, or the end of the process that started this one, which also passes signals on. */
+/** Cleans up and exits on Ctrl+C, on a signal forwarded by the parent process, or when the parent exits. */
 function endOnSignal(close: () => Promise<void>): void {
   let isEnding = false
   const end = (signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void => {
@@ -69,7 +70,7 @@ function endOnSignal(close: () => Promise<void>): void {
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => end(signal))
   process.on('message', end)
   process.on('disconnect', () => end('SIGHUP'))
-  // To listen is no reason to go on.
+  // The IPC channel must not keep the process alive.
   process.channel?.unref()
 }
 

@@ -1,4 +1,4 @@
-// The last lines of a run, as key=value.
+// Formats the summary of a run as key=value lines.
 import type { ChaosResult } from './chaos-run.js'
 
 export function isFaultless({ illegal, undecided, lost, problems }: ChaosResult): boolean {

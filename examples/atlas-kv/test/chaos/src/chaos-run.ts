@@ -1,4 +1,5 @@
-// A whole run: the cluster, its clients, rounds of faults, and the verdict on all that the clients were told.
+// Orchestrates a chaos run: starts the cluster and its clients, injects rounds of faults, and checks the client
+// histories.
 import { appendFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { SimulationRandom } from '../../../../../dist/testing/base/prng.js'
@@ -18,7 +19,7 @@ import { RespCaller } from './load/resp-caller.js'
 import type { Round } from './load/round.js'
 import { type LoadSummary, Tally } from './load/tally.js'
 
-/** Faults on purpose, to see that a run finds them. */
+/** Seeded bugs, used to verify that a run detects them. */
 export const BREAKAGES = ['local-reads', 'repeated-writes', 'forgetful-disks'] as const
 export type Breakage = (typeof BREAKAGES)[number]
 
@@ -26,14 +27,14 @@ export interface ChaosOptions {
   readonly seed: bigint
   readonly forMs: number
   readonly kinds: readonly FaultKind[]
-  /** Null: everything is as it should be. */
+  /** Seeded bug to enable, or null for none. */
   readonly breakage: Breakage | null
   readonly stage: RunResources
-  /** The server from which the cluster is upgraded; null for no upgrade. */
+  /** Path of the server program to upgrade from, or null for no upgrade. */
   readonly earlierProgram: string | null
   /** Directory for a copy of each history; null for none. */
   readonly historiesTo: string | null
-  /** Hears what happens, line by line. */
+  /** Called with each line of progress output. */
   readonly onLine: (line: string) => void
 }
 
@@ -41,22 +42,22 @@ export interface ChaosResult {
   readonly load: LoadSummary
   readonly faults: ReadonlyMap<FaultKind, number>
   readonly steps: ReadonlyMap<Step, number>
-  /** The state machine's version at the start, and at the end if it has risen. */
+  /** State machine version at the start of the run, followed by the final version if it increased. */
   readonly stateVersions: readonly number[]
   readonly illegal: number
   readonly undecided: number
-  /** Keys that don't hold in the end what was acknowledged. */
+  /** Number of keys whose final value contradicts the acknowledged writes. */
   readonly lost: number
-  /** What else must not happen, and the smallest window of each illegal history. */
+  /** Descriptions of other violations, and the smallest failing window of each non-linearizable history. */
   readonly problems: readonly string[]
 }
 
-/** For all nodes to serve again, once no fault is in force. */
+/** Time allowed for all nodes to become ready again after the last fault is healed. */
 const RECOVERY_MS = 60_000
-/** Of disks that promise too early. */
+/** Window of acknowledged writes that a crash loses with the `forgetful-disks` seeded bug. */
 const FORGETS_MS = 500
 const MOST_PROBLEMS = 20
-/** A run of at least this length spends its first fifth with both releases. */
+/** A run at least this long spends its first fifth as a mixed-version cluster. */
 const LONG_RUN_MS = 5 * 60_000
 
 export async function runChaos(options: ChaosOptions): Promise<ChaosResult> {
@@ -69,7 +70,7 @@ class ChaosRun {
   readonly #random: SimulationRandom
   readonly #problems: string[] = []
   readonly #rounds: Round[] = []
-  /** What the nodes hold in the end, by the path of a round's history. */
+  /** Final data of each node, keyed by the path of the round's history. */
   readonly #finals = new Map<string, readonly FinalData[]>()
   readonly #verdicts: Promise<void>[] = []
   readonly #totals = { illegal: 0, undecided: 0, lost: 0 }
@@ -122,7 +123,10 @@ class ChaosRun {
     return { load: summary, faults, steps, stateVersions, ...this.#totals, problems: this.#problems }
   }
 
-  /** A short run upgrades before its time begins: otherwise the upgrade could use it up, and today's code would see no faults. */
+  /**
+   * Creates the fault injector. A short run upgrades before its timer starts; otherwise the upgrade could take the
+   * whole run, and the current code would see no faults.
+   */
   async #inflictor(load: Load): Promise<FaultInjector> {
     const { kinds, forMs } = this.#options
     const isLong = forMs >= LONG_RUN_MS
@@ -140,13 +144,16 @@ class ChaosRun {
     return inflictor
   }
 
-  /** 0 if no node answers. */
+  /** Returns the highest state machine version that any node reports, or 0 if no node responds. */
   async #stateVersion(): Promise<number> {
     const all = await Promise.all(this.#cluster.members.map((member) => this.#cluster.status(member)))
     return Math.max(...all.map((status) => (status === null ? 0 : (status.configuration.stateVersion ?? 1))))
   }
 
-  /** A young cluster refuses transactions until each member has said that it knows them. */
+  /**
+   * Waits until the member accepts MULTI. A new cluster rejects transactions until every member has reported support
+   * for them.
+   */
   async #canTransact(member: Member): Promise<void> {
     const endMs = performance.now() + RECOVERY_MS
     while (performance.now() < endMs && !this.#cluster.hasLostNode) {
@@ -159,7 +166,7 @@ class ChaosRun {
       this.#problem(`${member.id} takes no transactions ${RECOVERY_MS / 1_000} s after the start`)
   }
 
-  /** Each kind of fault once, then a quiet moment at which the history can be cut. */
+  /** Injects each kind of fault once, then waits for recovery so that the history can be split at a quiet point. */
   async #round(number: number, load: Load, inflictor: FaultInjector): Promise<void> {
     const { endMs } = inflictor
     const { kinds } = this.#options
@@ -182,7 +189,7 @@ class ChaosRun {
     this.#problem(`not every node serves again ${RECOVERY_MS / 1_000} s after the last fault`)
   }
 
-  /** Judges a round while the next one runs. */
+  /** Checks a finished round's history in the background while the next round runs. */
   #close(round: Round): void {
     this.#rounds.push(round)
     this.#verdicts.push(judgeOnThread(round.history.path).then((verdict) => this.#note(verdict)))
@@ -195,7 +202,7 @@ class ChaosRun {
     for (const text of failures) this.#problem(text)
   }
 
-  /** All nodes hold the same, and it follows from each history. */
+  /** Checks that all nodes hold the same data and that it is consistent with each history. */
   async #compareData(): Promise<void> {
     await this.#recover()
     const { members } = this.#cluster
@@ -216,7 +223,7 @@ class ChaosRun {
     }
   }
 
-  /** With the reads at the end, so that another judge sees a lost write, too. */
+  /** Exports the histories with the final reads appended, so that an external checker can also detect lost writes. */
   async #copyHistories(): Promise<void> {
     const { historiesTo, seed } = this.#options
     if (historiesTo === null) return
@@ -231,7 +238,7 @@ class ChaosRun {
     if (this.#problems.length < MOST_PROBLEMS) this.#problems.push(text)
   }
 
-  /** With the time of day, as the logs of the nodes have it. */
+  /** Logs a line prefixed with the time of day, to match the nodes' logs. */
   #line(text: string): void {
     const line = `${new Date().toLocaleTimeString('en-GB')} ${text}`
     appendFileSync(join(this.#options.stage.directory, 'run.log'), `${line}\n`)

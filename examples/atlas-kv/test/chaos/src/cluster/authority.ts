@@ -7,7 +7,7 @@ import { fillDirectory } from '../../../../../certificates/dist/directory.js'
 import { dial, type Trust } from '../../../../dist/doors/outbound.js'
 import type { Member } from './member.js'
 
-/** Longer than the longest run. */
+/** Certificate lifetime, longer than the longest run. */
 const DAYS = 30
 const HANDSHAKE_MS = 2_000
 
@@ -25,7 +25,7 @@ export class Authority {
     return new Authority(directory)
   }
 
-  /** Clients check that a certificate names the node that they wanted, and never fall back to plain connections. */
+  /** Client TLS settings: the certificate must name the intended node, and there is no fallback to plaintext. */
   get trust(): Trust {
     return { ca: readFileSync(this.#file('ca.crt'), 'utf8'), namesNodes: true, takesPlain: false }
   }

@@ -1,4 +1,4 @@
-// The nodes of a run: where they live, which of them runs, and which fault has one in its hands.
+// The cluster under test: manages the node processes and tracks which nodes are claimed by a fault.
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from '../../../../../../dist/index.js'
@@ -11,27 +11,27 @@ import { ServerProcess } from './server-process.js'
 
 const STATUS_MS = 1_000
 const POLL_MS = 100
-/** Of a change that has to wait for others. */
+/** Timeout for an admin request, which may have to wait for other changes. */
 const CHANGE_MS = 20_000
-/** For a step that needs a majority, while other faults keep taking it away. */
+/** Timeout for a step that needs a quorum while other faults keep disrupting it. */
 const STEP_MS = 120_000
 const FOUNDERS = 3
 
 interface ClusterOptions {
   readonly nodes: readonly Member[]
   readonly authority: Authority | null
-  /** The server that the first nodes start with; null for that of this working tree. */
+  /** Server program that the initial members start with, or null to use this working tree's. */
   readonly earlierProgram: string | null
   readonly network: Network
   readonly disks: Disks
-  /** Flags that all nodes have. */
+  /** Command-line flags passed to every node. */
   readonly flags: readonly string[]
   readonly login: Login | null
-  /** Of the run; logs and data go there. */
+  /** The run's directory, which holds logs and data. */
   readonly directory: string
-  /** A fault on purpose: what a crash takes from a disk, ms; 0: nothing. */
+  /** Seeded bug: a crash loses the writes of this many preceding ms. 0 disables it. */
   readonly forgetsMs: number
-  /** Hears of what must not happen. */
+  /** Called for each violation. */
   readonly onProblem: (text: string) => void
 }
 
@@ -42,13 +42,13 @@ export class ChaosCluster {
   readonly #processes = new Map<string, ServerProcess>()
   readonly #clocks = new Map<string, number>()
   readonly #claimed = new Set<string>()
-  /** Nodes that still have the disk with which they created the cluster. The others start with --raft-join. */
+  /** Initial members that still have their original disk. All other nodes start with --raft-join. */
   readonly #founders: Set<Member>
   /** Nodes that have the earlier release installed. */
   readonly #earlier: Set<Member>
-  /** Whether a node ended that nobody had ended. */
+  /** Whether a node exited unexpectedly. */
   hasLostNode = false
-  /** Nothing starts any more. */
+  /** Once set, no more nodes are started. */
   isClosed = false
 
   constructor(options: ClusterOptions) {
@@ -87,7 +87,7 @@ export class ChaosCluster {
     return this.#earlier.has(member)
   }
 
-  /** Takes effect at its next start. */
+  /** Selects the release that the member runs from its next start. */
   install(member: Member, { isEarlier }: { readonly isEarlier: boolean }): void {
     this.#earlier[isEarlier ? 'add' : 'delete'](member)
   }
@@ -135,7 +135,7 @@ export class ChaosCluster {
     return `--raft-peers=${peers.map(({ id, host, raft }) => `${id}:${host}:${raft}`).join(',')}`
   }
 
-  /** By SIGTERM, after which it must exit with 0. */
+  /** Stops the member with SIGTERM and reports a problem unless it exits with code 0. */
   async shutDown(member: Member): Promise<void> {
     // A process that is still loading has no signal handler yet.
     await this.untilUp(member)
@@ -149,15 +149,15 @@ export class ChaosCluster {
     return process
   }
 
-  /** Its wall clock, also after a restart. */
+  /** Sets the member's wall-clock offset, which persists across restarts. */
   setClock(member: Member, offsetMs: number): void {
     this.#clocks.set(member.id, offsetMs)
     this.process(member).order({ chaos: 'clock', offsetMs })
   }
 
   /**
-   * A node that no other fault has, until it is released; null when there is none.
-   * @param wanted - taken if it is free
+   * Claims a node for one fault until `release` is called. Returns null if every node is already claimed.
+   * @param wanted - the preferred node, used if it is unclaimed
    */
   claim(wanted: Member): Member | null {
     const free = [wanted, ...this.members].find(({ id }) => !this.#claimed.has(id))
@@ -169,7 +169,7 @@ export class ChaosCluster {
     this.#claimed.delete(id)
   }
 
-  /** Waits until no fault has that node, and keeps other faults of processes away from it during the work. */
+  /** Waits until the member is unclaimed, then claims it while `work` runs so that no other process fault hits it. */
   async holding(member: Member, work: () => Promise<void>): Promise<void> {
     while (this.#claimed.has(member.id)) await wait(POLL_MS)
     this.#claimed.add(member.id)
@@ -186,19 +186,19 @@ export class ChaosCluster {
     return members[all.findIndex((status) => status?.role === 'leader')] ?? null
   }
 
-  /** Null if it doesn't answer. */
+  /** Returns the member's status, or null if it doesn't respond. */
   async status(member: Member): Promise<RaftStatus | null> {
     const answer = await this.ask(member, 'GET', '/admin/status', { forMs: STATUS_MS }).catch(() => null)
     return answer?.status === 200 ? (answer.body as RaftStatus) : null
   }
 
-  /** 0 if it doesn't answer. */
+  /** Returns the HTTP status code of a request, or 0 if the member doesn't respond. */
   async statusCode(member: Member, method: string, path: string, forMs = CHANGE_MS): Promise<number> {
     const answer = await this.ask(member, method, path, { forMs }).catch(() => null)
     return answer?.status ?? 0
   }
 
-  /** As an operator would, over HTTP. */
+  /** Sends an HTTP request to the member with the operator's credentials. */
   async ask(
     member: Member,
     method: string,
@@ -213,7 +213,7 @@ export class ChaosCluster {
     }
   }
 
-  /** Whether every node serves linearizable reads within that time. */
+  /** Resolves with whether every node serves linearizable reads within `ms`. */
   async isReadyWithin(ms: number): Promise<boolean> {
     const answers = await Promise.all(
       this.members.map((member) => this.#within(ms, () => this.#isOk(member, '/readyz'))),
@@ -221,7 +221,7 @@ export class ChaosCluster {
     return answers.every((isReady) => isReady)
   }
 
-  /** Until it runs and answers, or has left the cluster. */
+  /** Resolves when the member passes its health check or has left the cluster. */
   untilUp(member: Member): Promise<void> {
     return this.until(
       `${member.id} is up`,
@@ -251,7 +251,7 @@ export class ChaosCluster {
     return false
   }
 
-  /** Ends what runs, at once. */
+  /** Kills all running node processes immediately. */
   async close(): Promise<void> {
     this.isClosed = true
     const ends = [...this.#processes.values()].map(

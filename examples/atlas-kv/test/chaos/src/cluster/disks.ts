@@ -1,18 +1,18 @@
-// Where the nodes keep their data, and which of them can have a full disk: one node has a small file system of its own where that is
-// possible, and elsewhere every node can be told to behave as if its disk were full.
+// Manages the nodes' data directories and the full-disk fault. Where mounting is allowed, one node gets its own small
+// file system; otherwise any node can be made to simulate a full disk.
 import { execFileSync } from 'node:child_process'
 import { cpSync, lstatSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Member } from './member.js'
 
-/** Takes memory only for what lies on it. */
+/** Normal size of the tmpfs, which only uses memory for the files it holds. */
 const ROOMY = 'size=2g'
-/** Left free when it is full, so that the node notices by itself. */
+/** Space left free on a filled disk, so that the node runs out through its own writes. */
 const REST_BYTES = 64 * 1024
 
 export class Disks {
   readonly #root: string
-  /** Of the node with the small one. */
+  /** ID of the node that has the small file system. */
   #small: string | null = null
 
   private constructor(root: string) {
@@ -25,7 +25,7 @@ export class Disks {
     return disks
   }
 
-  /** Gives that node a file system of its own. Throws where that isn't allowed. */
+  /** Mounts a dedicated tmpfs on the node's data directory. Throws if mounting isn't permitted. */
   mountSmall({ id }: Member): void {
     execFileSync('mount', ['-t', 'tmpfs', '-o', `${ROOMY},mode=0700`, 'tmpfs', this.directory(id)], { stdio: 'pipe' })
     this.#small = id
@@ -35,7 +35,7 @@ export class Disks {
     return join(this.#root, id)
   }
 
-  /** Keeps the directory itself, which may be a mount point. */
+  /** Deletes the node's data but keeps the directory, which may be a mount point. */
   wipe({ id }: Member): void {
     for (const name of readdirSync(this.directory(id))) rmSync(join(this.directory(id), name), { recursive: true })
   }
@@ -44,7 +44,7 @@ export class Disks {
     return this.#small === id
   }
 
-  /** Makes the small disk as small as what lies on it. */
+  /** Fills the small disk by shrinking it to the size of its contents. */
   fill({ id }: Member): void {
     const { blocks, bfree, bsize } = statfsSync(this.directory(id))
     this.#resize(id, `size=${(blocks - bfree) * bsize + REST_BYTES}`)
@@ -54,7 +54,7 @@ export class Disks {
     this.#resize(id, ROOMY)
   }
 
-  /** @param keeps - whether what lies on the small disk is moved to a larger one */
+  /** @param keeps - whether to copy the small disk's contents to the host file system before unmounting */
   close(keeps: boolean): void {
     if (this.#small === null) return
     const path = this.directory(this.#small)

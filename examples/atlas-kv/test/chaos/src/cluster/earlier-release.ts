@@ -28,7 +28,7 @@ export function buildEarlierServer(): string | null {
     const archive = ['archive', '--format=tar', `${commit}:${ATLAS}`, 'package.json', 'tsconfig.json', 'src']
     const input = execFileSync('git', archive, { cwd: ROOT, maxBuffer: 2 ** 30 })
     execFileSync('tar', ['-x'], { cwd: unfinished, input })
-    // Without this link the old server would import today's library.
+    // Without this link the old server would import the current library.
     mkdirSync(join(unfinished, 'node_modules'))
     symlinkSync('../../..', join(unfinished, 'node_modules/helios-raft'))
     execFileSync(process.execPath, [COMPILER, '-p', '.', '--noCheck'], { cwd: unfinished, stdio: ['ignore', 2, 2] })

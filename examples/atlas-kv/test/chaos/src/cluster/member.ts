@@ -1,4 +1,4 @@
-// Who the nodes are and how they are reached, for clients and faults alike.
+// Node identities, addresses and credentials, shared by the clients and the fault injector.
 import type { Trust } from '../../../../dist/doors/outbound.js'
 
 export interface Member {
@@ -7,11 +7,11 @@ export interface Member {
   readonly resp: number
   readonly raft: number
   readonly http: number
-  /** Null: its ports have no TLS. */
+  /** Client TLS settings, or null if the node's ports don't use TLS. */
   readonly trust: Trust | null
 }
 
-/** With what a client or an operator shows who it is. */
+/** Credentials of a client or an operator. */
 export interface Login {
   readonly name: string
   readonly password: string

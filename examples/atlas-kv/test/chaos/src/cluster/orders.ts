@@ -1,20 +1,20 @@
-// What the run tells a node's process, which `preload.ts` does there.
+// Control messages from the chaos runner to a node process, where `preload.ts` executes them.
 
-/** Over the channel between the two processes. */
+/** A control message, sent over the IPC channel. */
 export type Order =
-  /** The wall clock of this process is that far from the machine's, ms. */
+  /** Offsets the process's wall clock from the machine's by `offsetMs`. */
   | { readonly chaos: 'clock'; readonly offsetMs: number }
   /** Every write to a file fails as on a full disk. */
   | { readonly chaos: 'disk'; readonly isFull: boolean }
-  /** It dies at once, and its last writes were never made. */
+  /** Kills the process immediately and discards its most recent writes. */
   | { readonly chaos: 'crash' }
 
-/** In the environment of the process, as JSON. */
+/** Initial fault settings, passed to the process as JSON in an environment variable. */
 export interface Beginning {
   readonly offsetMs: number
-  /** Connections to the port on the left go to the one on the right. */
+  /** Port redirects: a connection to a key's port goes to the value's port instead. */
   readonly detours: Readonly<Record<number, number>>
-  /** A fault on purpose: writes younger than that are lost in a crash, though they were synced, ms. */
+  /** Seeded bug: a crash loses writes younger than this many ms, even though they were fsynced. */
   readonly forgetsMs: number
 }
 

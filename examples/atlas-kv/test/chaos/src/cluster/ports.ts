@@ -1,11 +1,11 @@
-// Ports for nodes that end and come back. They lie below those that systems give to outgoing connections, or one of these could have
-// the port of a node that is down.
+// Allocates ports for nodes that restart. The ports are below the ephemeral range; otherwise an outgoing connection
+// could take the port of a node while it is down.
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
 const [LEAST, MOST] = [10_240, 32_000] as const
 
-/** They are all held open at the same time, so that they differ. */
+/** Returns `count` free ports. All are bound at the same time, which guarantees that they are distinct. */
 export async function quietPorts(host: string, count: number): Promise<readonly number[]> {
   const taken = new Map<number, Server>()
   while (taken.size < count) {
@@ -17,7 +17,7 @@ export async function quietPorts(host: string, count: number): Promise<readonly 
       await once(server, 'listening')
       taken.set(port, server)
     } catch {
-      // Somebody has it.
+      // The port is in use.
     }
   }
   await Promise.all([...taken.values()].map((server) => new Promise((resolve) => server.close(resolve))))

@@ -1,6 +1,6 @@
-// Loaded into the process of each node before the server, which runs unchanged. It does what can't be done to a process from outside
-// without rights: another wall clock, a full disk, and connections to other nodes that take a detour. The monotonic clock is left
-// alone: a machine that sets its clock doesn't move that one.
+// Preloaded into each node process before the unmodified server. Injects the faults that would need privileges from
+// outside the process: a wall-clock offset, a full disk, and redirected peer connections. The monotonic clock is
+// untouched, because setting a machine's clock doesn't affect it.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
@@ -33,7 +33,7 @@ const prototype = Socket.prototype as unknown as { connect: Connect }
 const connect = prototype.connect
 prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
   const [first, ...others] = args
-  // Node's own modules hand over one list, which they mark as checked already.
+  // Node's built-in modules pass a single array of arguments, marked as already normalized.
   if (Array.isArray(first)) {
     first[0] = detoured(first[0])
     return connect.call(this, first, ...others)
@@ -61,7 +61,7 @@ Object.assign(fs, {
 })
 syncBuiltinESMExports()
 
-/** What stood there before a write, ms of the monotonic clock. */
+/** The file contents that a write replaced. `atMs` is the time of the write on the monotonic clock. */
 interface Overwritten {
   readonly atMs: number
   readonly descriptor: number
@@ -80,19 +80,19 @@ function remember([descriptor, , , length, position]: readonly unknown[]): void 
     overwritten.shift()
 }
 
-/** As if the power failed, and the disk had kept its last writes to itself. */
+/** Simulates a power failure on a disk that had only cached its most recent writes. */
 function crash(): void {
   for (const { descriptor, position, bytes } of overwritten.reverse()) {
     try {
       fs.writeSync(descriptor, bytes, 0, bytes.length, position)
     } catch {
-      // The file was closed, and is whole.
+      // The file has been closed, so its writes are kept.
     }
   }
   process.kill(process.pid, 'SIGKILL')
 }
 
-// The class of open files has no name that one could import.
+// The FileHandle class isn't exported, so get its prototype from an instance.
 const file = await fs.promises.open(process.execPath)
 const files = Object.getPrototypeOf(file) as { write: Write }
 await file.close()

@@ -1,4 +1,4 @@
-// Everything that a run takes from the machine: a directory, ports, a network, disks, passwords. Closing it gives all of it back.
+// The machine resources of a run: a directory, ports, a network, disks and passwords. `close` releases them all.
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,28 +16,28 @@ const IDS = ['node-1', 'node-2', 'node-3', 'node-4']
 
 export interface RunResources {
   readonly directory: string
-  /** In it; with the logs of the nodes it is what tells how a fault came about. */
+  /** Subdirectory for client histories. Together with the node logs, they show how a failure came about. */
   readonly histories: string
-  /** The three that create the cluster, and a spare. */
+  /** The three initial members and a spare. */
   readonly nodes: readonly Member[]
-  /** Null: no TLS. */
+  /** Certificate authority, or null if the run has no TLS. */
   readonly authority: Authority | null
   readonly network: Network
   readonly disks: Disks
-  /** The first one may do everything. Without any the nodes have no passwords. */
+  /** Client credentials, of which the first has full access. Empty if the nodes have no passwords. */
   readonly logins: readonly Login[]
   readonly flags: readonly string[]
-  /** What has to end before the rest is given back. */
+  /** Registers a cleanup callback that must finish before the resources are released. */
   onClose(end: () => Promise<void>): void
-  /** @param keeps - leaves the histories, the logs and the data */
+  /** @param keeps - whether to keep the histories, logs and data */
   close(keeps: boolean): Promise<void>
 }
 
 interface RunResourcesOptions {
   readonly hasPasswords: boolean
-  /** On every port. */
+  /** Whether every port uses TLS. */
   readonly hasTls: boolean
-  /** Whether this process may make networks and mount disks, and nobody else sees them. */
+  /** Whether this process is in private namespaces, where it can create networks and mount file systems. */
   readonly isIsolated: boolean
 }
 
@@ -83,7 +83,7 @@ async function localMembers(): Promise<readonly Member[]> {
   })
 }
 
-/** One for everything, one that may only read and write, and a secret among nodes that have no certificates. */
+/** Creates an admin login, a read/write login and, if the nodes have no certificates, a shared peer secret. */
 function passwords(directory: string, hasTls: boolean): Pick<RunResources, 'logins' | 'flags'> {
   const [operator, application] = [randomBytes(12).toString('hex'), randomBytes(12).toString('hex')]
   const secret = hasTls ? {} : { 'raft-secret': `${randomBytes(32).toString('hex')}\n` }

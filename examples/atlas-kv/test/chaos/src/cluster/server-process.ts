@@ -1,4 +1,4 @@
-// One process of helios-atlasd, from its start to its end, with all that it prints in a file.
+// Wraps one helios-atlasd process from spawn to exit, and redirects its output to a log file.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -8,22 +8,22 @@ const PROGRAM = fileURLToPath(new URL('../../../../bin/helios-atlasd.js', import
 const PRELOAD = new URL('./preload.js', import.meta.url).href
 
 interface ServerOptions {
-  /** What runs the program: nothing, or a program that puts it into a network of its own. */
+  /** Command prefix that runs the program in its own network namespace. Empty for none. */
   readonly runner: readonly string[]
-  /** The server of another release; null for that of this working tree. */
+  /** Server program of another release, or null to use this working tree's. */
   readonly program: string | null
   readonly flags: readonly string[]
   readonly beginning: Beginning
-  /** Lines are added to it. */
+  /** File that the process's output is appended to. */
   readonly logPath: string
 }
 
 export class ServerProcess {
-  /** How it ended: a signal, or an exit code. */
+  /** Resolves with the signal or exit code when the process exits. */
   readonly exited: Promise<string>
   readonly #child: ChildProcess
   readonly #forgets: boolean
-  /** Whether somebody wants it to end. */
+  /** Whether the process is expected to exit. */
   isEnding = false
   hasExited = false
 
@@ -50,12 +50,12 @@ export class ServerProcess {
     if (this.#child.connected) this.#child.send(order, () => {})
   }
 
-  /** For a while; its clients and the other nodes hear nothing. */
+  /** Pauses or resumes the process. While paused, it sends nothing to clients or peers. */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     this.#child.kill(signal)
   }
 
-  /** As a machine would without power. */
+  /** Kills the process as a power failure would. */
   async crash(): Promise<void> {
     this.isEnding = true
     if (this.#forgets) this.order({ chaos: 'crash' })
@@ -63,7 +63,7 @@ export class ServerProcess {
     await this.exited
   }
 
-  /** Resolves with how it ended. */
+  /** Sends the signal and resolves with the process's exit status. */
   async end(signal: 'SIGKILL' | 'SIGTERM'): Promise<string> {
     this.isEnding = true
     this.#child.kill(signal)
@@ -71,7 +71,7 @@ export class ServerProcess {
   }
 }
 
-/** Settings of the one who starts the run are not those of its nodes. */
+/** Returns the environment without the caller's Atlas, Helios and Node settings, which must not leak into the nodes. */
 function cleanEnvironment(): NodeJS.ProcessEnv {
   return Object.fromEntries(
     Object.entries(process.env).filter(([name]) => !/^(ATLAS_|HELIOS_|NODE_OPTIONS$)/.test(name)),

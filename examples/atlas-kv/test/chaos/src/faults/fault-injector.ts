@@ -1,4 +1,4 @@
-// Carries out planned faults: finds the victim of each, waits as long as it lasts, undoes it, and counts what happened.
+// Executes planned faults: picks each victim, injects the fault, heals it after its duration, and keeps counts.
 import { setTimeout as wait } from 'node:timers/promises'
 import { textOf } from '../../../../../../dist/errors.js'
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
@@ -12,18 +12,18 @@ interface Surroundings {
   readonly cluster: ChaosCluster
   readonly kinds: readonly FaultKind[]
   readonly pauses: Pauses
-  /** Until then an upgrade leaves nodes on the earlier release. */
+  /** Until this time, an upgrade leaves some nodes on the earlier release. */
   readonly mixedUntilMs: number
   readonly onLine: (text: string) => void
   readonly onProblem: (text: string) => void
 }
 
 export class FaultInjector {
-  /** How often each kind began. */
+  /** Number of faults injected, by kind. */
   readonly faults: Map<FaultKind, number>
-  /** How often each step of a maintenance task succeeded. */
+  /** Number of successful maintenance steps, by step. */
   readonly steps = new Map<Step, number>(STEPS.map((step) => [step, 0]))
-  /** No fault begins or lasts beyond it, on the monotonic clock. */
+  /** Deadline on the monotonic clock. No fault starts or continues after it. */
   endMs = Number.POSITIVE_INFINITY
   readonly #surroundings: Surroundings
   /** The last maintenance task in the queue. */
@@ -34,7 +34,10 @@ export class FaultInjector {
     this.faults = new Map(surroundings.kinds.map((kind) => [kind, 0]))
   }
 
-  /** Resolves when it is over. A fault that isn't possible at its time is skipped, and not counted. */
+  /**
+   * Injects a fault and resolves when it is healed. A fault that isn't possible when it is due is skipped and not
+   * counted.
+   */
   inflict(fault: PlannedFault): Promise<void> {
     const { kind } = fault
     if (!isMaintenance(kind)) return this.#harm(kind, fault)
@@ -53,7 +56,7 @@ export class FaultInjector {
       } finally {
         cluster.release(victim)
       }
-      // The next fault may hit the node already, but a pause still counts for this one until the node is back.
+      // The next fault may already hit the node, but any outage is attributed to this fault until the node is back up.
       await cluster.untilUp(victim)
     })
   }

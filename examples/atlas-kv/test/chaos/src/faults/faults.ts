@@ -1,13 +1,13 @@
-// What each kind of fault does to a cluster, and how it is taken back.
+// Implements how each kind of fault is injected and healed.
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
 import type { Disturbance, Link } from '../network/network.js'
 import type { FaultKind, MaintenanceKind } from './plan.js'
 
-/** A fault at the moment when it begins. */
+/** The context in which a fault is injected. */
 interface FaultScene {
   readonly cluster: ChaosCluster
-  /** No other fault of processes has this node until it is over. */
+  /** The target node. No other process fault hits it until this fault is healed. */
   readonly victim: Member
   readonly strength: number
   /** Resolves when the fault has lasted long enough, or the run ends. */
@@ -17,9 +17,9 @@ interface FaultScene {
 type Fault = (scene: FaultScene) => Promise<void>
 
 const MOST_DELAY_MS = 400
-/** A clock that was set wrong by hand, or by a time server that was. */
+/** Largest clock jump, modeling a clock set wrongly by hand or by a faulty time server. */
 const MOST_CLOCK_JUMP_MS = 60 * 60 * 1_000
-/** Written to a node with a full disk until it notices. */
+/** Value written repeatedly until a node with a full disk runs out of space. */
 const BIG_VALUE = 'x'.repeat(900_000)
 const NOTICE_MS = 15_000
 const MEAN = 0.25
@@ -83,13 +83,13 @@ export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>
     const { cluster, victim, lasting } = scene
     const process = cluster.process(victim)
     const isSmall = cluster.disks.hasSmall(victim)
-    // It is meant to end by itself, once it can't keep its promises.
+    // The node is expected to exit once it can no longer persist writes.
     process.isEnding = true
     if (isSmall) {
       cluster.disks.fill(victim)
       await writeMuch(scene)
     }
-    // Where the disk isn't really full, or nothing had to be written to a new place yet.
+    // Also simulate ENOSPC, in case the disk isn't really full or no write has needed new space yet.
     process.order({ chaos: 'disk', isFull: true })
     await lasting()
     if (isSmall) cluster.disks.free(victim)
@@ -104,7 +104,9 @@ export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>
   },
 }
 
-/** Mostly the next fault of these nodes waits until they are up; else it may come while they read their logs. */
+/**
+ * Restarts the members. Usually waits until they are up; otherwise the next fault may hit while they read their logs.
+ */
 async function started({ cluster, strength }: FaultScene, members: readonly Member[]): Promise<void> {
   for (const member of members) cluster.start(member)
   if (strength > MEAN) await Promise.all(members.map((member) => cluster.untilUp(member)))
@@ -132,7 +134,10 @@ function linksTo(scene: FaultScene): readonly Link[] {
   return othersOf(scene).map(({ id }) => ({ from: id, to: scene.victim.id }))
 }
 
-/** The log is written into files that have their size already, so a full disk is noticed only when a new one is needed. */
+/**
+ * Writes large values until the victim exits. Log files are preallocated, so a node notices a full disk only when it
+ * needs a new file.
+ */
 async function writeMuch({ cluster, victim }: FaultScene): Promise<void> {
   const [other = victim] = cluster.others(victim)
   const endMs = performance.now() + NOTICE_MS

@@ -1,4 +1,4 @@
-// What an operator does to a running cluster: change its members, upgrade it, renew certificates. These tasks follow the documented
+// Operator tasks on a running cluster: membership changes, upgrades and certificate renewal. These tasks follow the documented
 // steps, one task at a time, while the other faults continue.
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
@@ -6,7 +6,7 @@ import type { MaintenanceKind } from './plan.js'
 
 interface MaintenanceScene {
   readonly cluster: ChaosCluster
-  /** A member. Unlike the victim of a fault, it isn't claimed yet. */
+  /** The target member. Unlike the victim of a fault, it isn't claimed yet. */
   readonly wanted: Member
   readonly strength: number
   /** Whether an upgrade may replace the last node, after which there is no way back. */
@@ -20,7 +20,7 @@ interface MaintenanceScene {
 export const STEPS = ['added', 'removed', 'wiped', 'upgraded', 'rolledBack', 'renewed'] as const
 export type Step = (typeof STEPS)[number]
 
-/** Each rejects if a step doesn't succeed in time. */
+/** The maintenance tasks by kind. A task rejects if one of its steps times out. */
 export const MAINTENANCE: Readonly<Record<MaintenanceKind, (scene: MaintenanceScene) => Promise<void>>> = {
   demote: async ({ cluster, wanted, lasting }) => {
     const change = (what: string): Promise<number> => cluster.statusCode(wanted, 'POST', `${pathOf(wanted)}/${what}`)
@@ -42,7 +42,8 @@ export const MAINTENANCE: Readonly<Record<MaintenanceKind, (scene: MaintenanceSc
   'replace-node': (scene) => scene.cluster.holding(scene.wanted, () => replaceNode(scene)),
   upgrade: async (scene) => {
     const { cluster, strength, completesUpgrade } = scene
-    // While the last node runs the earlier release, the state version can't rise, and the others can go back.
+    // While the last node runs the earlier release, the state version can't increase, so the other nodes can still roll
+    // back.
     const early = cluster.members.slice(0, -1)
     for (const member of early) await switchRelease(scene, member, 'upgraded')
     await switchRelease(scene, early[Math.floor(strength * early.length)] as Member, 'rolledBack')
@@ -60,7 +61,10 @@ export const MAINTENANCE: Readonly<Record<MaintenanceKind, (scene: MaintenanceSc
     }),
 }
 
-/** Members change only before or after an upgrade, as UPGRADING.md demands, and an upgrade happens once. */
+/**
+ * Whether the task can run now. Membership changes aren't allowed during an upgrade (see UPGRADING.md), and there is
+ * only one upgrade.
+ */
 export function isPossible(kind: MaintenanceKind, { isUpgrading }: Pick<ChaosCluster, 'isUpgrading'>): boolean {
   if (kind === 'upgrade') return isUpgrading
   return !isUpgrading || kind === 'demote' || kind === 'certificate'
@@ -80,7 +84,7 @@ async function removeNode(scene: MaintenanceScene): Promise<void> {
   const { cluster, wanted, lasting, onStep } = scene
   await cluster.holding(wanted, async () => {
     await removeMember(scene)
-    // Its clients still ask it, and must get no stale answers.
+    // Clients keep querying the removed node and must not get stale responses.
     await lasting()
     await cluster.shutDown(wanted)
     cluster.wipe(wanted)
@@ -89,19 +93,20 @@ async function removeNode(scene: MaintenanceScene): Promise<void> {
   onStep('removed', wanted)
 }
 
-/** The disk is lost while the node is still a voter. */
+/** Replaces a node that loses its disk while it is still a voter. */
 async function replaceNode(scene: MaintenanceScene): Promise<void> {
   const { cluster, wanted, strength, lasting, onStep } = scene
   await cluster.process(wanted).crash()
   cluster.wipe(wanted)
-  // Something like systemd restarts it before the operator arrives. It has lost its votes, so the others must refuse it.
+  // A supervisor such as systemd restarts the node before the operator steps in. The node has lost its votes, so its
+  // peers must reject it.
   const startsEarly = strength < 0.5
   if (startsEarly) {
     cluster.start(wanted)
     await cluster.untilUp(wanted)
   }
   await lasting()
-  // Otherwise it could rejoin between two attempts to remove it, and be removed again.
+  // Otherwise the node could rejoin between two removal attempts and be removed again.
   if (startsEarly) await cluster.process(wanted).crash()
   await removeMember(scene)
   cluster.start(wanted)
@@ -114,13 +119,16 @@ async function removeMember({ cluster, wanted }: MaintenanceScene): Promise<void
   let attempt = 0
   await cluster.until(`${wanted.id} is removed`, async () => {
     const code = await cluster.statusCode(others[attempt++ % others.length] as Member, 'DELETE', pathOf(wanted))
-    // 404: an earlier attempt succeeded, but its answer was lost.
+    // 404: an earlier attempt succeeded, but its response was lost.
     return code === 200 || code === 404
   })
   await agreedOn(cluster, others)
 }
 
-/** Waits until each of these nodes knows exactly them as the voters. Only then can the cluster afford to lose a disk. */
+/**
+ * Waits until every node in `voters` reports exactly that set of voters. Only then can the cluster tolerate losing a
+ * disk.
+ */
 async function agreedOn(cluster: ChaosCluster, voters: readonly Member[]): Promise<void> {
   const wanted = idsOf(voters)
   for (const member of voters) {

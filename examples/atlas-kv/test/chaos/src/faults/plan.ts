@@ -1,4 +1,5 @@
-// Which faults come when. It depends on the seed alone; who the leader is, and whom another fault has already, is known only then.
+// Plans the fault schedule from the seed alone. The current leader, and the nodes claimed by other faults, are resolved
+// at injection time.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 
 /** Tasks of an operator, which run one at a time. */
@@ -29,22 +30,24 @@ export function isMaintenance(kind: FaultKind): kind is MaintenanceKind {
 
 export interface PlannedFault {
   readonly kind: FaultKind
-  /** Since the fault before began. */
+  /** Delay since the start of the previous fault. */
   readonly afterMs: number
-  /** How long it lasts. */
+  /** Duration of the fault. */
   readonly forMs: number
-  /** The leader of that moment, else the member with that number, modulo their count. */
+  /**
+   * Whether to target the current leader. Otherwise the target is the member at index `node`, modulo the member count.
+   */
   readonly onLeader: boolean
   readonly node: number
-  /** How bad it is, 0 to 1. */
+  /** Severity, from 0 to 1. */
   readonly strength: number
 }
 
-/** Some overlap, and often a majority is left alone. */
+/** Range of delays between faults, chosen so that some faults overlap but a majority is often unaffected. */
 const GAP_MS = [1_000, 4_000] as const
 const LASTS_MS = [200, 4_000] as const
 
-/** Every kind once, in random order. */
+/** Plans one fault of each kind, in random order. */
 export function planRound(random: SimulationRandom, kinds: readonly FaultKind[]): readonly PlannedFault[] {
   return inOrder(random.shuffle(kinds)).map((kind) => ({
     kind,
@@ -56,7 +59,10 @@ export function planRound(random: SimulationRandom, kinds: readonly FaultKind[])
   }))
 }
 
-/** The upgrade comes first, because changes of members wait for it. A node is added before one is removed, so that a round ends with three. */
+/**
+ * Moves the upgrade first, because membership changes must wait for it, and `add-node` before `remove-node`, so that a
+ * round ends with three nodes.
+ */
 function inOrder(shuffled: readonly FaultKind[]): readonly FaultKind[] {
   const kinds = shuffled.toSorted((one, other) => Number(other === 'upgrade') - Number(one === 'upgrade'))
   const [add, remove] = [kinds.indexOf('add-node'), kinds.indexOf('remove-node')]

@@ -1,4 +1,5 @@
-// What the nodes hold when all faults are over: it must be the same everywhere, and follow from what the clients were told.
+// Reads each node's data after all faults are healed. The data must be identical on all nodes and consistent with the
+// client histories.
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
 import type { FinalData } from './judge.js'
@@ -19,10 +20,10 @@ const FIRST_PAGE = '/kv?limit=1000'
 const MOST_ATTEMPTS = 20
 const PAUSE_MS = 500
 
-/** All keys of one node, with what belongs to them. Reads wait until the node has every acknowledged write. */
+/** All keys of one node, with their values and metadata. The reads wait until the node has every acknowledged write. */
 export type NodeData = ReadonlyMap<string, Item>
 
-/** Rejects when the node doesn't show it. */
+/** Reads all of a node's keys. Rejects if the node keeps failing to serve them. */
 export async function dataOf(cluster: ChaosCluster, member: Member): Promise<NodeData> {
   const items = new Map<string, Item>()
   for (let path: string | null = FIRST_PAGE; path !== null; ) {
@@ -46,7 +47,7 @@ async function pageAt(cluster: ChaosCluster, member: Member, path: string): Prom
   }
 }
 
-/** A text for each key on which two nodes differ. */
+/** Returns a description of each key on which two nodes differ. */
 export function differences(a: NodeData, b: NodeData): readonly string[] {
   const keys = new Set([...a.keys(), ...b.keys()])
   return [...keys]
@@ -55,7 +56,7 @@ export function differences(a: NodeData, b: NodeData): readonly string[] {
     .map(([one, other, key]) => `${key}: ${one} and ${other}`)
 }
 
-/** The part of it that belongs to one round. */
+/** Extracts one round's keys from a node's data. */
 export function finalDataOf(
   node: string,
   data: NodeData,
