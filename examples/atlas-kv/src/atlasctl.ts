@@ -1,7 +1,8 @@
-// atlasctl, the operator's tool. `status`, `doctor`, `members`, `transfer-leader` and `snapshot` manage a running cluster, and `backup`
-// copies its state to a file. `restore` creates a data directory from such a file, `recover` lets a survivor continue alone, and `log`
-// reads a log. Exits with 2 for wrong usage and 1 for any other failure, printing one line. Each command loads only what it needs: people
-// wait for it, and scripts call it in loops.
+// atlasctl, the admin CLI. `status`, `doctor`, `members`, `transfer-leader` and `snapshot` manage a running cluster,
+// and `backup` saves its state to a file. `restore` creates a data directory from a backup, `recover` turns a surviving
+// node into a single-node cluster, and `log` inspects a log. On failure it prints one line and exits with 2 for a usage
+// error, or 1 otherwise. Commands import their modules lazily to keep startup fast, since scripts call atlasctl in
+// loops.
 import { setTimeout as wait } from 'node:timers/promises'
 import { atlasctlHelp, resolveAtlasctlOptions } from './config/atlasctl-options.js'
 import type { BackupCommand } from './config/backup-options.js'
@@ -13,7 +14,7 @@ import type { OperatorCommand } from './config/operator-options.js'
 import type { BackupSummary } from './tools/backup-file.js'
 
 const NAME = 'atlasctl'
-/** Between two tables. */
+/** Refresh interval of `status --watch`. */
 const WATCH_MS = 1_000
 
 async function main(): Promise<void> {
@@ -90,22 +91,22 @@ function conclude(text: string | Uint8Array, isGood: boolean): void {
   say('\n')
 }
 
-/** Sets the exit code of the process when something is wrong with the cluster. */
+/** Runs an admin command, and sets a non-zero exit code if the cluster is unhealthy. */
 async function operate(command: OperatorCommand): Promise<void> {
   const { runOperatorCommand } = await import('./tools/operator.js')
   const { jsonText } = await import('./tools/status-text.js')
   const isWatching = command.command === 'status' && command.watch
-  // A read-only command is ended by the signal itself, without a message.
+  // Read-only commands keep the default signal handling and exit silently.
   const signal = ['status', 'doctor', 'members list'].includes(command.command) ? undefined : untilSignal()
   for (;;) {
     const { text, isHealthy } = await runOperatorCommand(command, signal).catch((error: unknown) => {
-      // A watch continues, because the node may come back.
+      // With --watch, keep polling after an error, because the node may come back.
       if (!isWatching || !(error instanceof Error)) throw error
       const text = oneLine(error.message)
       const isJson = command.command === 'status' && command.output === 'json'
       return { text: isJson ? jsonText({ healthy: false, problems: [text] }) : text, isHealthy: false }
     })
-    // On a terminal each table replaces the one before.
+    // On a terminal, clear the screen so that each table replaces the previous one.
     say(`${isWatching && process.stdout.isTTY ? '\u001b[2J\u001b[H' : ''}${text}\n`)
     process.exitCode = isHealthy ? 0 : 1
     if (!isWatching) return
@@ -113,7 +114,10 @@ async function operate(command: OperatorCommand): Promise<void> {
   }
 }
 
-/** Aborts on a termination signal, so that no partial file is left and a change still in progress is reported. */
+/**
+ * Returns a signal that aborts on SIGINT or SIGTERM, so that a command can remove a partial file or report a change
+ * still in progress.
+ */
 function untilSignal(): AbortSignal {
   const abort = new AbortController()
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
@@ -122,9 +126,9 @@ function untilSignal(): AbortSignal {
   return abort.signal
 }
 
-/** Resolves with false when the reader has gone away, as `head` does. */
+/** Writes to stdout. Resolves to false if the reader has closed the pipe, as `head` does. */
 async function tell(text: string): Promise<boolean> {
-  // The same failure also comes as an event.
+  // A write failure is also emitted as an 'error' event, which must be handled.
   if (process.stdout.listenerCount('error') === 0) process.stdout.on('error', () => {})
   return await new Promise((resolve) => process.stdout.write(text, (error) => resolve(!error)))
 }

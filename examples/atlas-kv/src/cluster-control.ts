@@ -1,5 +1,6 @@
-// Starts, stops and shows the three quick-start nodes in the background. scripts/start-cluster.sh and its siblings call it.
-// They have the ports and the data of `npm start`, which is the same cluster in the foreground.
+// Starts and stops the three quick-start nodes as background processes, and shows their status. Called by
+// scripts/start-cluster.sh and the related scripts. The nodes use the same ports and data as `npm start`, which runs
+// the cluster in the foreground.
 import { join } from 'node:path'
 import { resolveAtlasctlOptions } from './config/atlasctl-options.js'
 import { quote, wantsHelp } from './config/flags.js'
@@ -26,7 +27,7 @@ async function main(): Promise<void> {
   throw new UsageError(`${action === '' ? 'what is to be done' : `there is no ${quote(action)}`}? ${USAGE}`)
 }
 
-/** Nodes that are already running are left alone. */
+/** Starts the nodes that are not already running. */
 async function start(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.start()))
   for (const [at, { id, resp, http, process: node }] of nodes.entries()) {
@@ -39,7 +40,7 @@ async function stop(): Promise<void> {
   for (const [at, { id }] of nodes.entries()) say(`${id} ${hadRun[at] === true ? 'has ended' : "didn't run"}`)
 }
 
-/** As atlasctl shows it, from a running node. */
+/** Prints the output of `atlasctl status` for the first running node. */
 async function status(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.runningPid()))
   const one = nodes.find((_, at) => pids[at] !== null)

@@ -13,7 +13,7 @@ import { NodeProcess } from './tools/node-process.js'
 
 const NAME = 'cluster'
 const DIRECTORY = join('data', 'cluster')
-/** Started directly, so that the process id that is shown is the server's own. */
+/** The server script. It is spawned directly, so that the printed pid is the server's own. */
 const SERVER = relative('', fileURLToPath(new URL('../bin/helios-atlasd.js', import.meta.url)))
 /** How often this process checks whether its parent still runs. */
 const PARENT_CHECK_MS = 1_000
@@ -59,8 +59,8 @@ async function main(): Promise<void> {
   }
   const onExit = (id: string, exit: { readonly code: number | null; readonly signal: string | null }): void => {
     if (ending) return
-    // A node that exits on its own could not start or has lost its disk. The whole cluster stops then, so that it is
-    // noticed.
+    // A node that exits with an error has failed to start or lost its disk. Stop the whole cluster, so that the user
+    // notices.
     if (exit.code !== null && exit.code !== 0) {
       print('', `${id} ended with status ${exit.code}; ending the others`)
       void end(1)
@@ -85,13 +85,16 @@ async function main(): Promise<void> {
   }
 }
 
-/** A second signal exits immediately. */
+/** Kills all nodes and exits immediately. Used on a second signal. */
 function killAll(running: readonly Running[]): void {
   for (const { node } of running) void node.kill()
   process.exit(1)
 }
 
-/** npm and its scripts may be killed without telling us: another parent process means that ours is gone. */
+/**
+ * Calls `onGone` when the parent process exits, detected by a change of ppid. npm can be killed without forwarding a
+ * signal.
+ */
 function followParent(onGone: () => void): void {
   const parent = process.ppid
   setInterval(() => {
@@ -104,7 +107,7 @@ function print(source: string, line: string): void {
   write(lineOf(source, line), source === '' || isWarning(line))
 }
 
-/** In any form that a node may write. */
+/** Returns whether the line is a warning or an error, in any of the node's log formats. */
 function isWarning(line: string): boolean {
   return /\[(WARN|ERROR)\]|\blevel"?[=:]"?(warn|error)\b/.test(line)
 }

@@ -1,5 +1,5 @@
-// Access control: checks passwords, slows down guessing, and reloads changed files while the server runs. It never
-// reveals a password. With no password configured, everyone may do everything, as in Redis.
+// Access control: verifies passwords, throttles guessing, and reloads changed password files at runtime. Never exposes
+// a password. With no password configured, every client has full access, as in Redis.
 import type { Logger } from 'helios-raft'
 import type { PasswordSources } from '../config/password-options.js'
 import { errorText } from '../log/error-text.js'
@@ -9,7 +9,7 @@ import { type Credentials, DEFAULT_USER, readCredentials } from './credentials.j
 import { Guesses } from './guesses.js'
 import type { Identity } from './rights.js'
 
-/** How often the files are reread: file system events don't cross networks and containers. */
+/** Poll interval for the password files. File system events are unreliable across network mounts and containers. */
 const LOOK_MS = 2_000
 /** Minimum time between two log lines about wrong passwords. */
 const QUIET_MS = 60_000
@@ -17,21 +17,21 @@ const EVERYBODY: Identity = Object.freeze({ name: DEFAULT_USER, right: 'admin' }
 
 /** The credentials that a client presents. */
 export interface Attempt {
-  /** Without port. */
+  /** Client IP address, without the port. */
   readonly address: string
-  /** Null: the password alone identifies the user. */
+  /** User name, or null to identify the user by the password alone. */
   readonly name: string | null
   readonly password: Uint8Array
 }
 
 export interface Refusal {
-  /** `crowded`: this address has tried so many passwords that even the right one is refused. */
+  /** `crowded`: the address has tried so many passwords that even a correct one is refused. */
   readonly refused: 'wrong' | 'crowded'
-  /** When the client may get its answer; null for immediately. Never rejects. */
+  /** Resolves when the reply may be sent, and never rejects. Null to reply immediately. */
   readonly delay: Promise<void> | null
 }
 
-/** A key that signs requests, and the user whose rights those requests get. */
+/** A request-signing key, and the user whose permissions apply to requests signed with it. */
 export interface SigningKey {
   readonly identity: Identity
   readonly key: Buffer
@@ -51,12 +51,12 @@ export class Access {
   readonly #listeners = new Set<() => void>()
   #credentials: Credentials
   #wrong = 0
-  /** How many of them have been logged. */
+  /** Number of wrong passwords logged so far. */
   #toldWrong = 0
   #quietUntil = 0
   #timer: NodeJS.Timeout | null = null
   #isStopped = false
-  /** Why the files can't be used, as last logged. */
+  /** Last logged reload error, kept to avoid logging it repeatedly. */
   #problem = ''
 
   private constructor({ sources, logger, delayMs }: AccessOptions, credentials: Credentials) {
@@ -66,27 +66,30 @@ export class Access {
     this.#credentials = credentials
   }
 
-  /** Reads the files. Rejects with StartError. */
+  /** Loads the password files. Rejects with StartError. */
   static async open(options: AccessOptions): Promise<Access> {
     const credentials = await readCredentials(options.sources)
     for (const warning of credentials.warnings) options.logger.warn({}, warning)
     return new Access(options, credentials)
   }
 
-  /** The identity of a client that hasn't sent a password yet; null if one is required. */
+  /** Identity of an unauthenticated client, or null if a password is required. */
   get guest(): Identity | null {
     return this.#credentials.list.length === 0 ? EVERYBODY : null
   }
 
-  /** Runs in constant time. @param name - null: the password alone identifies the user */
+  /**
+   * Verifies a password in constant time.
+   * @param name - the user name, or null to identify the user by the password alone
+   */
   check(name: string | null, password: Uint8Array): Identity | null {
     return this.#find(name, digestOf(password))
   }
 
-  /** The same for a client that may be guessing. */
+  /** Like `check`, but throttles clients that may be guessing passwords. */
   logIn({ address, name, password }: Attempt): Identity | Refusal {
     const { guest } = this
-    // The default user has no password, so any is right.
+    // The default user has no password, so any password is accepted.
     if (guest !== null) return name === null || name === guest.name ? guest : { refused: 'wrong', delay: null }
     const digest = digestOf(password)
     const identity = this.#find(name, digest)
@@ -94,36 +97,36 @@ export class Access {
     return this.#refuse(address, digest)
   }
 
-  /** How many wrong passwords clients have sent. */
+  /** Total number of wrong passwords received. */
   get wrongPasswords(): number {
     return this.#wrong
   }
 
-  /** False once the password that a client logged in with is revoked. */
+  /** Returns false once the password that a client logged in with has been revoked. */
   accepts(identity: Identity): boolean {
     return identity === this.guest || this.#credentials.list.some((credential) => credential === identity)
   }
 
-  /** Calls back after the passwords have changed. */
+  /** Registers a listener that is called after the passwords change. */
   onChange(listener: () => void): void {
     this.#listeners.add(listener)
   }
 
-  /** What this node signs its own requests with; null without passwords. */
+  /** Returns the key that this node signs its own requests with, or null if no passwords are configured. */
   async ownKey(): Promise<SigningKey | null> {
     const own = this.#credentials.list.find(({ right }) => right === 'admin')
     return own === undefined ? null : { identity: own, key: await own.signingKey() }
   }
 
-  /** The keys that may sign a request claiming to be from that user. */
+  /** Returns the valid signing keys of the named user. */
   keysOf(name: string): Promise<readonly SigningKey[]> {
     const own = this.#credentials.list.filter((credential) => credential.name === name)
     return Promise.all(own.map(async (identity) => ({ identity, key: await identity.signingKey() })))
   }
 
   /**
-   * Like `logIn`, for a signed request: guessing passwords through signatures is slowed down too.
-   * @param fits - whether that key made the signature
+   * Like `logIn`, but for a signed request, so that guessing passwords through signatures is throttled too.
+   * @param fits - returns whether the given key produced the signature
    */
   async recognize(
     { address, name, signature }: { readonly address: string; readonly name: string; readonly signature: string },
@@ -134,7 +137,7 @@ export class Access {
     return this.#refuse(address, digestOf(Buffer.from(signature)))
   }
 
-  /** Reloads changed files from now until `stop`. */
+  /** Starts polling the password files for changes, until `stop` is called. */
   watch(): void {
     this.#isStopped = false
     if (!this.#credentials.canChange) return
@@ -150,7 +153,7 @@ export class Access {
     if (this.#timer !== null) clearTimeout(this.#timer)
   }
 
-  /** Reads the files again. When they can't be used, the passwords stay as they are, and the log says why. */
+  /** Reloads the password files. On failure, keeps the current passwords and logs the reason. */
   async reload(): Promise<void> {
     let next: Credentials
     try {
@@ -163,7 +166,7 @@ export class Access {
     }
     this.#problem = ''
     const before = this.#credentials.list
-    // Known users keep the same object, which `accepts` looks for.
+    // Reuse the objects of unchanged credentials, because `accepts` compares by reference.
     const list = next.list.map((credential) => before.find((known) => known.equals(credential)) ?? credential)
     if (list.length === before.length && list.every((credential, at) => credential === before[at])) return
     this.#credentials = { ...next, list }
@@ -172,14 +175,17 @@ export class Access {
     for (const listener of this.#listeners) listener()
   }
 
-  /** A right password that is refused looks like a wrong one, so that it can't speed up guessing. */
+  /** Treats a throttled correct password exactly like a wrong one, so that the reply gives an attacker no hint. */
   #refuse(address: string, digest: Buffer): Refusal {
     if (this.#guesses.isCrowded(address)) return { refused: 'crowded', delay: null }
     this.#tell(address)
     return { refused: 'wrong', delay: this.#guesses.note(address, digest) }
   }
 
-  /** Logs the first wrong password at once and later ones in batches. No user names: people type their password there by mistake. */
+  /**
+   * Logs the first wrong password immediately and later ones in batches. Omits the user name, because people sometimes
+   * type their password there.
+   */
   #tell(address: string): void {
     this.#wrong += 1
     const now = performance.now()
@@ -189,7 +195,7 @@ export class Access {
     this.#quietUntil = now + QUIET_MS
   }
 
-  /** Checks all of them, even after a match. */
+  /** Compares against every credential, even after a match, to keep the timing constant. */
   #find(name: string | null, digest: Buffer): Identity | null {
     let found: Credential | null = null
     for (const credential of this.#credentials.list) {

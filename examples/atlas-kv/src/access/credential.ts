@@ -1,5 +1,4 @@
-// A password and its owner. The password can't be read from outside, so that no log, status or error reveals it by
-// accident.
+// A user and their password. The password is private, so that it cannot leak into a log, status or error.
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Identity, Right } from './rights.js'
 import { signingKeyOf } from './signing-key.js'
@@ -18,28 +17,30 @@ export class Credential implements Identity {
     this.#digest = digestOf(Buffer.from(password))
   }
 
-  /** Takes the same time for every digest. */
+  /** Compares the digest in constant time. */
   hasDigest(digest: Buffer): boolean {
     return timingSafeEqual(this.#digest, digest)
   }
 
-  /** Whether it is the same password of the same user with the same right. */
+  /** Returns whether the user name, permission level and password all match. */
   equals(other: Credential): boolean {
     return this.name === other.name && this.right === other.right && this.hasDigest(other.#digest)
   }
 
-  /** Whether another user has the same password, so that the password alone wouldn't identify the user. */
+  /**
+   * Returns whether `other` is a different user with the same password, so that the password alone would be ambiguous.
+   */
   collidesWith(other: Credential): boolean {
     return this.name !== other.name && this.hasDigest(other.#digest)
   }
 
-  /** Derived on first use. */
+  /** Returns the request-signing key, which is derived on first use. */
   signingKey(): Promise<Buffer> {
     return (this.#signingKey ??= signingKeyOf(this.#password))
   }
 }
 
-/** Makes passwords of all lengths equally long. */
+/** Hashes a password to a fixed length, for constant-time comparison. */
 export function digestOf(password: Uint8Array): Buffer {
   return createHash('sha256').update(password).digest()
 }

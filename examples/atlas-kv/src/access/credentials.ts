@@ -1,5 +1,5 @@
-// All currently accepted passwords, from flags, the environment and the files they name. No message here includes a
-// password, or a word that may be one.
+// Loads the accepted passwords from flags, the environment and password files. Messages never include a password, or
+// any text that might be one.
 import {
   PASSWORD_FILE_FLAG,
   passwordProblem,
@@ -11,33 +11,33 @@ import { Credential } from './credential.js'
 import { type Right, RIGHTS } from './rights.js'
 import { readSecretFile, type SecretFile } from './secret-file.js'
 
-/** The user of the --requirepass password, as in Redis. */
+/** Name of the user that --requirepass applies to, as in Redis. */
 export const DEFAULT_USER = 'default'
-/** Each one is compared with every password that a client sends. */
+/** Bounded because every login attempt is compared with every credential. */
 const MAX_CREDENTIALS = 1_000
-/** HTTP ends the name at a colon, and # begins a comment. */
+/** A valid user name: no colon, which ends the name in HTTP Basic auth, and no leading #, which starts a comment. */
 const NAME = /^(?!#)[!-9;-~]{1,64}$/
 
 export interface Credentials {
-  /** The first with the right `admin` is the one that this node itself uses. */
+  /** The node uses the first `admin` credential for its own requests. */
   readonly list: readonly Credential[]
   readonly warnings: readonly string[]
-  /** Whether any of them comes from a file that can change. */
+  /** Whether any credential comes from a file that can change. */
   readonly canChange: boolean
 }
 
 interface Entry {
-  /** For messages. */
+  /** Source of the entry, for error messages. */
   readonly where: string
   readonly name: string
   readonly right: Right
   readonly password: string
 }
 
-/** Null for a comment. */
+/** Parses one line of a password file. Returns null for a comment line. */
 type EntryOf = (text: string, where: string) => Entry | null
 
-/** Reads the files. Rejects with StartError. */
+/** Reads and validates the configured passwords. Rejects with StartError. */
 export async function readCredentials({ password, passwordFile, usersFile }: PasswordSources): Promise<Credentials> {
   const entries: Entry[] = []
   const files: SecretFile[] = []
@@ -90,7 +90,7 @@ function checkTogether(entries: readonly Entry[]): void {
     const same = byName.get(entry.name) ?? entry
     if (same.right !== entry.right)
       throw new StartError(`${entry.where} gives ${entry.name} another right than ${same.where}: keep one of the two`)
-    // A bearer token is a password without a name.
+    // Passwords must be unique, because a bearer token carries no user name.
     const other = byPassword.get(entry.password) ?? entry
     if (other.name !== entry.name)
       throw new StartError(

@@ -1,36 +1,36 @@
-// Slows down password guessing without affecting anyone else. A wrong password is answered after a second, the right
-// one at once. An address that has tried many different passwords within that second is refused until it is over,
-// except for users who have logged in from there before: behind a proxy or on one machine, a stranger must not lock
-// them out. Memory use is bounded.
+// Throttles password guessing without affecting other clients. A wrong password is answered after one second, a correct
+// one immediately. An address that tries many different passwords within that second is refused until the second has
+// passed. Users who have logged in from that address before are exempt, so that an attacker behind the same proxy or on
+// the same host cannot lock them out. Memory use is bounded.
 import { setTimeout as wait } from 'node:timers/promises'
 
 const DELAY_MS = 1_000
-/** Different wrong passwords of an address within the delay. */
+/** Maximum number of distinct wrong passwords per address within the delay. */
 const MAX_GUESSES = 16
-/** Addresses that are told apart; all further ones count as one. */
+/** Maximum number of addresses tracked individually. Further addresses share one bucket. */
 const MAX_ADDRESSES = 4_096
 const OTHERS = 'others'
-/** Pairs of an address and a user who logged in from it; the least recently seen is dropped. */
+/** Maximum number of remembered (address, user) logins. The least recently used pair is evicted. */
 const MAX_FAMILIAR = 10_000
 
 export class Guesses {
   readonly #delayMs: number
-  /** The end of the delay by address and wrong password, as a digest. */
+  /** Pending delays, keyed by address and then by the digest of the wrong password. */
   readonly #addresses = new Map<string, Map<string, Promise<void>>>()
 
-  /** The one seen last is at the end. */
+  /** (address, user) pairs that have logged in, least recently used first. */
   readonly #familiar = new Set<string>()
 
   constructor(delayMs: number = DELAY_MS) {
     this.#delayMs = delayMs
   }
 
-  /** Whether that address has tried too many. */
+  /** Returns whether the address has reached its limit of wrong passwords. */
   isCrowded(address: string): boolean {
     return (this.#addresses.get(this.#keyOf(address))?.size ?? 0) >= MAX_GUESSES
   }
 
-  /** Whether a user with the right password is let in. */
+  /** Returns whether a user who gave the correct password may log in from this address. */
   admits(address: string, name: string): boolean {
     const pair = `${networkOf(address)} ${name}`
     if (!this.#familiar.delete(pair) && this.isCrowded(address)) return false
@@ -41,9 +41,9 @@ export class Guesses {
   }
 
   /**
-   * Records a wrong password. Repeating the same one is not a new guess: an application with an old password must not
-   * lock out its neighbours.
-   * @returns when the client may get its answer
+   * Records a wrong password. Repeating the same password does not count as a new guess, so that an application with an
+   * outdated password cannot lock out other clients at its address.
+   * @returns a promise that resolves when the reply may be sent
    */
   note(address: string, digest: Buffer): Promise<void> {
     const key = this.#keyOf(address)
@@ -66,7 +66,10 @@ export class Guesses {
   }
 }
 
-/** For IPv6, the first half only, because one client owns all addresses with that prefix. */
+/**
+ * Returns an IPv4 address unchanged, and the /64 prefix of an IPv6 address, because one client controls the whole
+ * prefix.
+ */
 function networkOf(address: string): string {
   const mapped = /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1]
   if (mapped !== undefined || !address.includes(':')) return mapped ?? address

@@ -1,17 +1,17 @@
-// What a client may do. Each right includes the ones before it: writers may read, and `admin` may do everything.
+// Permission levels. Each level includes the lower ones: `write` implies `read`, and `admin` allows everything.
 
 export type Right = 'read' | 'write' | 'admin'
 
 export const RIGHTS: readonly Right[] = ['read', 'write', 'admin']
 
-/** Who a client has proved to be. */
+/** The authenticated identity of a client. */
 export interface Identity {
-  /** `default` for the password of --requirepass. */
+  /** User name; `default` for the --requirepass password. */
   readonly name: string
   readonly right: Right
 }
 
-/** Whether somebody may do what needs that right. */
+/** Returns whether the identity has at least the required permission level. */
 export function may({ right }: Identity, needed: Right): boolean {
   return RIGHTS.indexOf(right) >= RIGHTS.indexOf(needed)
 }

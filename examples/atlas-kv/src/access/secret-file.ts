@@ -1,5 +1,5 @@
-// Reads a secrets file however it was saved: with a byte order mark, Windows line endings or empty lines. No message
-// reveals its contents.
+// Reads a secrets file, tolerating a byte order mark, Windows line endings and empty lines. Error messages never
+// include the file's contents.
 import { StartError } from '../config/usage-error.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
@@ -14,17 +14,20 @@ interface SecretLine {
 }
 
 export interface SecretFile {
-  /** Its flag and path, for messages. */
+  /** The flag and the file path, for error messages. */
   readonly where: string
-  /** Those that aren't empty, at least one. */
+  /** The non-empty lines; there is at least one. */
   readonly lines: readonly SecretLine[]
-  /** Everybody on this machine can read it. */
+  /** Whether the file is world-readable. */
   readonly isPublic: boolean
-  /** False for a pipe, which can be read only once. */
+  /** Whether the file can be read again. False for a pipe. */
   readonly isLasting: boolean
 }
 
-/** @param flag - the flag that names the file. Rejects with StartError. */
+/**
+ * Reads the non-empty lines of a secrets file. Rejects with StartError.
+ * @param flag - the flag that names the file
+ */
 export async function readSecretFile(path: string, flag: string): Promise<SecretFile> {
   const where = `${flag} ${JSON.stringify(path)}`
   const { bytes, isPublic, isLasting } = await readWhole(path, MAX_BYTES).catch((cause: unknown) => {
@@ -42,7 +45,7 @@ export async function readSecretFile(path: string, flag: string): Promise<Secret
 
 function textOf(bytes: Buffer, where: string): string {
   try {
-    // Drops a byte order mark.
+    // TextDecoder strips a byte order mark.
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes)
   } catch {
     throw new StartError(`${where} is not UTF-8 text: save it as UTF-8`)

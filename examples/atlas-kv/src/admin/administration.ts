@@ -1,5 +1,5 @@
-// Operator requests to a running node, over both RESP and HTTP: listing and changing the members. It adds retries and
-// checks to RaftNode's public calls, and keeps no state except a little about snapshots.
+// Handles admin requests from both RESP and HTTP: listing and changing the members. Adds retries and validation to
+// RaftNode's public methods. Stateless except for some snapshot bookkeeping.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Member, MembershipOptions, MemberSpec, RaftNode, SnapshotMeta } from 'helios-raft'
 import { isRaftError, RaftError } from 'helios-raft'
@@ -12,7 +12,7 @@ import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { askLeader, LOOK_MS } from './ask-leader.js'
 import { type ClusterView, clusterView } from './node-view.js'
 
-/** The calls of RaftNode that an operator's requests become. */
+/** The RaftNode methods that admin requests use. */
 type AdminNode = Pick<
   RaftNode<KvCommand, KvResult>,
   | 'status'
@@ -27,17 +27,17 @@ type AdminNode = Pick<
   | 'leader'
 >
 
-/** After this time the outcome of a change is reported as unknown; asking again does no harm. */
+/** Timeout after which the outcome of a change is reported as unknown. Retrying is safe. */
 const CHANGE_TIMEOUT_MS = 120_000
-/** Most changes of the membership take a few round trips. */
+/** Default wait for a pending membership change. Most changes take only a few round trips. */
 const PATIENCE_MS = 1_000
 const RETRY_MS = 50
 
 interface AdministrationOptions {
   readonly node: AdminNode
-  /** Asks other nodes. @defaultValue without TLS and password */
+  /** Client for requests to other nodes. @defaultValue a client without TLS or a password */
   readonly client?: NodeClient | undefined
-  /** How long to wait for another change of the membership to end. @defaultValue 1000 */
+  /** How long to wait for a pending membership change to finish. @defaultValue 1000 */
   readonly patienceMs?: number | undefined
 }
 
@@ -54,20 +54,21 @@ export class Administration {
     this.#patienceMs = patienceMs
   }
 
-  /** When the last snapshot became durable, or else when this server started: seconds since 1970. */
+  /** Unix time in seconds when the last snapshot became durable, or the server's start time if none has yet. */
   get lastSaveAt(): number {
     return this.#lastSaveAt
   }
 
-  /** To be called when a snapshot of this node is durable. */
+  /** Updates `lastSaveAt`. Call it when a local snapshot becomes durable. */
   observeSnapshot(): void {
     this.#lastSaveAt = Math.floor(Date.now() / 1000)
   }
 
   /**
-   * The members as the leader sees them, because only the leader knows their progress. If it can't be reached: as this
-   * node sees them.
-   * @param wasForwarded - another node thinks we are the leader and forwarded this; it is not forwarded again
+   * Returns the leader's view of the members, because only the leader tracks their progress. Falls back to the local
+   * view if the leader is unreachable.
+   * @param wasForwarded - true if another node forwarded the request here as the presumed leader; it is not forwarded
+   * again
    */
   async members(wasForwarded = false): Promise<ClusterView> {
     const { id, role, leader } = this.#node.status()
@@ -81,7 +82,11 @@ export class Administration {
     return clusterView(this.#node.status())
   }
 
-  /** @returns the member as it is now, and whether it is new. @throws HttpError, RaftError */
+  /**
+   * Adds a member.
+   * @returns the resulting member, and whether it is new
+   * @throws HttpError, RaftError
+   */
   async add(spec: MemberSpec): Promise<{ readonly member: Member; readonly isNew: boolean }> {
     checkAddress(spec.address)
     await this.#reach()
@@ -91,7 +96,10 @@ export class Administration {
     return { member: member ?? { ...spec, suffrage: spec.suffrage ?? 'voter' }, isNew }
   }
 
-  /** A node that is down is added without a vote. That must not look like a refusal, which would mean that nothing changed. */
+  /**
+   * A node that is down still gets added, as a learner. Report that case as an unknown outcome, because a rejection
+   * would imply that nothing changed.
+   */
   async #throwHalfDone(error: unknown, added: string | null): Promise<never> {
     if (added === null || !isRaftError(error, 'RAFT_TIMEOUT') || error.outcome === 'unknown') throw error
     const isIn = await this.#reach()
@@ -108,7 +116,9 @@ export class Administration {
   }
 
   /**
-   * @param force - also when too few of the remaining members are reachable; until they are, nothing is committed
+   * Removes a member.
+   * @param force - remove it even if too few of the remaining members are reachable; nothing is committed until enough
+   * are
    * @throws HttpError 404 for an unknown id, RaftError
    */
   async remove(id: string, { force = false }: { readonly force?: boolean } = {}): Promise<void> {
@@ -132,9 +142,12 @@ export class Administration {
   }
 
   /**
-   * Moves leadership to that voter, or to the best one. A follower asks the leader over HTTP, if it knows where.
-   * @param wasForwarded - another node thinks we are the leader and forwarded this; it is not forwarded again
-   * @returns who leads then. @throws HttpError, RaftError
+   * Transfers leadership to the given voter, or to the best candidate. A follower forwards the request over HTTP if it
+   * knows the leader's address.
+   * @param wasForwarded - true if another node forwarded the request here as the presumed leader; it is not forwarded
+   * again
+   * @returns the id of the leader after the transfer
+   * @throws HttpError, RaftError
    */
   async transfer(to: string | undefined, wasForwarded = false): Promise<string | null> {
     const { id, role, leader } = this.#node.status()
@@ -155,7 +168,7 @@ export class Administration {
     throw new HttpError(503, 'RAFT_NOT_LEADER', `'${id}' does not lead, and only the leader hands over: ask ${where}`)
   }
 
-  /** Whether a snapshot that was asked for here is being taken. */
+  /** Whether a snapshot requested through this object is in progress. */
   get isSaving(): boolean {
     return this.#savings > 0
   }
@@ -187,7 +200,10 @@ export class Administration {
     }
   }
 
-  /** Tries again for a while when another change is under way, because that may end in a moment. */
+  /**
+   * Runs a membership change. Retries briefly while another change or a leadership transfer is in progress, because
+   * those usually finish quickly.
+   */
   async #change(
     id: string,
     ask: (options: { readonly timeoutMs: number }) => Promise<{ readonly members: readonly Member[] }>,
@@ -207,19 +223,20 @@ export class Administration {
 
   #find(id: string): Member | null {
     const { id: own, role, configuration } = this.#node.status()
-    // A read that began earlier is still answered while the node stops, but by then its status no longer has the members.
+    // A read that is already in flight still completes during shutdown, but by then the status no longer lists the
+    // members.
     if (role === 'stopped' || role === 'failed')
       throw new RaftError('RAFT_STOPPED', `'${own}' is stopping: ask another node`)
     return configuration.members.find((member) => member.id === id) ?? null
   }
 }
 
-/** A leader of another version may leave fields out; they are shown as empty. */
+/** A loose check, because a leader on another version may omit fields. Missing fields are shown as empty. */
 function isClusterView(seen: unknown): seen is ClusterView {
   return typeof seen === 'object' && seen !== null && 'nodes' in seen && Array.isArray(seen.nodes)
 }
 
-/** The other members must be able to dial it. */
+/** Rejects an address that the other members could not dial. */
 function checkAddress(text: string): void {
   try {
     const address = addressOf(text, 'the address')

@@ -1,5 +1,5 @@
-// Forwards a leader-only request to the leader over HTTP, once. A refusal becomes an error here. The request is made in this node's own
-// name: the client's credentials are not forwarded.
+// Forwards a leader-only request to the leader over HTTP, without retries, and rethrows an error response locally. The
+// request uses this node's credentials; the client's are not forwarded.
 import { addressOf } from '../config/values.js'
 import type { NodeClient } from '../doors/node-client.js'
 import { tlsReason } from '../doors/outbound.js'
@@ -7,16 +7,16 @@ import { type ErrorStatus, HttpError } from './http-error.js'
 
 /** Set on a forwarded request, so that it is not forwarded again. */
 export const FORWARDED_BY = 'X-Forwarded-By'
-/** A leader answers within an election timeout; a dead node never does. */
+/** A live leader responds within an election timeout, so this only bounds the wait for a dead node. */
 const TIMEOUT_MS = 30_000
-/** Short, because a user who lists the members while the leader is away wants to see what this node knows. */
+/** Timeout for listing the members. Kept short, so that the user soon gets the local view when the leader is down. */
 export const LOOK_MS = 1_000
 
 interface LeaderRequest {
   readonly client: NodeClient
-  /** Of the leader. */
+  /** Id of the leader. */
   readonly id: string
-  /** Of the leader, `host:port`. */
+  /** HTTP address of the leader, as `host:port`. */
   readonly http: string
   /** Id of this node. */
   readonly from: string
@@ -27,7 +27,10 @@ interface LeaderRequest {
   readonly timeoutMs?: number
 }
 
-/** The leader's answer as JSON. @throws HttpError as the leader says it, or 504 without an answer */
+/**
+ * Sends the request and returns the leader's parsed JSON response.
+ * @throws HttpError with the leader's error, or 504 if it does not respond
+ */
 export async function askLeader({
   client,
   id,
@@ -48,7 +51,7 @@ export async function askLeader({
     answer = JSON.parse(told.text)
   } catch (error) {
     const reason = tlsReason(error)
-    // No request was sent in that case.
+    // After a TLS failure the request was never sent, so the outcome is known.
     if (reason !== null) throw new HttpError(503, 'RAFT_NOT_LEADER', `the leader can't be asked at ${http}: ${reason}`)
     throw new HttpError(504, 'RAFT_TIMEOUT', `the leader at ${http} did not answer`, 'unknown')
   }

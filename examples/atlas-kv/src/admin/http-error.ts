@@ -1,5 +1,5 @@
-// Errors as HTTP responses: one JSON shape, and a status that says what is known about the outcome. 504 means that the
-// write may have taken effect; every other error status means that it did not (H36).
+// Maps errors to HTTP responses with a single JSON shape. The status reflects the outcome: 504 means that the write may
+// have taken effect, and every other error status means that it did not (H36).
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
 import { oneLine } from '../log/one-line.js'
@@ -15,7 +15,7 @@ export interface HttpErrorBody {
   }
 }
 
-/** An answer other than success, thrown anywhere in a handler. */
+/** An error response, which a handler can throw at any point. */
 export class HttpError extends Error {
   readonly status: ErrorStatus
   readonly code: string
@@ -33,7 +33,7 @@ export function badRequest(message: string): HttpError {
   return new HttpError(400, 'BAD_REQUEST', message)
 }
 
-/** Any error as an HttpError. An unexpected error reveals no details. */
+/** Converts any error to an HttpError. Hides the details of unexpected errors. */
 export function httpErrorOf(error: unknown): HttpError {
   if (error instanceof HttpError) return error
   if (!isRaftError(error)) return new HttpError(500, 'INTERNAL', 'internal error; see the log of this node')

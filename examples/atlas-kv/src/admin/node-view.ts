@@ -1,28 +1,28 @@
-// The members of a cluster as one node sees them: what the membership says about each, and, on the leader, each one's
-// progress. Pure.
+// Builds one node's view of the cluster: each member's configuration and, on the leader, its replication progress. Pure
+// functions.
 import type { Configuration, Member, RaftStatus } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
-/** One member. Numbers that this node can't know are null: only a leader tracks the others. */
+/** One member. Progress fields are null on a non-leader, because only the leader tracks the other members. */
 export interface NodeView {
   readonly id: string
-  /** Where Raft dials it. */
+  /** The member's Raft address. */
   readonly address: string
-  /** Whether its vote counts now. */
+  /** Whether the member's vote currently counts. */
   readonly suffrage: 'voter' | 'learner'
   /**
-   * What the joint change that is under way makes of this member: a new voter, a learner, or nothing. Null without one
-   * (§6).
+   * Effect of the joint consensus change in progress on this member: it becomes a voter, becomes a learner, or is
+   * removed. Null if there is no such change (§6).
    */
   readonly change: 'joining' | 'demoting' | 'leaving' | null
   readonly isLeader: boolean
-  /** `host:port` for clients; null where unknown. */
+  /** Client-facing `host:port`; null if unknown. */
   readonly http: string | null
   readonly resp: string | null
   readonly matchIndex: number | null
-  /** `snapshot`: it needs entries that the leader's log no longer holds, so it gets the state first. */
+  /** `snapshot`: the member needs entries that the leader has compacted, so it is sent a snapshot first. */
   readonly replication: 'probe' | 'replicate' | 'snapshot' | null
-  /** Entries that it lacks; 0 when it has caught up. */
+  /** Number of entries the member is missing; 0 when it has caught up. */
   readonly lag: number | null
   readonly lastContactMs: number | null
   /** Round-trip time from the leader. */
@@ -34,9 +34,9 @@ export interface ClusterView {
   readonly leader: string | null
   readonly term: number
   readonly commitIndex: number
-  /** Id of the node whose view it is. */
+  /** Id of the node that produced this view. */
   readonly seenBy: string
-  /** Whether the voters are being changed: until that is over, old and new voters must agree (§6). */
+  /** Whether a joint configuration is active, which requires a majority of both the old and the new voters (§6). */
   readonly isJoint: boolean
   readonly nodes: readonly NodeView[]
 }
@@ -49,8 +49,8 @@ export function clusterView(status: RaftStatus): ClusterView {
 }
 
 /**
- * The members by a node's status. A member that leaves in a joint change is still in the list, because its vote still
- * counts.
+ * Builds the member list from a node's status. A member being removed by a joint change is still listed, because its
+ * vote still counts.
  */
 function nodeViews(status: RaftStatus): readonly NodeView[] {
   const { configuration, leader, lastIndex } = status
@@ -95,7 +95,7 @@ function changeOf(
   return votedBefore ? 'demoting' : null
 }
 
-/** Counts the members that have a vote now: in a joint configuration the voters of both sides (§6). */
+/** Counts voters and learners. In a joint configuration, both the old and the new voters count as voters (§6). */
 export function countMembers({ members, votersOutgoing }: Configuration): {
   readonly voters: number
   readonly learners: number

@@ -1,4 +1,5 @@
-// Asks the other members for their status, as atlasctl does: over HTTP, signed if there are passwords.
+// Fetches the status of the other members as atlasctl does: over HTTP, with signed requests if passwords are
+// configured.
 import type { Member, RaftStatus } from 'helios-raft'
 import { addressOf } from '../config/values.js'
 import type { NodeClient } from '../doors/node-client.js'
@@ -9,7 +10,10 @@ interface Question {
   readonly signal: AbortSignal
 }
 
-/** A promise for each member that has announced an HTTP address. It rejects if the member doesn't answer. */
+/**
+ * Returns a function that yields one status promise per member with an advertised HTTP address. A promise rejects if
+ * its member does not respond.
+ */
 export function otherStatuses(client: NodeClient): (question: Question) => readonly Promise<RaftStatus>[] {
   return ({ members, signal }) =>
     members.flatMap((member) => {
@@ -25,6 +29,6 @@ async function statusOf(
   const target = { address: addressOf(http, 'the address of a member'), id }
   const { status, text } = await client.ask(target, { method: 'GET', path: '/admin/status', signal })
   if (status !== 200) throw new Error(`${id} answered with HTTP ${status}`)
-  // The page validates it before use.
+  // The status page validates the response before using it.
   return JSON.parse(text) as RaftStatus
 }

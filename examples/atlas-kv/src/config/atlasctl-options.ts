@@ -1,4 +1,4 @@
-// The atlasctl command line: a command, a file, flags. Validated before anything is opened; no I/O.
+// Parses and validates the atlasctl command line: a command, a file and flags. Does no I/O.
 import { nearest } from '../log/nearest.js'
 import {
   BACKUP_COMMANDS,
@@ -18,7 +18,7 @@ import { longName } from './output-form.js'
 import { RECOVER_COMMAND, type RecoverCommand, resolveRecoverCommand } from './recover-options.js'
 import { UsageError } from './usage-error.js'
 
-/** What atlasctl can be told to do. */
+/** A parsed atlasctl command. */
 export type AtlasctlCommand =
   | BackupCommand
   | VerifyBackupCommand
@@ -46,7 +46,7 @@ const COMMANDS: Readonly<Record<Command, CommandUsage>> = {
   ...DATA_COMMANDS,
 }
 
-/** The text of --help. */
+/** Returns the --help text. */
 export function atlasctlHelp(): string {
   const blocks = Object.values(COMMANDS).map(({ usage, flags }) => `  ${usage}\n${flags.map(line).join('')}`)
   return `usage: atlasctl COMMAND [flags]\n\n${blocks.join('\n')}\n${[VERSION_FLAG, HELP_FLAG].map(line).join('')}`
@@ -56,7 +56,7 @@ function line({ name, placeholder, help }: FlagSpec): string {
   return `    ${`--${name}${placeholder ? ` ${placeholder}` : ''}`.padEnd(26)} ${help}\n`
 }
 
-/** The command, or the text that was asked for instead. Throws UsageError. */
+/** Returns the parsed command, or 'help' or 'version' if that flag was given. Throws UsageError. */
 export function resolveAtlasctlOptions(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>> = {},

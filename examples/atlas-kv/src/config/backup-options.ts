@@ -1,4 +1,4 @@
-// The arguments of `atlasctl backup`, `restore` and `drill`. Validated before anything is opened; no I/O.
+// Parses and validates the arguments of `atlasctl backup`, `restore` and `drill`. Does no I/O.
 import type { LogKind } from 'helios-raft/files'
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
@@ -8,17 +8,17 @@ import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
 import { addressOf, memberAddress, nodeIdOf } from './values.js'
 
-/** In place of a file: standard output. */
+/** File argument that stands for standard output. */
 const STDOUT = '-'
 
 export interface BackupCommand {
   readonly command: 'backup'
-  /** Null: standard output. */
+  /** Output file, or null for standard output. */
   readonly file: string | null
-  /** HTTP address of the node to ask. */
+  /** HTTP address of the node to back up. */
   readonly node: Address
   readonly login?: Login | undefined
-  /** Replaces `file` when it exists already. */
+  /** Whether to overwrite `file` if it exists. */
   readonly force: boolean
 }
 
@@ -32,18 +32,18 @@ export interface RestoreCommand {
   readonly file: string
   readonly dataDirectory: string
   readonly raftDirectory: string
-  /** Null: the default. */
+  /** Log store type, or null for the default. */
   readonly store: LogKind | null
   readonly nodeId: string
-  /** `host:port`. */
+  /** Raft address of the new node, as `host:port`. */
   readonly raft: string
 }
 
 export interface DrillCommand {
   readonly command: 'drill'
-  /** Null: take a new backup for the drill. */
+  /** Backup file to restore, or null to take a fresh backup for the drill. */
   readonly file: string | null
-  /** HTTP address of the node to take it from. */
+  /** HTTP address of the node to take the backup from. */
   readonly node: Address
   readonly login?: Login | undefined
 }
@@ -73,7 +73,10 @@ export const BACKUP_COMMANDS = {
   },
 } as const satisfies Record<string, CommandUsage>
 
-/** @param words - the command and its arguments. Throws UsageError. */
+/**
+ * Parses a backup, restore or drill command. Throws UsageError.
+ * @param words - the command and its arguments
+ */
 export function resolveBackupCommand(
   name: keyof typeof BACKUP_COMMANDS,
   words: readonly string[],

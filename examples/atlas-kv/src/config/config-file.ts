@@ -1,5 +1,5 @@
-// Reads the settings from a configuration file. There are two layouts: one with an `atlas` section, and one with `cluster`, `raft`,
-// `storage` and `api`. A file may mix both. Names come from the settings table. No disk access.
+// Parses the settings of a configuration file. There are two layouts, which a file may mix: an `atlas` section, or
+// `cluster`, `raft`, `storage` and `api` sections. Key names come from the settings table. Does no disk I/O.
 import { nearest } from '../log/nearest.js'
 import { configTextOf, LOST_CHARACTER } from './config-text.js'
 import { type ConfigEntry, type ConfigNode, configTreeOf, type Place } from './config-tree.js'
@@ -13,11 +13,11 @@ import { addressOf, formatAddress, nodeIdOf, parseCount, parseWrittenDuration } 
 
 interface FileValue {
   readonly text: string
-  /** `atlas.listen (configs/node1.yaml:3:11)` */
+  /** Key and position for error messages, such as `atlas.listen (configs/node1.yaml:3:11)`. */
   readonly where: string
 }
 
-/** Every node of a cluster, in a file that all of them share. */
+/** The list of all cluster nodes, from a file that they share. */
 export interface NodeTable {
   readonly nodes: readonly Peer[]
   readonly where: string
@@ -25,7 +25,7 @@ export interface NodeTable {
 
 export interface ConfigFile {
   readonly path: string
-  /** By setting name. An empty string means that the key is present but has no value. */
+  /** Values by setting name. An empty string means that the key is present but has no value. */
   readonly values: ReadonlyMap<string, FileValue>
   readonly table: NodeTable | null
   readonly warnings: readonly string[]
@@ -43,18 +43,18 @@ const SECTIONS: ReadonlySet<string> = new Set(
   ALL_KEYS.flatMap((key) => key.split('.').map((_, at, parts) => parts.slice(0, at).join('.'))),
 )
 
-/** Spaces that YAML treats as letters. */
+/** Unicode spaces that YAML does not treat as whitespace. */
 const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/
 
-/** If several keys set one of these, the limit that is reached first applies. */
+/** Settings that several keys may set to different values, with their parsers. The lowest value wins. */
 const EARLIEST_COUNTS: ReadonlyMap<string, (text: string) => number> = new Map([
   ['snapshot-threshold', (text: string) => parseCount(text) ?? Number.NaN],
   ['snapshot-interval', (text: string) => parseWrittenDuration(text) ?? Number.NaN],
 ])
 
 /**
- * Never throws: what is wrong is among the problems, each with its line and column.
- * @param isPublic - everybody on this machine can read the file
+ * Parses a configuration file. Never throws: errors are returned in `problems`, each with its line and column.
+ * @param isPublic - whether the file is world-readable
  */
 export function parseConfigFile(bytes: Uint8Array, path: string, isPublic: boolean = false): ConfigFile {
   const file = new Reader(path).read(bytes)
@@ -95,7 +95,7 @@ class Reader {
   }
 
   #readText(text: string): void {
-    // A file that was cut off, or never written, must not start a server with the defaults.
+    // A truncated or empty file must not start a server with the defaults.
     if (text.trim() === '') throw new UsageError(`${this.#path} is empty: write settings into it, or drop --config`)
     this.#lines = text.split('\n')
     const { root, problems } = configTreeOf(text)
@@ -123,7 +123,7 @@ class Reader {
 
   #section(section: string, entries: readonly ConfigEntry[]): void {
     for (const entry of entries) {
-      // As the flags are written.
+      // Accept dashes too, as in flag names.
       const name = entry.key.replaceAll('-', '_')
       const key = joined(section, name)
       if (SECTIONS.has(key)) this.#subsection(key, entry)
@@ -176,7 +176,7 @@ class Reader {
       this.#problems.push(`${known.where} and ${value.where} mean the same, but differ: drop one of the two`)
   }
 
-  /** Null after a problem. */
+  /** Returns the node's value as a string, or null after recording a problem. */
   #text(setting: Setting | undefined, node: ConfigNode, where: string): string | null {
     if (node.kind === 'list' && setting?.isList === true) {
       const items = node.items.map((item) => this.#text(undefined, item, where))
@@ -189,7 +189,7 @@ class Reader {
     return null
   }
 
-  /** The text as it is meant, if nothing in it was lost on the way. */
+  /** Returns the text, trimmed unless it is a secret, or null after recording a problem if it looks mangled. */
   #checked(text: string, setting: Setting | undefined, where: string): string | null {
     const problem = problemIn(text)
     if (problem === null) return setting?.isSecret === true ? text : text.trim()
@@ -197,7 +197,7 @@ class Reader {
     return null
   }
 
-  /** As --raft-peers has them. */
+  /** Returns the peer list in the --raft-peers format. */
   #peers(node: ConfigNode, where: string): string | null {
     if (node.kind === 'nothing') return ''
     if (node.kind === 'text') return this.#checked(node.text, undefined, where)
@@ -241,7 +241,7 @@ class Reader {
   }
 }
 
-/** Null if the text looks as intended. */
+/** Describes why the text looks empty or mangled, or returns null if it looks fine. */
 function problemIn(text: string): string | null {
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
   if (text.includes(LOST_CHARACTER))

@@ -3,7 +3,7 @@
 import type { Node, Pair, YAMLError } from 'yaml'
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml'
 
-/** 1-based, as in editors. */
+/** A position in the file; 1-based, as in editors. */
 export interface Place {
   readonly line: number
   readonly column: number
@@ -63,7 +63,10 @@ function isNothing(node: unknown): boolean {
 class Converter {
   readonly #placeOf: (offset: number) => Place
   readonly #problems: ConfigProblem[] = []
-  /** Those above, each once, however often it is used. A node isn't above itself. */
+  /**
+   * Anchors seen so far, each converted once and shared by its aliases. Added after conversion, so a node cannot refer
+   * to itself.
+   */
   readonly #anchors = new Map<string, ConfigNode>()
 
   constructor(placeOf: (offset: number) => Place) {
@@ -122,7 +125,7 @@ class Converter {
   }
 }
 
-/** Worded for people who write such a file once a year. */
+/** Rewords a YAML parser error for users who rarely write YAML. */
 function textOfError({ code, message }: YAMLError): string {
   switch (code) {
     case 'TAB_AS_INDENT':

@@ -1,17 +1,19 @@
-// How much data a node accepts: in total, and in one command.
+// Limits on the data that a node accepts, in total and per command.
 import { type Setting, setting } from './setting.js'
 import { UsageError } from './usage-error.js'
 import { sizeOf } from './values.js'
 
 export interface DataLimits {
-  /** For all keys and values, bytes; 0 for no limit, null for as much as the process has room for. */
+  /**
+   * Limit on the total size of keys and values in bytes; 0 for no limit, null to derive it from the available memory.
+   */
   readonly maxMemoryBytes: number | null
-  /** Largest command of the log, and so the largest value, bytes. */
+  /** Maximum size of a log command, and therefore of a value, in bytes. */
   readonly maxValueBytes: number
 }
 
 const LEAST_VALUE_BYTES: number = 64 * 1024
-/** The largest message that every release accepts from another node, minus room for headers. */
+/** The largest peer message that every release accepts, minus space for headers. */
 export const MOST_VALUE_BYTES: number = 7 * 1024 * 1024
 
 export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
@@ -22,12 +24,12 @@ export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
   setting('max-value', 'SIZE', 'largest value, from 64kb to 7mb', { default: '7mb' }),
 ]
 
-/** Throws UsageError. */
+/** Parses `maxmemory`; returns null for `auto`. Throws UsageError. */
 export function maxMemoryOf(text: string, where: string): number | null {
   return text === 'auto' ? null : sizeOf(text, where)
 }
 
-/** Throws UsageError. */
+/** Parses `max-value` and checks its range. Throws UsageError. */
 export function maxValueOf(text: string, where: string): number {
   const bytes = sizeOf(text, where)
   if (bytes >= LEAST_VALUE_BYTES && bytes <= MOST_VALUE_BYTES) return bytes

@@ -1,4 +1,4 @@
-// The arguments of `atlasctl get`, `put`, `del` and `bench`. Validated before any request is sent; no I/O.
+// Parses and validates the arguments of `atlasctl get`, `put`, `del` and `bench`. Does no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
@@ -15,7 +15,7 @@ interface Asked {
 export type DataCommand = Asked &
   (
     | { readonly command: 'get' | 'del'; readonly key: string }
-    /** `ttl` as the user has written it. */
+    /** `ttl` is the unparsed text that the user gave. */
     | { readonly command: 'put'; readonly key: string; readonly value: string; readonly ttl: string | null }
   )
 
@@ -53,7 +53,10 @@ export const DATA_COMMANDS = {
   },
 } as const satisfies Record<string, CommandUsage>
 
-/** @param words - the command and its arguments. Throws UsageError. */
+/**
+ * Parses a get, put, del or bench command. Throws UsageError.
+ * @param words - the command and its arguments
+ */
 export function resolveDataCommand(
   name: keyof typeof DATA_COMMANDS,
   words: readonly string[],
