@@ -1,15 +1,15 @@
-// What a replicated map costs compared with a plain Map, and whether its memory stays bounded: `node benchmarks/cluster-map.mjs [KEYS]` on a built
-// package, 100,000 keys by default. One process is the whole cluster, with everything in memory. First both maps are read in turns, in
-// processor time of this process: all keys in random order, then a hundred of them again and again. Then each key is changed
-// four times, under watchers that read all changes, watchers that read one now and then, and watchers that never read. The memory is that
-// after a garbage collection.
+// Compares the cost of a replicated map with a plain Map, and checks that its memory stays bounded. Run
+// `node benchmarks/cluster-map.mjs [KEYS]` on a built package (default: 100,000 keys). The cluster is a single process
+// with in-memory storage. First, reads of the two maps are timed alternately, in CPU time: all keys in random order,
+// then a hundred keys repeatedly. Then each key is updated four times, with watchers that consume every change, slow
+// watchers, and watchers that never read. Memory is measured after a garbage collection.
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { consoleLogger, MemoryNetwork, memoryStorage } from 'helios-raft'
 import { openCluster } from 'helios-raft/cluster'
 
 const ROUNDS = 15
-/** Of each kind. */
+/** Number of watchers of each kind. */
 const WATCHERS = 20
 const CHANGES = 4
 const AT_ONCE = 250
@@ -45,7 +45,7 @@ const empty = megabytes()
 await setAll(0)
 console.log(`${map.size} keys take ${megabytes() - empty} MB, with the log and its snapshots`)
 
-/** Ns of processor time for a read. */
+/** Returns the CPU time per read, in ns. */
 function timed(read, some) {
   const times = Math.ceil(count / some.length)
   let sum = 0

@@ -1,7 +1,7 @@
-// What a flight recorder costs: `node benchmarks/flight-recorder.mjs [ROUNDS]` on a built package. Three nodes in this
-// process over memory stores take commands of 100 bytes from 256 callers. They run in turns without a recorder, with a
-// recorder in memory and with a recorder in a file. It prints proposals per second, and processor time of all three
-// nodes for each proposal: the medians of the rounds.
+// Measures the overhead of the flight recorder. Run `node benchmarks/flight-recorder.mjs [ROUNDS]` on a built package.
+// Three in-process nodes with memory stores receive 100-byte commands from 256 callers. Runs alternate between no
+// recorder, an in-memory recorder and a file recorder. Prints proposals per second and the CPU time of all three nodes
+// per proposal, as medians over the rounds.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -1,2 +1,2 @@
-// `npm run bench -- NAME` starts here. `tsc -b` compiles the programs from benchmarks/src.
+// Entry point of `npm run bench -- NAME`. `tsc -b` compiles the programs from benchmarks/src.
 import './dist/main.js'

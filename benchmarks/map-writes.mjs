@@ -1,8 +1,10 @@
-// What a write costs, and how soon the other processes show it: `node benchmarks/map-writes.mjs [CHECKOUT...]`, this package by default.
-// Each checkout must be built. They take turns, round by round, so that other work on the machine hits them alike. All logs are in memory.
-// `alone` is one process of `openCluster` that writes into a map, `map` three of them over TCP, `node` three bare nodes. The leader writes.
-// The lag is the time from its answer until a follower has applied the write, on the clock that all processes of a machine share. Processor
-// time is that of all processes together. ROUNDS, LONE_WRITES and LOAD_SECONDS in the environment make a run shorter or longer.
+// Measures the cost of a write and the replication lag. Run `node benchmarks/map-writes.mjs [CHECKOUT...]` (default:
+// this package). Each checkout must be built. Checkouts are interleaved round by round, so that background load affects
+// them equally. All logs are in memory.
+// `alone` is one `openCluster` process that writes to a map, `map` is three of them over TCP, and `node` is three bare
+// nodes. The leader does the writes. Lag is the time from the leader's response until a follower has applied the write,
+// on the machine's shared clock. CPU time is summed over all processes. The environment variables ROUNDS, LONE_WRITES
+// and LOAD_SECONDS set the length of a run.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { resolve } from 'node:path'
@@ -20,7 +22,10 @@ const nowMs = () => Number(process.hrtime.bigint()) / 1e6
 const quantile = (values, share) =>
   values.toSorted((one, other) => one - other)[Math.floor((values.length - 1) * share)]
 
-/** Resolves with the node, and with a function that writes a number. `onApplied` gets each number that this process applies. */
+/**
+ * Resolves with the node and a function that writes a number. `onApplied` is called with each number that this process
+ * applies.
+ */
 async function open({ checkout, layer, id, members }, onApplied) {
   const load = (part) => import(pathToFileURL(resolve(checkout, 'dist', part, 'index.js')))
   const { consoleLogger, memoryStorage, RaftNode } = await load('.')
@@ -47,7 +52,7 @@ async function open({ checkout, layer, id, members }, onApplied) {
   return { node, write: (number) => node.propose(number) }
 }
 
-/** One of the three processes. Lone writes have numbers from 1, all others are 0. */
+/** Runs one of the three processes. Isolated writes, which measure lag, are numbered from 1; all other writes are 0. */
 async function serve(setup) {
   const appliedAt = []
   const { node, write } = await open(setup, (number) => void (number > 0 && (appliedAt[number - 1] = nowMs())))
@@ -88,7 +93,7 @@ async function ask(child, call, request) {
   return (await once(child, 'message'))[0]
 }
 
-/** Calls `note` with the name and the value of each figure of one new cluster. */
+/** Starts a new cluster and passes the name and value of each measurement to the callback. */
 async function measure(checkout, layer, note) {
   const ids = layer === 'alone' ? ['a'] : ['a', 'b', 'c']
   const members = await freeAddresses(ids)
@@ -100,7 +105,7 @@ async function measure(checkout, layer, note) {
   await Promise.all(all.map((child) => once(child, 'message')))
   const askAll = (call) => Promise.all(all.map((child) => ask(child, call)))
   let leader
-  // A new cluster may briefly have none.
+  // A new cluster may briefly have no leader.
   while (leader === undefined) leader = all[(await sleep(500).then(() => askAll('isLeader'))).indexOf(true)]
   const cpuUs = async () => (await askAll('cpuUs')).reduce((sum, one) => sum + one)
   const load = async (request) => {

@@ -1,6 +1,6 @@
-// What the metrics for Prometheus cost: `node benchmarks/metrics.mjs` on a built package. Three nodes in this process over memory stores
-// take commands of 100 bytes. The difference between runs with metrics and without them is less than the noise, so this counts how
-// often the nodes tell the instrument something, and takes the time of that alone.
+// Measures the overhead of the Prometheus metrics. Run `node benchmarks/metrics.mjs` on a built package. Three
+// in-process nodes with memory stores receive 100-byte commands. The difference between runs with and without metrics
+// is below the noise, so this script counts the instrumentation calls and times such a call in isolation.
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
@@ -15,7 +15,7 @@ async function cpuMicros(work) {
   return user + system
 }
 
-/** Processor time of one observation. */
+/** Returns the CPU time of one observation, in µs. */
 async function priceOf(instrument) {
   const observe = () => {
     for (let i = 0; i < OBSERVATIONS; i++)

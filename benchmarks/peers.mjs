@@ -1,2 +1,2 @@
-// `npm run bench:peers` starts here. `tsc -b` compiles the programs from benchmarks/src.
+// Entry point of `npm run bench:peers`. `tsc -b` compiles the programs from benchmarks/src.
 import './dist/peers/main.js'

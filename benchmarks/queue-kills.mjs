@@ -1,5 +1,6 @@
-// What `kill -9` costs a queue: jobs lost, jobs run twice, and the time until it resumes. README.md says how to run it.
-// Process a adds and runs jobs and is never killed, b only runs them, and c only stores them: as the leader, or as Redis or PostgreSQL.
+// Measures the effect of `kill -9` on a queue: jobs lost, jobs run twice, and recovery time. See README.md for usage.
+// Process a adds and runs jobs and is never killed, b only runs them, and c only stores them (as the leader, Redis or
+// PostgreSQL).
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,9 +19,9 @@ import {
 } from './queues/systems.mjs'
 
 const LOAD = new URL('./queues/kills-load.mjs', import.meta.url)
-/** From the start of a process to its next kill. */
+/** Uptime of a process before it is killed again. */
 const UP_MS = 3_000
-/** BullMQ finds a stalled job within a minute. */
+/** Timeout for each wait. BullMQ can take up to a minute to detect a stalled job. */
 const PATIENCE_MS = 120_000
 const ROWS = {
   worker: { title: 'a worker, restarted at once', victim: 'b', restarts: true },
@@ -50,7 +51,7 @@ async function until(what, isSo) {
   }
 }
 
-/** Returns the running processes by their ids, and how to start one again. */
+/** Returns the running processes by id, and a function that restarts one. */
 async function startSystem({ server, bullmq }, directory, ledger) {
   const application = async (store, works) => {
     const child = program(LOAD, { store, works, ledger, packages: bullmq ? packages : undefined })
@@ -78,7 +79,7 @@ async function measure(system, { victim, restarts }, directory) {
   await pause(UP_MS)
   while (outages.length < (restarts ? kills : 1)) {
     if (system.server === undefined) await until('c to lead', cLeads)
-    // At no fixed point of a heartbeat, but while b has a job.
+    // Kill at a random point in the heartbeat interval, but while b is running a job.
     await pause(200 + Math.random() * 200)
     await ask(running.b, 'nextJob')
     const from = nowMs()

@@ -1,6 +1,6 @@
-// `cluster.queue` versus BullMQ on this library, on Redis and on PostgreSQL; README.md says how to run it. In each round every system is
-// started again, in another order, and measured by the same program (queues/load.mjs). The table has the medians of the rounds, and the
-// ratio to Redis with `appendfsync always` within each round.
+// Compares `cluster.queue` with BullMQ on this library, on Redis and on PostgreSQL. See README.md for usage. Each round
+// restarts every system, in alternating order, and measures it with the same program (queues/load.mjs). The table shows
+// medians over the rounds, and the per-round ratio to Redis with `appendfsync always`.
 import { once } from 'node:events'
 import { commandLine } from './queues/command-line.mjs'
 import {
@@ -19,7 +19,9 @@ const BASE = 'redis'
 const ROWS = ['adds', 'jobs', 'start', 'memory', 'idle']
 const USAGE = 'node benchmarks/queue.mjs [ROUNDS]'
 
-/** The program is the first member. Of three it is a follower, as two of them are. */
+/**
+ * The load generator is the first member. In a three-member cluster it runs as a follower, which is the common case.
+ */
 async function onCluster(count, directory) {
   const members = await memberAddresses(count)
   const [own, ...ids] = Object.keys(members)

@@ -1,2 +1,2 @@
-// `npm run bench:results` starts here. `tsc -b` compiles the programs from benchmarks/src.
+// Entry point of `npm run bench:results`. `tsc -b` compiles the programs from benchmarks/src.
 import './dist/results.js'

@@ -2,7 +2,10 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 
-/** Returns the cluster, if the system has one, and `queueOf(name, onError)`. `packages` is the folder with BullMQ; without it, `cluster.queue`. */
+/**
+ * Returns the cluster, if the system has one, and `queueOf(name, onError)`. `packages` is the folder where BullMQ is
+ * installed; if it is unset, `cluster.queue` is used.
+ */
 export async function openQueues({ packages, store }) {
   const cluster = store.cluster === undefined ? undefined : await member(store.cluster)
   return {
@@ -42,7 +45,7 @@ async function bullmqQueues(packages, store, cluster) {
       add: (data) => queue.add('job', data),
       addMany: (all) => queue.addBulk(all.map((data) => ({ name: 'job', data }))),
       work(run, concurrency) {
-        // By default a job that is cut short twice fails, and would count as lost.
+        // By default, a job that stalls twice fails, and it would be counted as lost.
         const worker = new Worker(name, run, { connection, concurrency, maxStalledCount: 100 }).on('error', onError)
         return () => worker.close()
       },

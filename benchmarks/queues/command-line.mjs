@@ -1,4 +1,4 @@
-// The command line that the benchmarks of queues share. It ends the process at `--help` and at a mistake.
+// Command-line parsing shared by the queue benchmarks. Exits the process on `--help` or invalid arguments.
 import { parseArgs } from 'node:util'
 
 export function commandLine({ usage, count, systems, rows }) {

@@ -1,5 +1,5 @@
-// A process of the application that ../queue-kills.mjs kills. It writes what happens to each job into a ledger that all processes share,
-// unbuffered, so that a kill takes no line along. It answers its parent's questions, one at a time.
+// An application process for ../queue-kills.mjs. It appends each job event to a ledger file shared by all processes,
+// unbuffered, so that a kill loses no lines. It handles requests from its parent one at a time.
 import { appendFileSync } from 'node:fs'
 import { setTimeout as pause } from 'node:timers/promises'
 import { openQueues } from './adapters.mjs'
@@ -12,11 +12,11 @@ const AT_ONCE = 10
 const settings = JSON.parse(process.argv[2])
 process.on('disconnect', () => process.exit(1))
 
-/** On Linux all processes read the same monotonic clock. */
+/** Appends an event to the ledger. On Linux, all processes share the same monotonic clock. */
 const note = (what, job) => appendFileSync(settings.ledger, `${what} ${job} ${process.hrtime.bigint() / 1_000_000n}\n`)
 
 const { cluster, queueOf } = await openQueues(settings)
-// Errors of connections are expected here. What they cost shows in the ledger.
+// Connection errors are expected here. Their impact shows up in the ledger.
 const queue = queueOf('kills', () => {})
 let callers = []
 let isAdding = false
@@ -52,7 +52,10 @@ const ANSWERS = {
   },
   nextJob: () => new Promise((resolve) => (onBegin = resolve)),
   unfinished: () => queue.unfinished(),
-  /** Says whether that member leads. If this one does, it hands over; a failure is made up for by the next question. */
+  /**
+   * Returns whether member `id` is the leader. If this member leads instead, it transfers leadership; the next call
+   * retries a failed transfer.
+   */
   async letLead(id) {
     if (cluster.node.isLeader && cluster.node.id !== id) await cluster.node.transferLeadership(id).catch(() => {})
     return cluster.node.leader?.id === id

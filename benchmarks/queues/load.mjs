@@ -1,12 +1,13 @@
-// The application that ../queue.mjs measures, on any of its systems. It adds and runs jobs of 200 bytes in one process, and sends its figures
-// to its parent. Memory and processor time are those of all processes of the system together. Without `rows` it is only a member.
+// The load generator that ../queue.mjs runs against each system. It adds and runs 200-byte jobs in one process, and
+// sends the results to its parent. Memory and CPU time are summed over all of the system's processes. Without `rows`,
+// it only acts as a cluster member.
 import { setTimeout as pause } from 'node:timers/promises'
 import { openQueues } from './adapters.mjs'
 import { busyMs, familyOf, residentMb } from './processes.mjs'
 
 const WARM_MS = 1_500
 const MEASURED_MS = 2_000
-/** An idle worker of BullMQ asks Redis again every 5 s. */
+/** An idle BullMQ worker polls Redis every 5 s. */
 const IDLE_MS = 5_000
 const AT_ONCE = 50
 const STARTS = 500
@@ -33,7 +34,9 @@ async function memory(queue) {
   return { 'resident memory for 100,000 waiting jobs, MB': sum(processes().map(residentMb)) - emptyMb }
 }
 
-/** A quick system ends each phase early, by the count of jobs, so that the queue never runs empty. */
+/**
+ * Measures job throughput. On a fast system each phase ends early, at a job count, so that the queue never runs empty.
+ */
 async function jobs(queue, waiting) {
   let count = 0
   const phase = async (forMs, untilCount) => {
@@ -64,7 +67,7 @@ async function adds(queue) {
   return { 'adds a second, 1 caller': one, 'adds a second, 64 callers': many }
 }
 
-/** The first jobs, without pauses, only warm up. */
+/** Measures the latency from `add` to job start. The first jobs, added without pauses, are a warm-up. */
 async function start(queue) {
   let started = () => {}
   const stop = queue.work(async () => started(performance.now()), AT_ONCE)

@@ -1,13 +1,16 @@
-// What Linux says about processes. A process may end while it is read, and then counts as nothing.
+// Reads process statistics from /proc on Linux. A process that exits while being read counts as zero.
 import { readdirSync, readFileSync } from 'node:fs'
 
-/** The process and its children. */
+/** Returns the pids of a process and its children. */
 export const familyOf = (root) =>
   readdirSync('/proc')
     .map(Number)
     .filter((pid) => pid === root || (pid > 0 && numberIn(`${pid}/status`, /PPid:\s*(\d+)/) === root))
 
-/** A page that several processes share, as those of PostgreSQL do, counts once in their sum. */
+/**
+ * Returns the proportional set size, so that pages shared between processes (as in PostgreSQL) count only once in a
+ * sum.
+ */
 export const residentMb = (pid) => numberIn(`${pid}/smaps_rollup`, /Pss:\s*(\d+)/) / 1_024
 
 export const busyMs = (pid) =>

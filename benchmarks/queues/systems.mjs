@@ -1,5 +1,5 @@
-// The systems that the benchmarks of queues compare, and how their servers are started: on free ports of loopback, in a temporary folder.
-// It ends every process that it started, and measures nothing.
+// Defines the systems that the queue benchmarks compare, and starts their servers on free loopback ports, in a
+// temporary folder. Kills every process that it started. The measuring is done elsewhere.
 import { execFileSync, fork, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chmodSync, chownSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -30,7 +30,7 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => process.exit(130))
 
-/** Returns the folder that has BullMQ and its drivers. One that is `kept` is filled only once. */
+/** Installs BullMQ and its drivers, and returns the folder. A `kept` folder is reused across runs. */
 export function installBullmq(kept) {
   const packages = kept === undefined ? folder : resolve(kept)
   if (!PACKAGES.every((name) => existsSync(join(packages, 'node_modules', name.split('@')[0])))) {
@@ -46,7 +46,7 @@ export function installBullmq(kept) {
   return packages
 }
 
-/** Gives `use` an empty directory, and afterwards ends all processes that were started. */
+/** Calls `use` with an empty directory, then kills all processes that were started. */
 export async function inDirectory(use) {
   const directory = join(folder, 'data')
   mkdirSync(directory)
@@ -58,7 +58,7 @@ export async function inDirectory(use) {
 
 export const program = (url, settings) => followed(fork(url, [JSON.stringify(settings)], { execArgv: ['--expose-gc'] }))
 
-/** `kill -9`, also of the processes that it started. */
+/** Sends SIGKILL to the process and its children. */
 export async function kill(child) {
   if (!children.has(child)) return
   killFamily(child)
@@ -88,7 +88,7 @@ async function redis(appendfsync, dir) {
   return { store: { redis: { host: '127.0.0.1', port } }, start: () => serve('redis-server', flags) }
 }
 
-/** With its defaults, which flush each commit. */
+/** Sets up PostgreSQL with its default settings, which flush every commit. */
 async function postgres(parent) {
   const directory = join(parent, 'postgres')
   mkdirSync(directory)
@@ -139,7 +139,10 @@ function followed(child) {
   return child
 }
 
-/** PostgreSQL has a process for each connection. They are stopped from multiplying first, and then killed with their parent. */
+/**
+ * PostgreSQL forks a process per connection, so the parent is stopped first to prevent new forks, then killed along
+ * with its children.
+ */
 function killFamily(child) {
   child.kill('SIGSTOP')
   for (const pid of familyOf(child.pid)) {

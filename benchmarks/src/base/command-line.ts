@@ -1,13 +1,13 @@
-// The command lines of the benchmarks: flags, numbers within their bounds, and the status that a program ends with.
+// Command-line helpers for the benchmarks: flag parsing, numeric range checks and exit codes.
 import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { type ParseArgsConfig, parseArgs } from 'node:util'
 import { errorText } from './error-text.js'
 
-/** Thrown for a command line that can't be understood; the program ends with 2. */
+/** Thrown for an invalid command line. The program exits with code 2. */
 export class UsageError extends Error {}
 
-/** What a program says of its options. */
+/** A program's help text. */
 export interface Help {
   readonly usage: string
   /** The command that prints the usage. */
@@ -15,18 +15,21 @@ export interface Help {
 }
 
 export interface Program extends Help {
-  /** Resolves with the status that the process ends with. */
+  /** Runs the program and resolves with the exit code. */
   readonly run: (args: readonly string[]) => Promise<number>
-  /** Whether the process was told to end: a failure that follows from it is not printed. @defaultValue never */
+  /**
+   * Whether the process received a termination signal. Failures caused by the signal are not printed. @defaultValue
+   * never
+   */
   readonly isInterrupted?: () => boolean
 }
 
-/** Goes to stderr, so that stdout is the result. */
+/** Prints a progress line to stderr, so that stdout contains only the result. */
 export const progress = (line: string): void => console.error(line)
 
 /**
- * Prints the usage when it is asked for. Resolves with the status: 2 for a UsageError, 1 for any other failure. What is wrong with a
- * command line is said without the usage, which would push it off the screen.
+ * Runs a program, or prints its usage on `--help`. Resolves with the exit code: 2 for a UsageError, 1 for any other
+ * failure. A usage error is printed without the usage text, which would push it off the screen.
  */
 export async function runProgram(
   args: readonly string[],
@@ -45,7 +48,7 @@ export async function runProgram(
   }
 }
 
-/** `parseArgs` of Node. @throws UsageError naming the argument */
+/** Wraps Node's `parseArgs`. @throws UsageError naming the argument */
 export function parseFlags<T extends ParseArgsConfig>(config: T): ReturnType<typeof parseArgs<T>> {
   try {
     return parseArgs(config)
@@ -54,7 +57,7 @@ export function parseFlags<T extends ParseArgsConfig>(config: T): ReturnType<typ
   }
 }
 
-/** Makes the directory if it is missing. @throws UsageError naming the flag if nothing can be written there */
+/** Creates the directory if it is missing. @throws UsageError naming the flag if the directory is not writable */
 export function checkDirectory(path: string): void {
   try {
     mkdirSync(path, { recursive: true })

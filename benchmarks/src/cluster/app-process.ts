@@ -1,4 +1,4 @@
-// An application that opens a cluster, makes one write, and prints when it reached each step. It has no static imports and no IPC
+// An application that opens a cluster, makes one write, and prints a timestamp for each step. It has no static imports and no IPC
 // channel, so that nothing is loaded before its first line. It closes the cluster when its standard input ends.
 import type { ClusterOptions } from 'helios-raft/cluster'
 
@@ -8,7 +8,7 @@ export interface Reached {
   readonly loaded: number
   readonly opened: number
   readonly answered: number
-  /** Processor time until then. */
+  /** CPU time used up to the first write's response. */
   readonly cpuMs: number
   readonly leader: string | null
 }

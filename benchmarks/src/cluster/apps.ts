@@ -1,4 +1,4 @@
-// Three application processes whose starts are timed, from just before `node` is spawned.
+// Times the startup of three application processes, from just before `node` is spawned.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -12,7 +12,7 @@ const APP = fileURLToPath(new URL('./app-process.js', import.meta.url))
 const EMPTY = fileURLToPath(new URL('./empty-process.js', import.meta.url))
 const IDS = ['a', 'b', 'c']
 
-/** Of one process, or of several that were started together. */
+/** Startup timings of one process, or of several that were started together. */
 export interface Start {
   readonly spawned: number
   readonly processes: readonly Reached[]
@@ -42,8 +42,8 @@ export class Apps implements AsyncDisposable {
   #leader: string | null = null
 
   /**
-   * Makes a directory of its own in the given one, and removes it at the end.
-   * @param library - what the processes import for helios-raft/cluster
+   * Creates a temporary directory under `parent`, which is removed on disposal.
+   * @param library - the module that the processes import as helios-raft/cluster
    */
   constructor(parent: string, library: string) {
     this.#library = library
@@ -52,14 +52,14 @@ export class Apps implements AsyncDisposable {
     running.add(this)
   }
 
-  /** Starts all three at once, with empty directories. */
+  /** Starts all three processes concurrently, with empty directories. */
   async create(): Promise<Start> {
     const ports = await freePorts(IDS.length)
     this.#members = Object.fromEntries(IDS.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
     return await this.#start(IDS)
   }
 
-  /** Ends a follower and starts it again. The time that it takes to end isn't counted. */
+  /** Stops a follower and restarts it. Shutdown time isn't counted. */
   async restartFollower(how: 'close' | 'kill'): Promise<Start> {
     const follower = [...this.#apps].find(([id]) => id !== this.#leader)
     if (follower === undefined) throw new Error('the cluster has not been created')
@@ -100,7 +100,10 @@ export class Apps implements AsyncDisposable {
   }
 }
 
-/** What the process logs is shown only if it ends without an answer: the others warn about every restart. */
+/**
+ * Spawns a Node process. Its stderr is shown only if it exits without reporting, because peers log warnings on every
+ * restart.
+ */
 function runNode(args: readonly string[]): App {
   const child = spawn(process.execPath, args)
   let logged = ''

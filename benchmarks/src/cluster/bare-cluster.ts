@@ -1,4 +1,5 @@
-// The three processes of bare-node. As with the library, the load runs in the leader's process.
+// Runs the three processes of the bare-node baseline. As with the library, the load is generated in the leader's
+// process.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { Load } from '../measure/load.js'
@@ -22,7 +23,7 @@ export class BareCluster implements AsyncDisposable {
     running.add(this)
   }
 
-  /** Makes a directory of its own in the given one, and removes it at the end. */
+  /** Starts the cluster in a temporary subdirectory of `directory`, which is removed on disposal. */
   static async start(directory: string): Promise<BareCluster> {
     const cluster = new BareCluster(directory)
     const [leader, first, second] = cluster.#children
@@ -40,7 +41,7 @@ export class BareCluster implements AsyncDisposable {
     return this.#children.flatMap(({ pid }) => pid ?? [])
   }
 
-  /** The leader comes first. */
+  /** All processes, leader first. */
   get processes(): readonly Process[] {
     return this.#children
   }

@@ -1,16 +1,17 @@
-// The least that Node must do for a durable, replicated write: send a frame to two followers, write it on all three, and answer at a
-// majority. It batches and recycles its file as the library does, but has no elections, checksums, timeouts or state machine.
+// A baseline: the minimum that Node must do for a durable, replicated write. It sends a frame to two followers, writes
+// it on all three, and responds once a majority has it. It batches and recycles its file like the library, but has no
+// elections, checksums, timeouts or state machine.
 import { constants, openSync, write, writeFileSync } from 'node:fs'
 import type { Duplex } from 'node:stream'
 
 const FILE_BYTES = 8 * 1024 * 1024
-/** A frame begins with its length and its number. An acknowledgement is a frame without commands. */
+/** A frame begins with its length and sequence number. An acknowledgement is a frame without commands. */
 const HEADER_BYTES = 8
 
 /** Calls `done` when the bytes are durable. */
 export type Save = (bytes: Buffer, done: () => void) => void
 
-/** Fills the file first, so that no write has to allocate blocks, and starts over at its end. */
+/** Preallocates the file, so that no write has to allocate blocks. Writes wrap around at the end of the file. */
 export function recycledFile(path: string, fileBytes: number = FILE_BYTES): Save {
   writeFileSync(path, Buffer.alloc(fileBytes), { flush: true })
   const file = openSync(path, constants.O_WRONLY | constants.O_DSYNC)
@@ -25,7 +26,7 @@ export function recycledFile(path: string, fileBytes: number = FILE_BYTES): Save
   }
 }
 
-/** Frames that arrive during a write share the next one. */
+/** Runs a follower. Frames that arrive during a write are batched into the next write. */
 export function follow(leader: Duplex, save: Save): void {
   let waiting: Buffer[] = []
   let isWriting = false
@@ -47,7 +48,10 @@ export function follow(leader: Duplex, save: Save): void {
   })
 }
 
-/** Returns `propose`. The commands of one turn of the event loop share a frame, and so do those that arrive during a write. */
+/**
+ * Runs the leader and returns `propose`. Commands are batched into one frame if they arrive in the same event loop turn
+ * or during a write.
+ */
 export function lead(followers: readonly [Duplex, Duplex], save: Save): (command: Uint8Array) => Promise<void> {
   const saved: [number, number, number] = [0, 0, 0]
   const unanswered: (() => void)[][] = []
@@ -70,7 +74,7 @@ export function lead(followers: readonly [Duplex, Duplex], save: Save): (command
     save(frame, () => {
       isWriting = false
       acknowledge(0, sent)
-      // After the callers that were just answered have made their next calls.
+      // Deferred, so that the callers that were just resolved can submit their next commands first.
       setImmediate(flush)
     })
   }

@@ -1,4 +1,4 @@
-// One of the three processes of bare-node. Its parent calls it over IPC, and it ends with its parent.
+// One of the three bare-node processes. The parent calls it over IPC, and it exits when the parent does.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Moments } from '../measure/hops.js'
@@ -21,7 +21,7 @@ const save = recycledFile(file)
 const moments = new Moments()
 let propose: ReturnType<typeof lead>
 
-/** Without one of its processes, the cluster isn't what was to be measured. */
+/** Exits if the socket closes, because the measurement is invalid once a process is missing. */
 const essential = (socket: Socket): Socket => socket.on('error', () => {}).on('close', () => process.exit(1))
 
 async function dial(port: number): Promise<Socket> {
@@ -48,10 +48,10 @@ const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Pr
   endMoments: async () => moments.end(),
 }
 
-// A call that fails ends the process, which rejects the call in the parent.
+// A failed call crashes the process, which rejects the call in the parent.
 process.on('message', ({ number, call, request }: { number: number; call: keyof BareCalls; request: never }) => {
   void calls[call](request).then((reply) => process.send?.({ number, reply } satisfies Answered))
 })
 process.on('disconnect', () => process.exit(0))
-// A Ctrl-C reaches the whole process group, and the parent ends the run.
+// Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.
 process.on('SIGINT', () => {})

@@ -1,59 +1,59 @@
-// What the driver of a cluster can ask a node's process: requests and replies over one channel, numbered, so that
-// several can be under way.
+// The IPC protocol between the benchmark driver and a node's process. Requests and replies share one channel and are
+// numbered, so that several can be in flight.
 import type { ReadConsistency } from 'helios-raft'
 import type { Moment } from '../measure/hops.js'
 import type { Load } from '../measure/load.js'
 import type { Credentials } from './protection.js'
 import type { Store } from './stores.js'
 
-/** What a process gets on its command line. */
+/** The configuration that a process receives on its command line. */
 export interface Setup {
-  /** The nodes in it. Several nodes reach each other in memory; a single node listens on TCP. */
+  /** Ids of the nodes in this process. Several nodes communicate in memory; a single node listens on TCP. */
   readonly ids: readonly string[]
   readonly store: Store
   readonly directory: string
-  /** Where it listened before. @defaultValue a free port */
+  /** The previous listen address, on a restart. @defaultValue a free port */
   readonly listen?: string | undefined
-  /** How a single node knows others, and they know it. */
+  /** Credentials for mutual authentication between a TCP node and its peers. */
   readonly credentials: Credentials
   readonly state: StateShape
-  /** Whether nodes take snapshots by themselves, as by default. */
+  /** Whether nodes take snapshots automatically, which is the library's default. */
   readonly takesSnapshots: boolean
 }
 
 /**
- * With `keys` null, the state is a counter. Otherwise it is the last value of each key, and begins with that many
- * values of `valueBytes`.
+ * If `keys` is null, the state is a counter. Otherwise it holds the last value of each key, and starts with `keys`
+ * values of `valueBytes` each.
  */
 export interface StateShape {
   readonly keys: number | null
   readonly valueBytes: number
 }
 
-/** Between these two, the process notes when it uses its sockets and its disk. */
+/** Between these two calls, the process records timestamps of its socket and disk activity. */
 export interface MomentCalls {
   readonly beginMoments: [request: object, reply: null]
   readonly endMoments: [request: object, reply: readonly Moment[]]
 }
 
-/** Request and reply of each call. `on` names a node of the process that is asked. */
+/** Request and reply of each call. `on` is the id of the target node within the process. */
 export interface Calls extends MomentCalls {
   readonly listen: [request: object, reply: string]
-  /** Resolves when the nodes serve, or, if that isn't waited for, when they have started. */
+  /** Resolves when the nodes are ready or, without `untilReady`, when they have started. */
   readonly start: [request: StartRequest, reply: Started]
   readonly status: [request: OnNode, reply: NodeView]
   readonly usage: [request: { readonly afterGc: boolean }, reply: Usage]
   readonly load: [request: LoadRequest, reply: Load]
-  /** Ends the load that is under way. */
+  /** Stops the load that is in progress. */
   readonly endLoad: [request: object, reply: null]
-  /** Writes that many entries as fast as it can. */
+  /** Writes the given number of entries as fast as possible. */
   readonly fill: [request: OnNode & { readonly entries: number; readonly commandBytes: number }, reply: null]
   /** Resolves when a write that begins after this call is committed. */
   readonly firstCommit: [request: OnNode, reply: null]
   readonly snapshot: [request: OnNode, reply: SnapshotTaken]
-  /** Proposes while no follower answers. Resolves with the bytes of memory that each proposal holds. */
+  /** Proposes while no follower responds. Resolves with the memory retained per pending proposal, in bytes. */
   readonly hold: [request: HoldRequest, reply: number]
-  /** Without a file it begins a profile; with a file it ends the profile and writes it there. */
+  /** Starts profiling if `file` is null; otherwise stops profiling and writes the profile to `file`. */
   readonly profile: [request: { readonly file: string | null }, reply: null]
   readonly stop: [request: object, reply: null]
 }
@@ -69,9 +69,9 @@ export interface StartRequest {
 
 export interface Started {
   readonly leader: string | null
-  /** Until the stores are open and the node listens. */
+  /** Time until the stores are open and the node is listening. */
   readonly startMs: number
-  /** Until it serves and has applied all of its log; NaN if that wasn't waited for. */
+  /** Time until the node is ready and has applied its whole log; NaN without `untilReady`. */
   readonly readyMs: number
 }
 
@@ -80,9 +80,9 @@ export interface LoadRequest extends OnNode {
   readonly seconds: number
   /** @defaultValue 256 */
   readonly commandBytes?: number | undefined
-  /** The commands set these keys, one after the other. @defaultValue all commands are the same */
+  /** Number of keys that the commands cycle through. @defaultValue all commands are the same */
   readonly keys?: number | undefined
-  /** Reads in place of proposals. */
+  /** If set, the load consists of reads at this consistency level instead of proposals. */
   readonly read?: ReadConsistency | undefined
   /** Whether to measure the longest stall of the event loop. @defaultValue false */
   readonly watchesStalls?: boolean | undefined
@@ -91,11 +91,11 @@ export interface LoadRequest extends OnNode {
 export interface HoldRequest extends OnNode {
   readonly proposals: number
   readonly commandBytes: number
-  /** Where a sample goes of the objects that the proposals hold. @defaultValue none is taken */
+  /** Output path for a heap profile of the objects that the proposals retain. @defaultValue no profile is taken */
   readonly profile?: string | undefined
 }
 
-/** How far a node has got. */
+/** A summary of a node's status. */
 export interface NodeView {
   readonly role: string
   readonly leader: string | null
@@ -104,22 +104,25 @@ export interface NodeView {
   readonly snapshotIndex: number
   readonly currentTerm: number
   readonly isReady: boolean
-  /** Calls on this node that aren't answered yet. */
+  /** Number of proposals still pending on this node. */
   readonly pendingProposals: number
 }
 
-/** What a process has used since it began, and what it holds now. */
+/** A process's cumulative resource usage and its current memory. */
 export interface Usage {
   readonly cpuUs: number
-  /** Writes of the log. With a durable store each is one fsync. */
+  /** Number of log writes. With a durable store, each is one fsync. */
   readonly logWrites: number
-  /** Messages to peers, each in a frame of its own. */
+  /** Number of messages sent to peers, one frame each. */
   readonly messages: number
-  /** JavaScript objects and buffers, bytes. */
+  /** Memory used by JavaScript objects and buffers, in bytes. */
   readonly heapBytes: number
-  /** Memory of the whole process, bytes. */
+  /** Resident memory of the whole process, in bytes. */
   readonly residentBytes: number
-  /** How long the last snapshot from a leader took from its first chunk until it was stored, ms; 0 if none came. */
+  /**
+   * Time to receive the last snapshot from a leader, from the first chunk until it was stored, in ms; 0 if none was
+   * received.
+   */
   readonly receivingMs: number
 }
 

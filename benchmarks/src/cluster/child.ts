@@ -1,4 +1,4 @@
-// A process that answers calls. Calls are numbered, and those under way are rejected when it ends.
+// A child process that is called over IPC. Calls are numbered, and pending calls are rejected when the process exits.
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { Answered, Calls } from './calls.js'
@@ -10,7 +10,7 @@ interface Waiting {
   readonly reject: (error: Error) => void
 }
 
-/** `All` has the request and the reply of each call. */
+/** `All` maps each call to its request and reply types. */
 export class Child<All extends { readonly [C in keyof All]: readonly [unknown, unknown] } = Calls> {
   readonly #process: ChildProcess
   readonly #waiting = new Map<number, Waiting>()
@@ -46,7 +46,7 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
     const asked = { number: this.#lastNumber, call, request }
     return new Promise((resolve, reject) => {
       this.#waiting.set(asked.number, { resolve: resolve as (reply: unknown) => void, reject })
-      // Without a callback, a channel that is closed would end this program and leave the other processes behind.
+      // Without a callback, sending on a closed channel would crash this program and orphan the other processes.
       this.#process.send(asked, (error) => {
         if (error === null || !this.#waiting.delete(asked.number)) return
         reject(new Error("a node's process had ended before it was asked", { cause: error }))
@@ -63,7 +63,7 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
     this.#process.kill('SIGCONT')
   }
 
-  /** At once, like a power cut. */
+  /** Kills the process immediately, as in a power failure. */
   async kill(): Promise<void> {
     this.#process.kill('SIGKILL')
     await this.#exited

@@ -1,4 +1,4 @@
-// A cluster that is measured: its processes, who leads it, and what can happen to it.
+// A cluster under test: manages its processes, tracks the leader and injects faults.
 import { mkdirSync, rmSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -15,7 +15,7 @@ import type { Store } from './stores.js'
 let lastNumber = 0
 
 const LOOK_MS = 10
-/** By then the compiler has optimized the code. A busy machine gets more time for it, up to a limit. */
+/** Warm-up load, enough for the JIT to optimize the code. On a busy machine it is repeated, up to `mostTimes` runs. */
 export const WARM = { callers: 64, operations: 50_000, mostTimes: 4 }
 
 /** `processes`: each node in a process of its own, over TCP. `memory`: all in one process, over a MemoryNetwork. */
@@ -31,7 +31,7 @@ export interface ClusterOptions {
   readonly state?: StateShape
   /** @defaultValue true */
   readonly takesSnapshots?: boolean
-  /** Whether its links can be cut. @defaultValue false */
+  /** Whether traffic goes through links that can be cut. @defaultValue false */
   readonly hasLinks?: boolean
   /** @defaultValue 'plain' */
   readonly protection?: Protection
@@ -45,7 +45,7 @@ interface Place {
   address: string
 }
 
-/** A load, and what it used in the process of each node. */
+/** The result of a load, and the resources that it used in each node's process. */
 interface Spent {
   readonly load: Load
   readonly spent: ReadonlyMap<string, Usage>
@@ -71,7 +71,7 @@ export class Cluster implements AsyncDisposable {
     this.#links = options.hasLinks === true ? new Links(ids) : null
   }
 
-  /** Resolves when all nodes know the leader. Makes a directory for the cluster and removes it at the end. */
+  /** Resolves when all nodes know the leader. Creates a directory for the cluster, which is removed on disposal. */
   static async start(options: ClusterOptions): Promise<Cluster> {
     const cluster = new Cluster(options)
     running.add(cluster)
@@ -90,17 +90,17 @@ export class Cluster implements AsyncDisposable {
     return this.#leader
   }
 
-  /** Of the processes that live now. */
+  /** Pids of the current processes. */
   get pids(): readonly number[] {
     return this.#children.flatMap(({ pid }) => pid ?? [])
   }
 
-  /** The nodes that don't lead. */
+  /** Ids of all nodes except the leader. */
   get followers(): readonly string[] {
     return this.#places.map(({ id }) => id).filter((id) => id !== this.#leader)
   }
 
-  /** The leader comes first. */
+  /** All processes, leader first. */
   get processes(): readonly Child[] {
     return [this.#leader, ...this.followers].map((id) => this.#place(id).child)
   }
@@ -109,12 +109,12 @@ export class Cluster implements AsyncDisposable {
     return this.#place(id).child.ask(call, { ...request, on: id } as Calls[C][0])
   }
 
-  /** Makes the calls in the leader's process, unless another node is named. */
+  /** Runs the load in the leader's process, or in that of node `on`. */
   load(request: Omit<LoadRequest, 'on'>, on: string = this.#leader): Promise<Load> {
     return this.ask(on, 'load', request)
   }
 
-  /** Load that isn't measured, because the code is still being compiled. */
+  /** Runs an unmeasured load to warm up the JIT. */
   async warmUp(seconds: number, request: Partial<Omit<LoadRequest, 'on'>> = {}): Promise<void> {
     let operations = 0
     for (let times = 0; times < WARM.mostTimes && operations < WARM.operations && seconds > 0; times += 1)
@@ -131,8 +131,8 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Takes a CPU profile of the leader, or of the named node, during `run`. Resolves with a summary; the file is for a closer
-   * look.
+   * Takes a CPU profile of the leader, or of node `on`, during `run`. Resolves with a summary, and writes the full
+   * profile to `file`.
    */
   async profile(
     file: string,
@@ -153,7 +153,7 @@ export class Cluster implements AsyncDisposable {
     return this.ask(id, 'status', {})
   }
 
-  /** Ends the process of that node at once, like a power cut. */
+  /** Kills the node's process immediately, as in a power failure. */
   kill(id: string): Promise<void> {
     return this.#place(id).child.kill()
   }
@@ -166,7 +166,7 @@ export class Cluster implements AsyncDisposable {
     this.#place(id).child.resume()
   }
 
-  /** Nothing reaches or leaves that node until `heal`. */
+  /** Isolates the node from all peers until `heal` is called. */
   cut(id: string): void {
     this.#links?.cut(id)
   }
@@ -176,22 +176,24 @@ export class Cluster implements AsyncDisposable {
   }
 
   /**
-   * Starts a killed node again at its old address. Resolves when it serves if that is waited for, else when it has
-   * started.
+   * Restarts a killed node at its old address. Resolves when it is ready or, without `untilReady`, when it has started.
    */
   async restart(id: string, { untilReady }: { readonly untilReady: boolean }): Promise<Started> {
     await this.#revive(id)
     return await this.#startNodes(this.#place(id).child, untilReady)
   }
 
-  /** Starts the killed leader again. Resolves with what a CPU profile says of it, from before the node starts until it has started. */
+  /** Restarts the killed leader. Resolves with a summary of a CPU profile of the node's startup. */
   async profileRestart(file: string): Promise<string> {
     await this.#revive(this.#leader)
     const start = () => this.#startNodes(this.#place(this.#leader).child, false)
     return await this.profile(file, start, { name: "the node's thread", waitsFor: 'its files' })
   }
 
-  /** Resolves when all nodes serve, owe no answer and agree on the leader, which gets the load from then on. */
+  /**
+   * Resolves when all nodes are ready, have no pending proposals and agree on the leader. Later loads go to that
+   * leader.
+   */
   async whole(): Promise<void> {
     for (;;) {
       const views = await Promise.all(this.#places.map(({ id }) => this.status(id)))
@@ -210,12 +212,12 @@ export class Cluster implements AsyncDisposable {
     await Promise.all(living.map((child) => child.ask('stop', {}))).finally(() => this.end())
   }
 
-  /** At once, whatever the nodes are doing. */
+  /** Kills all processes immediately and removes the directory. */
   end(): void {
     running.delete(this)
     for (const child of this.#children) void child.kill()
     this.#links?.close()
-    // A killed process may still write its last file.
+    // Retry, because a killed process may still be writing its last file.
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 })
   }
 
@@ -223,7 +225,7 @@ export class Cluster implements AsyncDisposable {
     return [...new Set(this.#places.map(({ child }) => child))]
   }
 
-  /** A new process for a killed node, which isn't started yet. */
+  /** Forks a new process for a killed node, without starting the node. */
   async #revive(id: string): Promise<void> {
     const place = this.#place(id)
     place.child = this.#fork([id], place.bound)

@@ -1,4 +1,4 @@
-// Several clusters that run at the same time, so that they can be measured in turns without new starts.
+// Several clusters that run side by side, so that they can be measured alternately without restarts.
 import { Cluster, type ClusterOptions } from './cluster.js'
 
 export class Clusters<Variant> implements AsyncDisposable {

@@ -1,4 +1,4 @@
-// The smallest state machine. It only counts, so that the library is what is measured.
+// A minimal state machine that only counts commands, so that the benchmark measures only the library.
 import type { StateMachine } from 'helios-raft'
 
 export class Counter implements StateMachine<Uint8Array, number> {

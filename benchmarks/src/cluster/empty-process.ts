@@ -1,4 +1,4 @@
-// A module that only prints when its first line ran: no application starts faster.
+// A module that only prints the time at which its first line ran. This is the lower bound for application startup.
 import type { Reached } from './app-process.js'
 
 const at = Number(process.hrtime.bigint()) / 1e6
