@@ -1,5 +1,5 @@
-// The forms of a log line: text for people, logfmt and JSON for programs. In each of them an event is one line, and no value can forge
-// a line, a field or a command to the terminal. Never throws, whatever a field holds.
+// Log line formats: text for people, logfmt and JSON for programs. In every format an event is one line, and no value
+// can inject a line, a field or a terminal command. Never throws, whatever a field contains.
 import { oneLine, visibleJson } from './one-line.js'
 
 export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
@@ -11,26 +11,26 @@ export type LogFormat = (typeof LOG_FORMATS)[number]
 interface LogEvent {
   readonly at: Date
   readonly level: LogLevel
-  /** Which part of the program logged it. */
+  /** The component that logged the event. */
   readonly source: string
   readonly message: string
   readonly fields: object
 }
 
-/** One line, with its line end. */
+/** Formats an event as one line, including the trailing newline. */
 export function formatLine(format: LogFormat, event: LogEvent): string {
   if (format === 'text') return textLine(event)
   const record = recordOf(event)
   return `${format === 'json' ? jsonOf(record) : Object.entries(record).map(exactPair).join(' ')}\n`
 }
 
-/** `2026/01/15 10:00:00 [INFO] raft: message key=value`. */
+/** Formats an event as `2026/01/15 10:00:00 [INFO] raft: message key=value`. */
 function textLine({ at, level, source, message, fields }: LogEvent): string {
   const head = `${dayOf(at, '/')} ${timeOf(at)} [${level.toUpperCase()}] ${source}: ${oneLine(message)}`
   return `${[head, ...Object.entries(fields).filter(isThere).map(pair)].join(' ')}\n`
 }
 
-/** A field never overrides the time, the level, the source or the message. */
+/** Flattens an event into one record. A field never overrides the time, level, source or message. */
 function recordOf({ at, level, source, message, fields }: LogEvent): object {
   const head = { time: isoTime(at), level, source, msg: message }
   return { ...head, ...Object.fromEntries(Object.entries(fields).filter(isThere)), ...head }
@@ -40,13 +40,16 @@ function isThere([, value]: readonly [string, unknown]): boolean {
   return value !== undefined
 }
 
-/** In quotes where the value would end early. */
+/** Formats `key=value`, quoting the value if it is empty or contains a delimiter. */
 function pair([key, value]: readonly [string, unknown]): string {
   const text = textOf(value)
   return `${nameOf(key)}=${/^[^\s"=]+$/.test(text) ? oneLine(text) : quoted(text)}`
 }
 
-/** A parser gets back exactly the same text: outside quotes, what looks like an escape isn't one. */
+/**
+ * Formats `key=value` so that a logfmt parser recovers the exact text. Escapes only work inside quotes, so a value that
+ * needs them is quoted.
+ */
 function exactPair([key, value]: readonly [string, unknown]): string {
   const text = textOf(value)
   return `${nameOf(key)}=${/^[^\s"=]+$/.test(text) && oneLine(text) === text ? text : quoted(text)}`
@@ -66,7 +69,7 @@ function textOf(value: unknown): string {
   try {
     return JSON.stringify(value, plain)
   } catch {
-    // A cycle: the line still appears.
+    // Circular reference: log the line anyway, with a placeholder.
     return '[object]'
   }
 }
@@ -81,14 +84,14 @@ function jsonOf(record: object): string {
   }
 }
 
-/** Values that JSON can't represent, as text. */
+/** JSON replacer that converts values JSON can't represent to strings. */
 function plain(_: string, value: unknown): unknown {
   if (value instanceof Error) return value.message
   const isText = typeof value === 'bigint' || (typeof value === 'number' && !Number.isFinite(value))
   return isText ? String(value) : value
 }
 
-/** With the offset from UTC, as `2026-01-15T10:00:00.123+01:00`. */
+/** Formats a local time with its UTC offset, as in `2026-01-15T10:00:00.123+01:00`. */
 function isoTime(at: Date): string {
   const minutes = -at.getTimezoneOffset()
   const [hours, rest] = [Math.floor(Math.abs(minutes) / 60), Math.abs(minutes) % 60]

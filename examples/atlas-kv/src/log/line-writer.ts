@@ -1,29 +1,32 @@
-// Where log lines go. A stalled terminal (Ctrl-S, or a hung connection) or a pipe that nobody reads must not block the server or fill its
-// memory. Lines that can't be written in time are dropped and counted, and the count is logged.
+// Non-blocking log output. A stalled terminal (Ctrl-S, or a hung connection) or an unread pipe must not block the
+// server or exhaust its memory. Lines that can't be written in time are dropped and counted, and the count is logged.
 
-/** Limit for buffered lines, characters. */
+/** Maximum buffered output, in characters. */
 const MAX_WAITING = 256 * 1024
-/** Warnings and errors may wait beyond that: they are few, and matter more. */
+/** Higher buffer limit for warnings and errors, which are rare and more important. */
 const MAX_WAITING_WARNINGS = 4 * MAX_WAITING
 
-/** Of a stream of Node. */
+/** The subset of a Node.js writable stream that is used here. */
 interface Output {
   readonly writableLength: number
   write(text: string): unknown
   once(event: 'drain', listener: () => void): unknown
 }
 
-/** Lines that nobody will see. */
+/** Counts of dropped log lines. */
 interface LeftOut {
   readonly lines: number
-  /** Those among them that were warnings or errors. */
+  /** Number of dropped lines that were warnings or errors. */
   readonly warnings: number
 }
 
-/** Takes one line with its line end. */
+/** Writes one line, which must include the trailing newline. */
 export type LineWriter = (line: string, isWarning: boolean) => void
 
-/** @param lineOf - tells how many were left out, with its line end */
+/**
+ * Creates a writer that drops lines while the output's buffer is full.
+ * @param lineOf - formats the line that reports the dropped counts, including the trailing newline
+ */
 export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): LineWriter {
   let [lines, warnings, isWaiting] = [0, 0, false]
   const tell = (): void => {
@@ -34,7 +37,7 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
   }
   return (line, isWarning) => {
     if (output.writableLength < (isWarning ? MAX_WAITING_WARNINGS : MAX_WAITING)) {
-      // In its place among the lines.
+      // Report dropped lines first, so that the notice appears where the gap is.
       tell()
       output.write(line)
       return
@@ -43,7 +46,7 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
     if (isWarning) warnings += 1
     if (isWaiting) return
     isWaiting = true
-    // The next line may be a long time coming.
+    // Report on drain too, because the next line may not be logged for a long time.
     output.once('drain', () => {
       isWaiting = false
       tell()
@@ -52,8 +55,8 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
 }
 
 /**
- * Lets a write to a terminal return at once, also when the terminal takes nothing. Node makes such writes wait and has no public way
- * to change it. Writes to a pipe never wait, except on Windows.
+ * Makes writes to a terminal non-blocking, even when the terminal is stalled. Node.js blocks on such writes and has no
+ * public API to change that. Writes to a pipe never block, except on Windows.
  */
 export function neverWait(stream: NodeJS.WriteStream): NodeJS.WriteStream {
   const { _handle: handle } = stream as { readonly _handle?: { setBlocking?(blocks: boolean): unknown } | null }

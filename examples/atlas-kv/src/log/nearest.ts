@@ -1,9 +1,9 @@
-// The hint "did you mean": which known word was mistyped.
+// Finds the closest known word, for "did you mean" hints.
 
 /** Longer than any known word. */
 const LONGEST_WORD = 64
 
-/** The most similar of `known`, if it is similar enough to be what was meant; else null. */
+/** Returns the entry of `known` that is most similar to `word`, or null if none is close enough to be a likely typo. */
 export function nearest(word: string, known: readonly string[]): string | null {
   if (word.length > LONGEST_WORD) return null
   let best: string | null = null

@@ -3,7 +3,7 @@
 
 /** Characters that start a line, control a terminal, or change the direction of the following text. */
 const UNSEEN = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
-/** What ends a field in a line of `name=value`. */
+/** Field delimiters in a line of `name=value` pairs. */
 const BETWEEN_FIELDS = /[\s,=]/g
 
 const SHORT: ReadonlyMap<string, string> = new Map([
@@ -12,17 +12,21 @@ const SHORT: ReadonlyMap<string, string> = new Map([
   ['\t', '\\t'],
 ])
 
-/** The text as a part of one line. Line ends, escapes of the terminal and other control characters become visible. */
+/**
+ * Escapes newlines, terminal escapes and other control characters, so that the text can be embedded in a single line.
+ */
 export function oneLine(text: string): string {
   return text.replace(UNSEEN, escaped)
 }
 
-/** JSON itself leaves some characters as they are that a terminal obeys. It stays the same value. */
+/**
+ * Escapes the terminal control characters that `JSON.stringify` leaves unescaped. The result parses to the same value.
+ */
 export function visibleJson(json: string): string {
   return json.replace(/[\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g, unicodeEscape)
 }
 
-/** The text as a value in a line of `name=value`, with spaces or commas between them. */
+/** Escapes text for use as a value in a line of `name=value` pairs separated by spaces or commas. */
 export function oneField(text: string): string {
   return oneLine(text).replace(BETWEEN_FIELDS, escaped)
 }

@@ -1,9 +1,9 @@
-// The lines of the node in the words that operators of Atlas KV look for.
+// Rewrites the Raft node's log lines in the terms that Atlas KV operators search for.
 import type { Logger } from 'helios-raft'
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Names the settings and commands of Atlas KV where the library names what programs give it. */
+/** Replaces references to the library's API with the corresponding Atlas KV flags and commands. */
 export function atlasWords(text: string): string {
   return text
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
@@ -11,7 +11,10 @@ export function atlasWords(text: string): string {
     .replace('with recoverCluster', 'with atlasctl recover')
 }
 
-/** People search for the message followed by these fields, so the node's name, which is the same on every line, comes after them. */
+/**
+ * Fields to print first, by message. Operators search for the message followed by these fields, so the node's name,
+ * which is the same on every line, comes after them.
+ */
 const SOUGHT: ReadonlyMap<string, readonly string[]> = new Map([
   ['Won election', ['votes', 'term']],
   ['Entering leader state', ['term']],
@@ -19,7 +22,7 @@ const SOUGHT: ReadonlyMap<string, readonly string[]> = new Map([
   ['Log replication successful', ['peer', 'matchIndex']],
 ])
 
-/** Passes on what the node says. */
+/** Wraps a logger so that it rewrites the Raft node's log lines before forwarding them. */
 export function raftWords(logger: Logger): Logger {
   const said = (level: keyof Logger) => (all: object, text: string) => {
     const message = atlasWords(text)

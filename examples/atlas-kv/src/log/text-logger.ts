@@ -1,12 +1,15 @@
-// Log lines on standard output, in the form that was asked for. It never throws and never waits.
+// A logger that writes to standard output in the configured format. It never throws or blocks.
 import type { Logger } from 'helios-raft'
 import { formatLine, LOG_LEVELS, type LogFormat, type LogLevel } from './line-forms.js'
 import { type LineWriter, lineWriter, neverWait } from './line-writer.js'
 
 interface TextLoggerOptions {
-  /** A function is asked at each line, so that the level can change. @defaultValue 'info' */
+  /**
+   * Minimum level to log. A function is called for every line, so that the level can change at runtime. @defaultValue
+   * 'info'
+   */
   readonly level?: LogLevel | (() => LogLevel) | undefined
-  /** Asked at each line. @defaultValue text */
+  /** Returns the log format. Called for every line. @defaultValue text */
   readonly format?: (() => LogFormat) | undefined
   /** Printed before each message. @defaultValue 'raft' */
   readonly source?: string | undefined
@@ -16,7 +19,7 @@ interface TextLoggerOptions {
   readonly now?: (() => Date) | undefined
 }
 
-/** A Logger for RaftNode and for the server itself. */
+/** Creates a Logger for RaftNode and for the server itself. */
 export function textLogger(options: TextLoggerOptions = {}): Logger {
   const { level = 'info', format = () => 'text', source = 'raft', now = () => new Date() } = options
   const write = options.write ?? standardOutput(format)

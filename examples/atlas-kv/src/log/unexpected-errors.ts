@@ -1,12 +1,15 @@
-// Log lines for errors that should not have happened. Whatever a client does to cause them again and again, it can't fill the
-// log: the next line says how many were left out.
+// Rate-limited logging of unexpected errors. A client that triggers them repeatedly can't flood the log: the next
+// logged line reports how many were suppressed.
 import type { Logger } from 'helios-raft'
 
-/** Lines within PERIOD_MS. */
+/** Maximum number of lines per PERIOD_MS. */
 const MAX_LINES = 10
 const PERIOD_MS = 10_000
 
-/** @param now - ms of a monotonic clock. The result never throws. */
+/**
+ * Returns a rate-limited error logging function that never throws.
+ * @param now - returns monotonic time, in ms
+ */
 export function unexpectedErrors(logger: Pick<Logger, 'error'>, now: () => number): (error: unknown) => void {
   let [beganAt, lines, left] = [Number.NEGATIVE_INFINITY, 0, 0]
   return (error) => {

@@ -1,15 +1,19 @@
-// Reads what a script has returned, as Redis does. Each call of Lua counts as steps of the script, so their order is part of an edition.
+// Converts a script's return value to a reply, as Redis does. Every Lua API call counts towards the script's steps, so
+// the order of the calls is fixed for each edition.
 import type { Edition } from './edition.js'
 import { longOf } from './long-integers.js'
 import type { LuaExports } from './lua-module.js'
 import { BeyondLimit, type LuaValues, type ScriptAnswer, TYPE } from './lua-values.js'
 
-/** Tables within tables that an answer may have. */
+/** Maximum nesting depth of tables in a reply. */
 const MAX_DEPTH = 100
-/** The same around a map or the like. A session cuts a result off at 64 levels, which leaves a list a list, but no map a map. */
+/**
+ * Maximum depth at which a map or other RESP3 type may appear. A session truncates results at 64 levels: a truncated
+ * list is still a list, but a truncated map is no longer a map.
+ */
 const MAX_TYPED_DEPTH = 56
 const TOO_DEEP = { error: 'ERR reached lua stack limit' }
-/** The overhead of an answer in addition to its text. */
+/** Bytes counted for each reply item, in addition to its text. */
 const ITEM_BYTES = 16
 
 interface Reading {
@@ -30,7 +34,7 @@ export class AnswerReader {
     this.#reading = reading
   }
 
-  /** The value at the top, which stays there. Throws BeyondLimit. */
+  /** Reads the value on top of the stack without popping it. Throws BeyondLimit. */
   read(depth = 0): ScriptAnswer {
     const lua = this.#lua
     const { state, maxAnswerBytes, edition } = this.#reading
@@ -64,7 +68,10 @@ export class AnswerReader {
     }
   }
 
-  /** Null for a plain list. A table with several of these fields is of the first one's type. */
+  /**
+   * Reads a table as a RESP3 type, or returns null for a plain list. If the table has several type fields, the first
+   * one checked wins.
+   */
   #typed(depth: number): ScriptAnswer {
     if (!this.#hasFields()) return null
     const { state } = this.#reading
@@ -76,14 +83,18 @@ export class AnswerReader {
     const verbatim = this.#field('verbatim_string', TYPE.table, () => [text('format'), text('string')])
     if (verbatim?.includes(null) === false) return { form: 'verbatim', parts: verbatim }
     for (const form of ['map', 'set'] as const) {
-      // Both tables count, because both are a level of what a session stores.
+      // Count both the outer and the inner table, because each adds a nesting level to the result stored in the
+      // session.
       const parts = this.#field(form, TYPE.table, () => this.#entries(form, depth + 1))
       if (parts !== null) return { form, parts }
     }
     return null
   }
 
-  /** Whether the table has more than its list. Most have not, and asking for five names takes many steps. */
+  /**
+   * Returns whether the table has any string keys. Most tables don't, and looking up all five type fields costs many
+   * steps.
+   */
   #hasFields(): boolean {
     const lua = this.#lua
     const { state } = this.#reading
@@ -96,7 +107,7 @@ export class AnswerReader {
     return false
   }
 
-  /** Of the table at the top: its keys, and for a map the value after each. */
+  /** Reads the keys of the table on top of the stack. For a map, each key is followed by its value. */
   #entries(form: 'map' | 'set', depth: number): readonly ScriptAnswer[] {
     const lua = this.#lua
     const { state } = this.#reading
@@ -110,7 +121,10 @@ export class AnswerReader {
     return parts
   }
 
-  /** Null unless the table at the top has a field of that name and type. @param use - finds the field at the top */
+  /**
+   * Reads a field of the table on top of the stack. Returns null if the field is missing or has another type.
+   * @param use - called with the field on top of the stack
+   */
   #field<Value>(name: string, type: number, use: () => Value): Value | null {
     const lua = this.#lua
     const { state } = this.#reading

@@ -4,11 +4,11 @@ const [SIGNED_END, UNSIGNED_END] = [2 ** 63, 2 ** 64]
 const UNSIGNED_MAX = 2n ** 64n - 1n
 const RADIXES: Readonly<Record<string, number>> = { d: 10, i: 10, u: 10, o: 8, x: 16, X: 16 }
 
-/** What follows a `%` of C's printf. */
+/** A printf conversion specification: the part after the `%`. */
 export interface Conversion {
   readonly flags: string
   readonly width: number
-  /** Null if there is none. */
+  /** Null if no precision is specified. */
   readonly precision: number | null
   readonly letter: string
 }
@@ -18,13 +18,13 @@ export function longOf(value: number): number {
   return Math.abs(value) < SIGNED_END ? Math.trunc(value) : -SIGNED_END
 }
 
-/** Whether the conversion is one of integers, and 32 bits print something else. */
+/** Returns whether this is an integer conversion that would print a different result with 32 bits. */
 export function needsLong(letter: string, value: number): boolean {
   if (!Object.hasOwn(RADIXES, letter)) return false
   return isSigned(letter) ? !(Math.abs(value) < 2 ** 31) : !(value > -1 && value < 2 ** 32)
 }
 
-/** Like printf with `%ld` and its relatives. */
+/** Formats a value like printf with `%ld` and the other long conversions. */
 export function printLong(value: number, { flags, width, precision, letter }: Conversion): string {
   const long = isSigned(letter) ? BigInt(longOf(value)) : unsignedOf(value)
   const isAlternate = flags.includes('#')
@@ -39,7 +39,7 @@ export function printLong(value: number, { flags, width, precision, letter }: Co
   return (prefix + digits).padStart(width)
 }
 
-/** Like strtoul, for a text that is known to be a number in that base. */
+/** Parses like strtoul. The text must already be known to be a valid number in that base. */
 export function readLong(text: string, base: number): number {
   const [, sign, digits = ''] = (base === 16 ? /^\s*([-+]?)(?:0x)?(\w*)/i : /^\s*([-+]?)(\w*)/).exec(text) ?? []
   let long = 0n

@@ -1,18 +1,19 @@
-// The functions that scripts call and that aren't written in Lua. Each is a pure function of its arguments and of the data.
+// Host functions: the functions available to scripts that are not written in Lua. Each is a pure function of its
+// arguments and the stored data.
 import { type LuaExports, UPVALUE } from './lua-module.js'
 import type { LuaValues, ScriptAnswer } from './lua-values.js'
 import { HOST_FUNCTIONS } from './prelude.js'
 import { sha1 } from './sha1.js'
 
-/** What the calls of a script do. */
+/** The environment that serves a running script's host calls. */
 export interface ScriptCalls {
-  /** For math.random: the same on every node. */
+  /** Seed for math.random. Identical on every node. */
   readonly seed: number
-  /** redis.call and redis.pcall. */
+  /** Implements redis.call and redis.pcall. */
   call(args: readonly Buffer[]): ScriptAnswer
 }
 
-/** For each byte. */
+/** Steps charged per hashed byte. */
 const HASH_STEPS = 0.25
 const NO_ARGUMENT = 'ERR Please specify at least one argument for this redis lib call'
 const WRONG_ARGUMENT = 'ERR Lua redis lib command arguments must be strings or integers'
@@ -27,7 +28,7 @@ export class LuaHost {
     this.#values = values
   }
 
-  /** Answers a call: results are pushed, and their number is returned. */
+  /** Handles a host function call: pushes the results and returns their count. */
   serve(state: number): number {
     const lua = this.#lua
     const name = HOST_FUNCTIONS[lua.lua_tonumber(state, UPVALUE)]
@@ -64,20 +65,20 @@ export class LuaHost {
     return this.calls?.call(args) ?? null
   }
 
-  /** Between a number and its bytes, the highest first: 4 or 8, as the first argument says. */
+  /** Converts between a number and its big-endian float bytes. The first argument is the size, 4 or 8. */
   #floats(state: number): number {
     const lua = this.#lua
     const isLong = lua.lua_tonumber(state, 1) === 8
     const text = this.#values.text(state, 2)
     if (text !== null) {
-      // What is thrown here ends the node, and all others with it.
+      // Check the length first: an exception thrown here would crash this node and every other node.
       if (text.length !== (isLong ? 8 : 4)) return this.#fail(state, 'ERR wrong number of bytes')
       lua.lua_pushnumber(state, isLong ? text.readDoubleBE() : text.readFloatBE())
       return 1
     }
     const value = lua.lua_tonumber(state, 2)
     const bytes = Buffer.alloc(isLong ? 8 : 4)
-    // Processors differ in the bytes of a NaN.
+    // Use fixed bytes, because the bit pattern of NaN varies between processors.
     if (Number.isNaN(value)) bytes.set(isLong ? [0xff, 0xf8] : [0xff, 0xc0])
     else if (isLong) bytes.writeDoubleBE(value)
     else bytes.writeFloatBE(value)
@@ -85,7 +86,7 @@ export class LuaHost {
     return 1
   }
 
-  /** The library `bit`, on 32 bits. The numbers are those of the code in Lua. */
+  /** Implements the 32-bit `bit` library. The operation numbers match those in the Lua prelude. */
   #bits(state: number): number {
     const [operation = 0, one = 0, other = 0] = [1, 2, 3].map((at) => this.#lua.lua_tonumber(state, at))
     const [value, by] = [bitsOf(one), bitsOf(other)]
@@ -120,7 +121,7 @@ function isError(answer: ScriptAnswer): boolean {
   return typeof answer === 'object' && answer !== null && 'error' in answer
 }
 
-/** The nearest integer, modulo 2^32. */
+/** Rounds to the nearest integer, modulo 2^32. */
 function bitsOf(value: number): number {
   const magic = 2 ** 52 + 2 ** 51
   return Math.abs(value) < 2 ** 51 ? (value + magic - magic) | 0 : value | 0

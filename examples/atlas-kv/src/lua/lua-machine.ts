@@ -1,5 +1,6 @@
-// Runs scripts so that each run has the same result on every node: it starts with the same memory whatever ran before, counts its steps,
-// and sees only its arguments and the results of its calls. Memory is restored, so a script leaves no trace.
+// Runs scripts deterministically, so that every node gets the same result. Each run starts from the same memory image,
+// counts its steps, and sees only its arguments and the results of its calls. Memory is restored between runs, so a
+// script leaves no state behind.
 import { AnswerReader } from './answer-reader.js'
 import type { Edition } from './edition.js'
 import { librariesOf } from './libraries/libraries.js'
@@ -12,34 +13,34 @@ import { readShebang } from './shebang.js'
 import { webAssembly } from './web-assembly.js'
 import { WideFunctions } from './wide-functions.js'
 
-/** Loop iterations and calls that a script may take: 50 to 150 ms, during which the node does nothing else. */
+/** Step limit for one run, in loop iterations and calls. Amounts to 50 to 150 ms, during which the node is blocked. */
 const RUN_STEPS = 5_000_000
-/** For reading the text of a script. */
+/** Step limit for compiling a script. */
 const LOAD_STEPS = 20_000_000
 /**
- * Variables in the frames of all calls that are under way. Scripts come to 28,000 with 200 calls of pcall in one another, which is all that
- * Lua allows; the stack of a process of Node.js ends above 100,000.
+ * Stack limit, as the total number of variables in all active call frames. Scripts reach 28,000 with 200 nested pcall
+ * calls, the most that Lua allows; the Node.js stack overflows above 100,000.
  */
 const STACK = 40_000
-/** Where the module stores the end of its managed memory. Nothing after that is in use yet. */
+/** Address at which the module stores the end of its managed memory. Memory beyond that end is still unused. */
 const BREAK_AT = 26_556
-/** Of scripts, and of the code around them, in errors. */
+/** Chunk names shown in errors, for user scripts and for Atlas KV's own Lua code. */
 const [NAME, OWN_NAME] = ['@user_script', '@atlas']
-/** Places in the registry. */
+/** Slots in the Lua registry. */
 const [HANDLER, SCRIPT] = [1, 2]
 const NO_MEMORY = 4
 
-/** The memory of Lua: what it always uses, and the heap. */
+/** A copy of Lua's memory: the static data and the heap. */
 interface Image {
   readonly fixed: Uint8Array
   readonly heap: Uint8Array
 }
 
-/** A script that is ready to run. */
+/** A compiled script, ready to run. */
 export interface LuaProgram extends Image {
-  /** SHA-1 of its text. */
+  /** SHA-1 of the script's source. */
   readonly sha: string
-  /** Whether it says itself that it writes nothing. */
+  /** Whether the script declares itself read-only. */
   readonly isReadOnly: boolean
   readonly edition: Edition
 }
@@ -47,13 +48,13 @@ export interface LuaProgram extends Image {
 export interface ScriptRun extends ScriptCalls {
   readonly keys: readonly (Uint8Array | string)[]
   readonly values: readonly Uint8Array[]
-  /** Largest answer, bytes. */
+  /** Maximum reply size, in bytes. */
   readonly maxAnswerBytes: number
 }
 
 export interface ScriptOutcome {
   readonly answer: ScriptAnswer
-  /** It exceeded a limit and was stopped partway: none of its effects should remain. */
+  /** Whether the script exceeded a limit and was aborted. If so, all of its effects must be rolled back. */
   readonly isStopped: boolean
   readonly steps: number
 }
@@ -64,12 +65,12 @@ export class LuaMachine {
   readonly #values: LuaValues
   readonly #host: LuaHost
   readonly #wide: WideFunctions
-  /** Where the heap begins, and the stack, which grows down from there. */
+  /** Start address of the heap. The stack grows down from the same address. */
   readonly #heapAt: number
   readonly #state: number
   readonly #main: number
   readonly #serve: number
-  /** Without a script. */
+  /** Memory image with no script loaded. */
   readonly #empty: Image
   #run: ScriptRun | null = null
   #edition: Edition = 1
@@ -97,7 +98,7 @@ export class LuaMachine {
     this.#empty = this.#capture()
   }
 
-  /** Returns Redis's text for what is wrong with a script. */
+  /** Compiles a script. Returns Redis's error text if the script is invalid. */
   load(text: Uint8Array, edition: Edition): LuaProgram | string {
     const lua = this.#lua
     const shebang = readShebang(text)
@@ -105,7 +106,8 @@ export class LuaMachine {
     this.#begin(this.#empty, LOAD_STEPS)
     try {
       for (const library of librariesOf(shebang.code, edition)) this.#open(library)
-      // After the libraries, which keep the faster originals: their integers fit.
+      // Install after loading the libraries, so that they keep the faster original functions. Their integers fit in 32
+      // bits.
       if (edition > 1) this.#wide.install(this.#state)
       if (this.#read(shebang.code, NAME) !== 0) return `ERR Error compiling script (new function): ${this.#message()}`
       lua.lua_rawseti(this.#state, REGISTRY, SCRIPT)
@@ -135,7 +137,7 @@ export class LuaMachine {
     return { answer: { error }, isStopped: true, steps }
   }
 
-  /** Counts work that others do for the running script. Throws BeyondLimit. */
+  /** Charges the running script for work done outside Lua on its behalf. Throws BeyondLimit. */
   spend(steps: number): void {
     const { steps_left: left } = this.#lua
     left.value -= Math.min(steps, RUN_STEPS)
@@ -180,7 +182,7 @@ export class LuaMachine {
     this.#lua.lua_pushcclosure(this.#state, this.#serve, 1)
   }
 
-  /** The message that Lua left on top of the stack. */
+  /** Returns the error message on top of the Lua stack. */
   #message(): string {
     return this.#values.text(this.#state, -1)?.toString('latin1') ?? ''
   }
@@ -196,7 +198,10 @@ export class LuaMachine {
     this.#lua.stack_left.value = STACK
   }
 
-  /** Not the stack, which is empty: neither Lua nor its memory manager reads what it hasn't written. */
+  /**
+   * Captures a memory image. Omits the stack, which is empty: neither Lua nor its allocator reads memory that it hasn't
+   * written.
+   */
   #capture(): Image {
     const lua = this.#lua
     lua.lua_settop(this.#state, 0)
@@ -209,12 +214,12 @@ export class LuaMachine {
     }
   }
 
-  /** Restores the memory, whatever the last script left in it. */
+  /** Restores a memory image, overwriting whatever the previous script left behind. */
   #begin({ fixed, heap }: Image, steps: number): void {
     const lua = this.#lua
     this.#memory.set(fixed)
     this.#memory.set(heap, this.#heapAt)
-    // It may have been stopped, and then nothing runs without new steps.
+    // Refill first: if the previous script was aborted, no steps are left even for stackRestore.
     this.#refill(steps)
     lua.stackRestore(this.#heapAt)
   }
@@ -224,7 +229,7 @@ function isLimit(error: unknown): boolean {
   return error instanceof BeyondLimit || error instanceof webAssembly.RuntimeError
 }
 
-/** Redis says where a script failed. */
+/** Appends the location of a script failure to its error, as Redis does. */
 function located(answer: ScriptAnswer, sha: string): ScriptAnswer {
   if (typeof answer !== 'object' || answer === null || !('place' in answer)) return answer
   return { error: `${answer.error} script: ${sha}${answer.place}.` }

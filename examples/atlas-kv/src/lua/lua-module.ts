@@ -1,7 +1,7 @@
-// Lua 5.1 as a WebAssembly module, the same bytes on every node.
+// Lua 5.1 as a WebAssembly module, byte-identical on every node.
 //
-// WHEN THE INTERPRETER CHANGES, or the way in which its steps are counted, or the Lua code around it, entries of the log that were
-// written before mean something else on nodes that run them after. That needs a new version of the state machine, and a new
+// ANY CHANGE to the interpreter, to how its steps are counted, or to the Lua code around it changes the meaning of
+// existing log entries on nodes that apply them afterwards. Such a change needs a new state machine version, and a new
 // edition (edition.ts) alongside the old ones: see docs/how-to/deploy-a-new-version.md.
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -9,16 +9,16 @@ import { createRequire } from 'node:module'
 import { metered } from './metering.js'
 import { webAssembly, type WasmGlobal, type WasmImports, type WasmTable } from './web-assembly.js'
 
-/** Of the module in the package, before anything is changed. */
+/** Checksum of the module as shipped in its package, before metering is added. */
 const SHA256 = 'cba969b97e8a319eba8996b5df488aed5cdd22a56f2de53b42598e474014e610'
-/** Of 64 KiB: 32 MiB, of which scripts have about 27. */
+/** Memory size in 64 KiB pages: 32 MiB, of which about 27 MiB are available to scripts. */
 const MEMORY_PAGES = 512
-/** What Lua takes in the place of an index of its stack: the registry, the globals, and the first value that the running function holds. */
+/** Lua's pseudo-indices for the registry, the globals table, and the first upvalue of the running function. */
 export const REGISTRY = -10000
 export const GLOBALS = -10002
 export const UPVALUE = -10003
 
-/** The functions of Lua's C interface that are used, and of the C library. Addresses are numbers. */
+/** The Lua C API and C library functions that are used here. Pointers are numbers. */
 export interface LuaExports {
   readonly memory: { readonly buffer: ArrayBuffer }
   readonly __indirect_function_table: WasmTable
@@ -65,10 +65,13 @@ export interface LuaExports {
   lua_type(state: number, at: number): number
 }
 
-/** What Lua's errors are thrown as, on their way to the call that catches them. */
+/** Thrown to emulate longjmp, which carries a Lua error to the protected call that catches it. */
 const LONG_JUMP = Symbol('an error of Lua')
 
-/** The module in memory of its own. Nothing that it can reach tells the time, the machine, or anything else that differs. */
+/**
+ * Instantiates the module with its own memory. Its imports expose nothing nondeterministic, such as the time or the
+ * host.
+ */
 export function luaInstance(): LuaExports {
   const path = createRequire(import.meta.url).resolve('wasmoon-lua5.1/dist/liblua5.1.wasm')
   const bytes = readFileSync(path)
@@ -103,9 +106,12 @@ export function luaInstance(): LuaExports {
   return lua
 }
 
-/** Makes a function of JavaScript one that Lua can call: it gets the state, and returns how many values it has pushed. */
+/**
+ * Registers a JavaScript function so that Lua can call it. The function receives the Lua state and returns the number
+ * of values it pushed.
+ */
 export function addFunction(lua: LuaExports, call: (state: number) => number): number {
-  // A module whose one function is the one that it imports: only such functions may be in the table.
+  // The table accepts only WebAssembly functions, so wrap the function in a module that imports and re-exports it.
   const bytes = Uint8Array.of(
     ...[0, 0x61, 0x73, 0x6d, 1, 0, 0, 0],
     ...[1, 6, 1, 0x60, 1, 0x7f, 1, 0x7f],

@@ -2,15 +2,15 @@
 import type { Edition } from './edition.js'
 import { LuaMachine, type LuaProgram } from './lua-machine.js'
 
-/** Memory of all cached scripts, bytes. The least recently run are evicted first. */
+/** Maximum total size of the cached scripts, in bytes. The least recently run are evicted first. */
 const READY_BYTES: number = 32 * 1024 * 1024
 
 let machine: LuaMachine | null = null
-/** By their editions and texts. An error is what was wrong with one. */
+/** Compiled scripts, keyed by edition and source. A string value is the script's compile error. */
 const ready = new Map<string, LuaProgram | string>()
 let readyBytes = 0
 
-/** Takes a moment when it is first called. */
+/** Returns the shared interpreter. The first call creates it, which takes a moment. */
 export function luaMachine(): LuaMachine {
   machine ??= new LuaMachine()
   return machine

@@ -1,7 +1,7 @@
 // Converts values between JavaScript and Lua. Strings are bytes.
 import type { LuaExports } from './lua-module.js'
 
-/** An answer of a command, for a script or of one. Text is latin1: a character per byte. */
+/** A reply from a command to a script, or from a script to its caller. Text is latin1: one character per byte. */
 export type ScriptAnswer =
   | null
   | number
@@ -12,8 +12,8 @@ export type ScriptAnswer =
   | readonly ScriptAnswer[]
 
 /**
- * An answer of a type that only RESP3 has. The parts are the text of a number; the format and the text of a verbatim string; keys and
- * values in turn; or the members of a set.
+ * A reply of a RESP3-only type. Depending on the type, `parts` holds the text of a number; the format and text of a
+ * verbatim string; alternating keys and values; or the members of a set.
  */
 export interface TypedAnswer<Part> {
   readonly form: 'double' | 'bigNumber' | 'verbatim' | 'map' | 'set'
@@ -22,14 +22,14 @@ export interface TypedAnswer<Part> {
 
 export interface ScriptError {
   readonly error: string
-  /** Where the script that ended with it was, in Redis's words. */
+  /** Location at which the script failed, in Redis's format. */
   readonly place?: string
 }
 
 /** A script exceeded a limit. */
 export class BeyondLimit extends Error {}
 
-/** What `lua_type` answers. */
+/** Type codes returned by `lua_type`. */
 export const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5 } as const
 
 export class LuaValues {
@@ -41,7 +41,10 @@ export class LuaValues {
     this.#memory = new Uint8Array(lua.memory.buffer)
   }
 
-  /** Writes text for a call of Lua, which copies it. */
+  /**
+   * Copies text into a temporary buffer in Lua's memory for the duration of `use`. The Lua function that receives it
+   * makes its own copy.
+   */
   withText<Result>(text: Uint8Array | string, use: (at: number, bytes: number) => Result): Result {
     const lua = this.#lua
     const { length } = text
@@ -68,7 +71,7 @@ export class LuaValues {
     }
   }
 
-  /** As Redis does it: nothing is `false`, and a status and an error are tables. */
+  /** Pushes a reply as Redis does: null becomes `false`, and statuses and errors become tables. */
   push(state: number, answer: ScriptAnswer): void {
     const lua = this.#lua
     if (answer === null) lua.lua_pushboolean(state, 0)
@@ -86,7 +89,7 @@ export class LuaValues {
     }
   }
 
-  /** A string, or null. */
+  /** Returns the string at a stack index, or null if the value is not a string. */
   text(state: number, at: number): Buffer | null {
     const lua = this.#lua
     if (lua.lua_type(state, at) !== TYPE.string) return null
@@ -94,13 +97,13 @@ export class LuaValues {
     return Buffer.from(this.#memory.subarray(from, from + lua.lua_objlen(state, at)))
   }
 
-  /** What redis.call takes: a string or a number, or null for anything else. */
+  /** Converts a redis.call argument to bytes. Returns null unless it is a string or a number. */
   argument(state: number, at: number): Buffer | null {
     if (this.#lua.lua_type(state, at) !== TYPE.number) return this.text(state, at)
     return Buffer.from(printed(this.#lua.lua_tonumber(state, at)))
   }
 
-  /** A field of the table at the top, if it is a string. */
+  /** Returns a string field of the table on top of the stack, or null if there is none. */
   field(state: number, name: string): string | null {
     if (this.#lua.lua_type(state, -1) !== TYPE.table) return null
     this.pushText(state, name)
@@ -110,7 +113,7 @@ export class LuaValues {
     return text === null ? null : text.toString('latin1')
   }
 
-  /** The error that ended a script. */
+  /** Reads the error that terminated a script. */
   failure(state: number): ScriptError {
     const error = this.field(state, 'err') ?? 'ERR unknown error'
     const source = this.field(state, 'source')
@@ -134,10 +137,10 @@ export class LuaValues {
   }
 }
 
-/** Longer text doesn't go through the stack, bytes. */
+/** Maximum size of text allocated on the stack, in bytes. Longer text goes on the heap. */
 const STACK_TEXT = 64 * 1024
 
-/** Like C's `%.17g`, which keeps every number apart. */
+/** Formats like C's `%.17g`, which gives every double a distinct representation. */
 function printed(value: number): string {
   if (Number.isNaN(value)) return '-nan'
   if (!Number.isFinite(value)) return value > 0 ? 'inf' : '-inf'

@@ -3,30 +3,35 @@
 // NaNs get a fixed sign, because processors differ there and a script can print it.
 import { WasmReader, WasmWriter } from './wasm-bytes.js'
 
-/** Names of the exported globals: how much is left of either. Below zero the module traps. */
+/**
+ * Names of the exported globals that hold the remaining steps and stack. The module traps when either drops below zero.
+ */
 const STEPS_LEFT = 'steps_left'
 const STACK_LEFT = 'stack_left'
 
 const SECTION = { type: 1, import: 2, function: 3, memory: 5, global: 6, export: 7, code: 10 }
 const VOID = 0x40
 const [I32, F32, F64] = [0x7f, 0x7d, 0x7c]
-/** The overhead of every frame in addition to its variables, measured in variables. */
+/** Fixed cost of a call frame in addition to its variables, expressed as a number of variables. */
 const FRAME = 8
 
 interface FunctionType {
   readonly parameters: number
-  /** Of the result, or VOID. */
+  /** Value type of the result, or VOID. */
   readonly result: number
 }
 
-/** What rewriting a body needs to know of its module. */
+/** The module's metering globals, needed to rewrite a function body. */
 interface Counters {
-  /** Numbers of the globals. */
+  /** Indexes of the globals. */
   readonly steps: number
   readonly stack: number
 }
 
-/** @param pages - of memory, of 64 KiB: all that it has and will have */
+/**
+ * Returns a copy of the module with metering added.
+ * @param pages - the initial and maximum memory size, in 64 KiB pages
+ */
 export function metered(module: Uint8Array, pages: number): Uint8Array {
   const reader = new WasmReader(module, 8)
   const writer = new WasmWriter()
@@ -76,7 +81,10 @@ function memoryOf(pages: number): Uint8Array {
   return writer.written
 }
 
-/** A list with two more items. @param reader - positioned after the old count */
+/**
+ * Returns a section's list with two items appended.
+ * @param reader - positioned after the old count
+ */
 function extended(count: number, reader: WasmReader, body: Uint8Array, items: readonly number[]): Uint8Array {
   const writer = new WasmWriter()
   writer.number(count + 2)
@@ -122,7 +130,7 @@ function functionBody(body: Uint8Array, { parameters, result }: FunctionType, co
   return writer.written
 }
 
-/** Subtracts from a global, and traps if there isn't that much left. */
+/** Emits code that subtracts from a global and traps if the result is negative. */
 function spend(writer: WasmWriter, global: number, amount: number): void {
   writer.put(0x23, global, 0x41)
   writer.constant(amount)
@@ -130,18 +138,18 @@ function spend(writer: WasmWriter, global: number, amount: number): void {
   writer.put(0x23, global, 0x41, 0, 0x48, 0x04, VOID, 0x00, 0x0b)
 }
 
-/** Goes through the instructions of one function. */
+/** Rewrites the instructions of one function to add metering. */
 class Rewriter {
-  /** Whether it calls others. */
+  /** Whether the function calls other functions. */
   calls = false
   readonly #reader: WasmReader
   readonly #writer = new WasmWriter()
   readonly #steps: number
   /** Index of a 64-bit variable; the next one is a 32-bit variable. */
   readonly #spare: number
-  /** Blocks that are open. */
+  /** Number of open blocks. */
   #depth = 0
-  /** Where the instructions begin that are still to be copied. */
+  /** Offset of the first instruction that has not been copied yet. */
   #from: number
 
   constructor(reader: WasmReader, steps: number, spare: number) {
@@ -169,7 +177,7 @@ class Rewriter {
     const { at } = this.#reader
     const code = this.#reader.byte()
     if (code === 0x0f) {
-      // What follows the body must run, too.
+      // Replace `return` with a branch, so that the epilogue after the body still runs.
       this.#copyTo(at)
       this.#writer.put(0x0c)
       this.#writer.number(this.#depth)
@@ -191,7 +199,7 @@ class Rewriter {
     }
   }
 
-  /** What belongs to an instruction. */
+  /** Skips an instruction's immediate operands. */
   #skipRest(code: number): void {
     const reader = this.#reader
     if (code === 0x0e) {
@@ -207,7 +215,7 @@ class Rewriter {
     } else if (ONE_NUMBER.has(code)) reader.skipNumber()
   }
 
-  /** If the next number is NaN, it gets the sign that it has on most machines. */
+  /** Emits code that gives a NaN on top of the stack the sign it has on most machines. */
   #settleSign(type: typeof F32 | typeof F64): void {
     const variable = this.#spare + (type === F64 ? 0 : 1)
     const writer = this.#writer
@@ -226,6 +234,6 @@ class Rewriter {
 const ONE_NUMBER: ReadonlySet<number> = new Set([
   0x02, 0x03, 0x04, 0x0c, 0x0d, 0x10, 0x20, 0x21, 0x22, 0x23, 0x24, 0x3f, 0x41, 0x42,
 ])
-/** What shows the sign of the number before it: storing it, its bits, and copying the sign. */
+/** Opcodes that expose their operand's sign: store, reinterpret and copysign. */
 const STORES_64: ReadonlySet<number> = new Set([0x39, 0xbd, 0xa6])
 const STORES_32: ReadonlySet<number> = new Set([0x38, 0xbc, 0x98])

@@ -1,7 +1,10 @@
 // The environment of scripts, in Lua: the globals that Redis has, and nothing that could reveal the time or the machine. It receives the
 // functions of `HOST_FUNCTIONS`, and returns the error handler.
 
-/** In the order in which the code below takes them. Libraries take the last one. */
+/**
+ * Host function names, in the order in which the prelude below receives them. The last one is passed to the libraries
+ * instead.
+ */
 export const HOST_FUNCTIONS = ['call', 'try', 'sha1hex', 'bits', 'seed', 'floats'] as const
 
 export const PRELUDE = `

@@ -1,7 +1,7 @@
-// The hash by which clients name a script.
+// The hash that clients use to identify a script.
 import { createHash } from 'node:crypto'
 
-/** In hexadecimal digits, lower case. */
+/** Returns the SHA-1 digest in lowercase hex. */
 export function sha1(text: Uint8Array): string {
   return createHash('sha1').update(text).digest('hex')
 }

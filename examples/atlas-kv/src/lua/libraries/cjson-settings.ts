@@ -1,12 +1,12 @@
-// The settings of the `cjson` library, in Lua. They last until the script ends. In Redis they persist for all later scripts, which nodes
-// that have restarted could not agree on.
+// Settings of the `cjson` library, in Lua. They last until the script ends. Redis keeps them for all later scripts, but
+// here that would make restarted nodes diverge.
 
-/** Before the code that reads them. */
+/** Lua code that declares the settings. Must precede the code that reads them. */
 export const SETTINGS = `
 local settings = { convert = false, ratio = 2, safe = 10, precision = 14, writeDepth = 1000, readDepth = 1000, invalid = false, buffer = true }
 `
 
-/** After the library is there. */
+/** Lua code that adds the setter functions. Must follow the definition of the library. */
 export const SETTERS = `
 local INT_MAX = 2147483647
 local function switch(value, third)

@@ -1,15 +1,15 @@
-// The `cjson` library of Redis, in Lua. It receives the value that represents null.
+// Redis's `cjson` library, implemented in Lua. The chunk receives the value that represents null as its argument.
 import type { Edition } from '../edition.js'
 import { SETTERS, SETTINGS } from './cjson-settings.js'
 
-/** Where the editions differ. */
+/** Lua fragments that differ between editions. */
 interface Parts {
   readonly limits: string
-  /** What becomes of a table with few of the keys up to `last`. */
+  /** Code that handles a sparse array: a table with few of the keys up to `last`. */
   readonly sparse: string
-  /** The text of the number `value`. */
+  /** Code that formats the number `value`. */
   readonly number: string
-  /** What refuses tables that are nested too deep. */
+  /** Code that rejects tables that are nested too deeply. */
   readonly writeDepth: string
   readonly readDepth: string
   readonly setters: string

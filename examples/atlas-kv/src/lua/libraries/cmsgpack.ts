@@ -1,4 +1,5 @@
-// The library `cmsgpack` of Redis, in Lua: MessagePack. It gets a function between numbers and the bytes of floats.
+// Redis's `cmsgpack` (MessagePack) library, implemented in Lua. The chunk receives a function that converts between
+// numbers and float bytes.
 
 export const CMSGPACK = `
 local _, floats = ...

@@ -4,7 +4,7 @@ import { cjson } from './cjson.js'
 import { CMSGPACK } from './cmsgpack.js'
 import { STRUCT } from './struct.js'
 
-/** The code of those that the text of a script names. */
+/** Returns the source code of the libraries whose names appear in the script. */
 export function librariesOf(text: Uint8Array, edition: Edition): readonly string[] {
   const script = Buffer.from(text.buffer, text.byteOffset, text.length)
   const libraries = { cjson: cjson(edition), cmsgpack: CMSGPACK, struct: STRUCT }

@@ -1,4 +1,5 @@
-// The library `struct` of Redis, in Lua, without alignment. It gets a function between numbers and the bytes of floats.
+// Redis's `struct` library, implemented in Lua, without alignment support. The chunk receives a function that converts
+// between numbers and float bytes.
 
 export const STRUCT = `
 local _, floats = ...
