@@ -1,5 +1,6 @@
-// `npm run judges`: our checker and Porcupine decide the same histories. Ends with a table and a line of key=value on stdout. Exit code 0
-// if they agree on all and no known verdict is missed, 1 if not, 2 for a wrong command line.
+// `npm run judges`: cross-checks our linearizability checker against Porcupine on the same histories. Prints a table
+// and a key=value line on stdout. Exits with 0 if both always agree and match every expected verdict, 1 otherwise, and
+// 2 on a usage error.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -34,7 +35,7 @@ async function main(argv: readonly string[]): Promise<number> {
   return comparison.holds ? 0 : 1
 }
 
-/** One judge works at a time, so that neither slows the other down. */
+/** Runs both checkers on up to `count` cases, one checker at a time so that neither skews the other's timing. */
 async function compare(cases: AsyncIterable<Case>, count: number): Promise<Comparison> {
   mkdirSync(WORK, { recursive: true })
   const porcupineDecision = buildPorcupine(WORK)

@@ -1,5 +1,6 @@
-// `npm run clients`: starts a cluster of three nodes, lets each client library do its job on it, and prints a table. Exit code 0 when all
-// did it, 1 if one did not, 2 for a wrong command line. What is missing on this machine is a line in the table.
+// `npm run clients`: starts a three-node cluster, runs each client library's trial against it, and prints a table.
+// Exits with 0 if all pass, 1 if any fails, and 2 on a usage error. A trial whose prerequisites are missing is listed
+// as not tried.
 import { formatTable } from '../../../dist/tools/table.js'
 import { NotTried, type Trial } from './trial.js'
 import { TrialCluster } from './trial-cluster.js'
@@ -9,7 +10,7 @@ const USAGE = `usage: npm run clients [-- WORD ... | --differences]
 
 Tries client libraries for Redis with a cluster of Atlas KV. With words, only those whose name or job has one of them.
 --differences sends the same commands to Atlas KV and to a redis-server instead, and shows where the answers differ, and why.`
-/** A trial that takes longer hangs. */
+/** Timeout after which a trial is considered hung. */
 const TRIAL_MS = 180_000
 
 interface Outcome {

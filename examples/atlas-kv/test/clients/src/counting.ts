@@ -1,11 +1,11 @@
-// Counts with INCR while leaders die, and notices a command that ran twice. Each key has one writer, which waits for each answer, so an
-// answer is the last one plus 1, or more by as many commands as failed in between.
+// Runs INCR while leaders are killed, to detect commands that ran twice. Each key has one writer, which waits for each
+// reply, so a reply must be the previous one plus 1, plus at most the number of commands that failed in between.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { TrialCluster, Writing } from './trial-cluster.js'
 
-/** Commands under way at a time. Some of them are in the log without an answer when the leader dies. */
+/** Number of commands in flight. Some of them are in the log but unacknowledged when the leader is killed. */
 export const COUNTERS = 32
-/** After an error. */
+/** Delay before retrying after an error. */
 const PAUSE_MS = 20
 
 export class Counting {
@@ -30,8 +30,8 @@ export class Counting {
   }
 
   /**
-   * Kills leaders until it has seen enough, ends the client, and says what was counted.
-   * @param repeats - whether the client is known to send commands again; if not, one that ran twice is a failure
+   * Kills leaders repeatedly, then stops the client and returns a summary of the counts.
+   * @param repeats - whether the client is known to resend commands; if not, a command that ran twice fails the trial
    */
   async underKills(
     cluster: TrialCluster,
@@ -46,13 +46,13 @@ export class Counting {
 }
 
 interface Counter {
-  /** Of its keys. */
+  /** Prefix of the counter keys. */
   readonly prefix: string
   readonly repeats: boolean
   increment(key: string): Promise<unknown>
 }
 
-/** With a client in this process. */
+/** Runs the counting workload with an in-process client while leaders are killed. */
 export function countUnderKills(cluster: TrialCluster, { prefix, repeats, increment }: Counter): Promise<string> {
   const counting = new Counting()
   let isEnding = false

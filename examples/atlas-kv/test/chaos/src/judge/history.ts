@@ -1,5 +1,5 @@
-// The history of one round in a file, a line of JSON for each operation, so that a run of hours needs no more memory than one of
-// minutes, and whoever analyses a fault has everything.
+// Streams one round's history to a file, one JSON line per operation. Memory use then doesn't grow with the length of a
+// run, and the full history is available for debugging a failure.
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import type { ChaosOperation } from './operations.js'
@@ -14,11 +14,11 @@ export class History {
   }
 
   add(operation: ChaosOperation): void {
-    // Infinity, the end of an unknown operation, becomes null.
+    // An operation with an unknown outcome has a `returnedMs` of Infinity, which JSON encodes as null.
     this.#file.write(`${JSON.stringify(operation)}\n`)
   }
 
-  /** Resolves when all of it is in the file. */
+  /** Resolves when all operations have been written to the file. */
   async close(): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.#file.once('error', reject)

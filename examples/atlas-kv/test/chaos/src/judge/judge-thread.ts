@@ -1,9 +1,9 @@
-// Has a history judged on another thread.
+// Runs the history checker on a worker thread.
 import { Worker } from 'node:worker_threads'
 import type { FinalData, Verdict } from './judge.js'
 import type { JudgeTask } from './judge-worker.js'
 
-/** @param finals - what the nodes hold in the end; none while the run goes on */
+/** @param finals - the final data of each node; empty while the run is in progress */
 export async function judgeOnThread(path: string, finals: readonly FinalData[] = []): Promise<Verdict> {
   const workerData: JudgeTask = { path, finals }
   const worker = new Worker(new URL('./judge-worker.js', import.meta.url), { workerData, execArgv: [] })

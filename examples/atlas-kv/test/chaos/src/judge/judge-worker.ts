@@ -1,9 +1,10 @@
-// The judge on a thread of its own, where it holds up neither the clients nor the links between the nodes.
+// Entry point of the checker's worker thread, which keeps checking from blocking the clients or the proxied links
+// between nodes.
 import { parentPort, workerData } from 'node:worker_threads'
 import { readHistory } from './history.js'
 import { type FinalData, judge } from './judge.js'
 
-/** What the thread is started with. */
+/** The `workerData` passed to the checker thread. */
 export interface JudgeTask {
   readonly path: string
   readonly finals: readonly FinalData[]

@@ -1,5 +1,5 @@
-// Judges the history of one round: is there an order of its operations that explains each answer, and does what the nodes hold in the
-// end follow from it? Each object is judged by itself, so that one bad one doesn't hide others.
+// Checks that one round's history is linearizable and that the nodes' final data is consistent with it. Each object is
+// checked separately, so that one violation doesn't mask others.
 import {
   checkLinearizability,
   type KvInput,
@@ -10,29 +10,29 @@ import {
 import { type ChaosInput, type ChaosOperation, type ChaosOutput, objectOf } from './operations.js'
 import { transactions } from './transactions.js'
 
-/** What one node holds in the end. */
+/** One node's data at the end of the run. */
 export interface FinalData {
   readonly node: string
-  /** When it was read, on the clock of the history. */
+  /** Time of the read, on the same clock as the history. */
   readonly atMs: number
   readonly values: ReadonlyMap<string, string>
 }
 
 export interface Verdict {
   readonly operations: number
-  /** Objects without a legal order. */
+  /** Number of objects whose history isn't linearizable. */
   readonly illegal: number
-  /** Objects whose history is legal, but not with what the nodes hold in the end. */
+  /** Number of objects whose history is linearizable only without the final reads, which indicates a lost write. */
   readonly lost: number
-  /** Objects for which the time ran out. */
+  /** Number of objects whose check timed out. */
   readonly undecided: number
-  /** The smallest window of operations of each of these objects, as text. */
+  /** The smallest failing window of operations for each failed object, as text. */
   readonly failures: readonly string[]
 }
 
-/** For one object. */
+/** Timeout for checking one object. */
 const MOST_MS = 60_000
-/** The client of the reads at the end. */
+/** Client ID used for the final reads. */
 const END = -1
 
 export function judge(history: readonly ChaosOperation[], finals: readonly FinalData[]): Verdict {
@@ -51,7 +51,7 @@ export function judge(history: readonly ChaosOperation[], finals: readonly Final
   return verdict
 }
 
-/** The history, and after it a read of each of its objects from what each node holds in the end. */
+/** Returns the history followed by a read of each object from each node's final data. */
 export function withFinalReads(
   history: readonly ChaosOperation[],
   finals: readonly FinalData[],
@@ -77,7 +77,7 @@ function modelFor([first]: readonly ChaosOperation[]): LinearizabilityModel<unkn
   return single as LinearizabilityModel<unknown, ChaosInput, ChaosOutput>
 }
 
-/** Reads all keys of an object from what a node holds. */
+/** Builds an operation that reads all keys of an object from a node's final data. */
 function finalRead(operations: readonly ChaosOperation[], { node, atMs, values }: FinalData): ChaosOperation {
   const call = { client: END, node, invokedMs: atMs, returnedMs: atMs, outcome: 'ok' } as const
   const valueOf = (key: string): string | null => values.get(key) ?? null

@@ -1,4 +1,4 @@
-// Transactions as a sequential object: each group of keys is one, and its steps mean what they mean on a single key.
+// Sequential specification for transactions: each key group is one object, and each step follows the single-key model.
 import { type KvInput, type LinearizabilityModel, models } from '../../../../../../dist/testing/index.js'
 import type { ChaosInput, ChaosOutput, TransactionInput } from './operations.js'
 
@@ -7,7 +7,7 @@ type Values = Readonly<Record<string, string>>
 
 const SINGLE = models.kv()
 
-/** Of transactions only; other operations are impossible. */
+/** Returns the linearizability model for transactions. It treats any other operation as illegal. */
 export function transactions(): LinearizabilityModel<unknown, ChaosInput, ChaosOutput> {
   const model: LinearizabilityModel<Values, ChaosInput, ChaosOutput> = {
     init: () => ({}),

@@ -1,4 +1,4 @@
-// The two judges behind one signature. Each one's time is that of its search alone, without reading the history.
+// A common interface for our checker and Porcupine. Reported times cover only the search, not reading the history.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -14,7 +14,7 @@ export interface Decision {
 
 const SOURCES = fileURLToPath(new URL('../../porcupine', import.meta.url))
 
-/** Of each search, as in the judge of `npm run chaos` and in the Go program. */
+/** Timeout for each search, the same as in the `npm run chaos` checker and the Go program. */
 const TIMEOUT_MS = 60_000
 
 export function ourDecision(history: Calls): Decision {
@@ -35,7 +35,10 @@ function verdictOfChaos(history: Calls): Decision['verdict'] {
   return illegal > 0 ? 'illegal' : undecided > 0 ? 'undecided' : 'ok'
 }
 
-/** Builds the Go program into `directory`, and returns what has it judge a file. Both throw with the message of Go. */
+/**
+ * Builds the Go program into `directory` and returns a function that runs it on a history file. Both throw with Go's
+ * error output on failure.
+ */
 export function buildPorcupine(directory: string): (file: string) => Decision {
   const program = join(directory, process.platform === 'win32' ? 'porcupine.exe' : 'porcupine')
   if (spawnSync('go', ['version']).error !== undefined) {

@@ -1,4 +1,4 @@
-// The histories that both judges get: each source as it is, and then with one operation changed.
+// Produces the test histories for both checkers: each source history unchanged, then with one operation mutated.
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { textOf } from '../../../../../../dist/errors.js'
@@ -10,18 +10,21 @@ import { readHistory } from '../judge/history.js'
 import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './changes.js'
 
 export interface Case {
-  /** Where it is from, in words that let a reader make it again. */
+  /** Description of the history's source, detailed enough to reproduce it. */
   readonly origin: string
-  /** Its row in the table. */
+  /** Label of the history's row in the report. */
   readonly kind: string
   readonly history: Calls
-  /** Null if it isn't known beforehand. */
+  /** Expected verdict, or null if it isn't known in advance. */
   readonly expected: 'ok' | 'illegal' | null
 }
 
 const GENERATED = { operationCount: 500, keyCount: 4, clientCount: 5, unknownRatio: 0.03 }
 
-/** Without end: for each seed a run of the simulator and a generated history of a store, each followed by a changed copy. */
+/**
+ * Yields cases indefinitely: for each seed, a simulator history and a generated key-value history, each followed by a
+ * mutated copy.
+ */
 export async function* drawnCases(firstSeed: bigint): AsyncGenerator<Case> {
   for (let seed = firstSeed; ; seed++) {
     const random = new SimulationRandom(seed)
@@ -37,7 +40,10 @@ export async function* drawnCases(firstSeed: bigint): AsyncGenerator<Case> {
   }
 }
 
-/** Each file of the directory, followed by a copy for each change. @throws UsageError if there is none, or one can't be read */
+/**
+ * Yields each history file in the directory, followed by one copy per mutation.
+ * @throws UsageError if there are no history files or one can't be read
+ */
 export async function* recordedCases(directory: string, seed: bigint): AsyncGenerator<Case> {
   const names = await orUsageError(directory, () => readdirSync(directory).filter((name) => name.endsWith('.ndjson')))
   if (names.length === 0) throw new UsageError(`--histories ${directory} has no files *.ndjson`)

@@ -1,5 +1,5 @@
-// Changes one operation of a history. Three changes make any history illegal, which is known without a judge; what the others do to
-// it nobody knows beforehand, and so they find the cases in which two judges differ.
+// Mutates one operation of a history. Three of the mutations always make a history non-linearizable, so the expected
+// verdict is known. The effect of the others is unpredictable, which exposes cases where the two checkers disagree.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { KvOutput, Operation } from '../../../../../../dist/testing/index.js'
 import { type ChaosInput, type ChaosOutput, objectOf } from '../judge/operations.js'
@@ -10,11 +10,16 @@ export type Calls = readonly Call[]
 interface Change {
   readonly name: string
   readonly isIllegal: boolean
-  /** What becomes of `call`; undefined if it is of no use. `others` are on its object, and sorted by their invocation. */
+  /**
+   * Returns the mutated `call`, or undefined if the mutation doesn't apply. `others` are the calls on the same object,
+   * in invocation order.
+   */
   readonly of: (call: Call, others: Calls) => Call | undefined
 }
 
-/** They rely on what all our clients do: no value is written twice, and a counter only grows. */
+/**
+ * The mutations. They rely on two properties of all our clients: no value is written twice, and counters only increase.
+ */
 export const CHANGES: readonly Change[] = [
   {
     name: 'stale read',
@@ -36,7 +41,7 @@ export const CHANGES: readonly Change[] = [
     name: 'lost write',
     isIllegal: true,
     of(call, others) {
-      // It answers as if the write before it had never been.
+      // The increment returns the result it would have had without the preceding write.
       const lost = isWrite(call) ? lastWriteBefore(call, others) : undefined
       if (call.input.op !== 'add' || lost?.input.op !== 'add') return undefined
       return { ...call, output: Number(lost.output) - lost.input.by + call.input.by }
@@ -62,12 +67,12 @@ export const CHANGES: readonly Change[] = [
   },
 ]
 
-/** Only histories of `npm run chaos` have scripts. */
+/** A mutation for Lua scripts, which occur only in `npm run chaos` histories. */
 export const SCRIPT_CHANGE: Change = {
   name: 'lost script',
   isIllegal: true,
   of(call, others) {
-    // Its increment returns the same count as that of a script that had ended before.
+    // Make the script's increment return the same count as an earlier, completed script's.
     if (incrementAt(call) < 0) return undefined
     // Each earlier transaction of unknown outcome multiplies the orders that our checker has to refute.
     if (others.some(({ outcome, invokedMs }) => outcome === 'unknown' && invokedMs < call.returnedMs)) return undefined
@@ -78,7 +83,7 @@ export const SCRIPT_CHANGE: Change = {
   },
 }
 
-/** Which step of a script incremented a counter; -1 if none is known to have. */
+/** Returns the index of the script step that incremented a counter, or -1 if no increment is known to have run. */
 function incrementAt({ input, outcome, output }: Call): number {
   const hasRun = outcome === 'ok' && output !== null && 'script' in input
   return hasRun ? input.steps.findIndex(({ op }) => op === 'add') : -1
@@ -88,7 +93,9 @@ function repliesOf({ output }: Call): readonly KvOutput[] {
   return output as readonly KvOutput[]
 }
 
-/** The history with that change at a random place; null if there is no place for it. */
+/**
+ * Applies the mutation to a random eligible operation. Returns the new history, or null if no operation is eligible.
+ */
 export function changed(history: Calls, change: Change, random: SimulationRandom): Calls | null {
   const sorted = history.toSorted((one, other) => one.invokedMs - other.invokedMs)
   const byObject = new Map<string, Calls>()
@@ -110,12 +117,15 @@ function isWrite({ input, outcome }: Call): boolean {
   return outcome === 'ok' && (input.op === 'set' || input.op === 'add')
 }
 
-/** Calls that only touch in time are concurrent. */
+/**
+ * Returns the last write that completed strictly before the call began. Calls that share only an instant count as
+ * concurrent.
+ */
 function lastWriteBefore({ invokedMs }: Call, others: Calls): Call | undefined {
   return others.findLast((other) => isWrite(other) && other.returnedMs < invokedMs)
 }
 
-/** The read with the value that the write left. */
+/** Returns a copy of `read` that observes the result of `write`. */
 function seeing(read: Call, write: Call | undefined): Call | undefined {
   return write && { ...read, output: write.input.op === 'set' ? write.input.value : (write.output ?? null) }
 }

@@ -1,4 +1,4 @@
-// Counts what the two judges decided, by kind of history, and says whether that is an agreement.
+// Counts the verdicts of both checkers by kind of history and reports whether they agree.
 import type { Decision } from './both-judges.js'
 import type { Case } from './cases.js'
 
@@ -13,12 +13,12 @@ export class Comparison {
   readonly #byKind = new Map<string, Decisions[]>()
   readonly #counts = { histories: 0, operations: 0, agreed: 0, disagreed: 0, undecided: 0, wrong: 0 }
 
-  /** Returns false for a case that somebody has to look at. */
+  /** Records a case. Returns false if it needs manual investigation. */
   add({ kind, history, expected }: Case, decisions: Decisions): boolean {
     const verdicts = JUDGES.map((name) => decisions[name].verdict)
     const isSame = verdicts[0] === verdicts[1]
     const result = verdicts.includes('undecided') ? 'undecided' : isSame ? 'agreed' : 'disagreed'
-    // Two judges that let everything pass would agree, too.
+    // Agreement isn't enough: two checkers that accept every history would also agree.
     const isWrong = expected !== null && verdicts.includes(expected === 'ok' ? 'illegal' : 'ok')
     const row = this.#byKind.get(kind) ?? []
     row.push(decisions)
@@ -39,7 +39,7 @@ export class Comparison {
     return agreed === histories && wrong === 0
   }
 
-  /** A table in Markdown, and a last line of key=value. */
+  /** A Markdown table followed by a key=value summary line. */
   get report(): string {
     const kinds = [...this.#byKind].sort(([one], [other]) => (one < other ? -1 : 1))
     const rows = kinds.map(([kind, all]) => {

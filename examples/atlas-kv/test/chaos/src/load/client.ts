@@ -1,13 +1,13 @@
-// What clients over RESP and over HTTP have in common: a number, chance of their own, values that nobody else writes, and a node that
-// they leave when it can't be reached, and now and then at random.
+// State shared by the RESP and HTTP clients: a client number, a private random generator, unique values to write, and a
+// current node. A client switches nodes when its node is unreachable, and occasionally at random.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Login, Member } from '../cluster/member.js'
 import type { Caller, Round } from './round.js'
 import type { Tally } from './tally.js'
 
-/** It does one thing at a time. */
+/** A workload client, which performs one action at a time. */
 export interface Client {
-  /** Does one thing in that round; at once when no node can be reached. */
+  /** Performs one action in the given round. Returns immediately if no node is reachable. */
   act(round: Round): Promise<void>
   close(): void
 }
@@ -16,12 +16,15 @@ export interface ClientOptions {
   readonly number: number
   readonly random: SimulationRandom
   readonly members: readonly Member[]
-  /** Null: the nodes have no passwords. */
+  /** Credentials, or null if the nodes have no passwords. */
   readonly login: Login | null
   readonly tally: Tally
 }
 
-/** For each action. Without it, faults would drive all clients to one node, and nobody would compare the answers of two. */
+/**
+ * Probability of switching nodes before each action. Without it, faults would drive all clients to one node, and
+ * responses from different nodes would never be compared.
+ */
 const ROAMING = 0.02
 
 export class Identity {
@@ -46,7 +49,7 @@ export class Identity {
     return { client: this.number, node: this.member.id }
   }
 
-  /** Whether to leave a node that works. */
+  /** Decides at random whether to switch away from a healthy node. */
   roams(): boolean {
     return this.random.chance(ROAMING)
   }
@@ -61,7 +64,7 @@ export class Identity {
   }
 }
 
-/** One of several things to do, each as likely as its weight says. */
+/** Picks one of the choices at random, with probability proportional to its weight. */
 export function chosen<T>(random: SimulationRandom, choices: readonly (readonly [weight: number, choice: T])[]): T {
   const total = choices.reduce((sum, [weight]) => sum + weight, 0)
   let left = random.next() * total

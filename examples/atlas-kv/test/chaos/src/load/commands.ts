@@ -1,4 +1,4 @@
-// The commands of RESP that the clients send, each with what it means to the judge.
+// The RESP commands that clients send, each paired with the operation it represents for the checker.
 import type { KvInput } from '../../../../../../dist/testing/index.js'
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Reply } from '../../../../dist/resp/resp-client.js'
@@ -9,14 +9,17 @@ import type { KeyGroup, RoundKeys } from './keys.js'
 export interface Command {
   readonly args: readonly string[]
   readonly input: ChaosInput
-  /** @defaultValue the reply is the output */
+  /**
+   * Converts the reply to the operation's output.
+   * @defaultValue the reply itself
+   */
   readonly output?: (reply: Reply) => ChaosOutput
 }
 
-/** Writes a value each time that is unlike all others. */
+/** Returns a unique value on each call. */
 type NewValue = () => string
 
-/** A command on one key. */
+/** Returns a random single-key command. */
 export function singleCommand(random: SimulationRandom, keys: RoundKeys, newValue: NewValue): Command {
   const key = random.pick(keys.registers)
   const count = random.pick(keys.counters)
@@ -39,7 +42,7 @@ export function singleCommand(random: SimulationRandom, keys: RoundKeys, newValu
   ])
 }
 
-/** A command on the keys of a group, which does several things at once. */
+/** Returns a random command that performs several steps atomically on the keys of a group. */
 export function groupCommand(random: SimulationRandom, group: KeyGroup, newValue: NewValue): Command {
   const [a, b] = group.values
   const [value, other] = [newValue(), newValue()]
@@ -59,7 +62,7 @@ export function groupCommand(random: SimulationRandom, group: KeyGroup, newValue
   ])
 }
 
-/** What is queued between MULTI and EXEC: new values, one more, and a look at what is there then. */
+/** Returns the steps to queue between MULTI and EXEC: two writes of new values, an increment and a read. */
 export function transactionSteps(group: KeyGroup, newValue: NewValue): readonly KvInput[] {
   const [a, b] = group.values
   return [set(a, newValue()), { op: 'add', key: group.counter, by: 1 }, get(b), set(b, newValue())]

@@ -1,6 +1,6 @@
-// Waiting that ends: a node that stands still answers nobody, and its clients go elsewhere.
+// A timeout helper, so that clients of a stalled node can give up and switch to another.
 
-/** Rejects after that time; what was waited for goes on by itself. */
+/** Rejects if the promise doesn't settle within `ms`. The underlying operation isn't cancelled. */
 export async function within<T>(ms: number, promise: Promise<T>): Promise<T> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<never>((_, reject) => {

@@ -1,14 +1,15 @@
-// A client over HTTP: values with and without conditions, and requests with an Idempotency-Key that it repeats until they are answered.
+// An HTTP workload client. Sends conditional and unconditional requests, and retries those with an Idempotency-Key
+// until they get a response.
 import { randomUUID } from 'node:crypto'
 import type { Answer, ChaosInput } from '../judge/operations.js'
 import { chosen, type Client, type ClientOptions, Identity } from './client.js'
 import { type HttpAnswer, HttpCaller, type HttpRequest } from './http-caller.js'
 import type { Round } from './round.js'
 
-/** For the attempts of a request with an Idempotency-Key; then nobody knows. */
+/** Total time allowed for retrying a request with an Idempotency-Key. After that, its outcome is unknown. */
 const MOST_MS = 20_000
 const NOT_APPLIED = [429, 503]
-/** Between two attempts. */
+/** Delay between retries. */
 const PAUSE_MS = 250
 
 interface Seen {
@@ -16,11 +17,11 @@ interface Seen {
   readonly value: string
 }
 
-/** A request, what it means, and what its answer says. */
+/** An HTTP request, the operation it represents, and how to interpret its response. */
 interface Exchange {
   readonly input: ChaosInput
   readonly request: HttpRequest
-  /** Undefined for a status that it can't have. */
+  /** Converts the response to the operation's output. Returns undefined for an unexpected status. */
   readonly output: (answer: HttpAnswer) => string | boolean | null | undefined
 }
 
@@ -28,7 +29,7 @@ export class HttpActor implements Client {
   readonly #options: ClientOptions
   readonly #self: Identity
   #caller: HttpCaller
-  /** What this client has read of each key. */
+  /** The value and ETag that this client last read for each key. */
   #seen = new Map<string, Seen>()
   #round: Round | null = null
 
@@ -79,7 +80,10 @@ export class HttpActor implements Client {
     }
   }
 
-  /** @param only - the value that must be there still, or that none may be there */
+  /**
+   * @param only - the precondition: the value that the key must still have, `'absent'` if the key must not exist, or
+   * null for none
+   */
   #put(key: string, only: Seen | 'absent' | null): Exchange {
     const value = this.#self.newValue()
     const condition = only === 'absent' ? { 'If-None-Match': '*' } : only === null ? {} : { 'If-Match': only.etag }
@@ -105,7 +109,7 @@ export class HttpActor implements Client {
       answer = await this.#caller.ask(request)
     } catch (error) {
       this.#moveOn()
-      // Nobody listens there, so nobody has heard of it.
+      // A refused connection means that no node received the request.
       return { outcome: (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'rejected' : 'unknown' }
     }
     const known = output(answer)
@@ -120,7 +124,7 @@ export class HttpActor implements Client {
     return { outcome: 'rejected' }
   }
 
-  /** From any node, by the same Idempotency-Key. */
+  /** Retries the request on successive nodes with the same Idempotency-Key until it gets a result or times out. */
   async #untilAnswered(exchange: Exchange): Promise<Answer> {
     const headers = { ...exchange.request.headers, 'Idempotency-Key': randomUUID() }
     const request = { ...exchange.request, headers }

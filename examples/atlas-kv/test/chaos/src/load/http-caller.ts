@@ -1,4 +1,4 @@
-// One connection over HTTP to one node, and what its answers mean for the one who asked.
+// An HTTP client for one node, with keep-alive connections, authentication and timeouts.
 import { Agent, request } from 'node:http'
 import { Agent as TlsAgent } from 'node:https'
 import { tlsOptions } from '../../../../dist/doors/outbound.js'
@@ -38,7 +38,7 @@ export class HttpCaller {
     this.#authorization = basic === null ? {} : { Authorization: `Basic ${basic}` }
   }
 
-  /** Rejects when there is no whole answer in time. */
+  /** Sends a request. Rejects if no complete response arrives in time. */
   async ask({ method, path, headers = {}, body, forMs = ANSWER_MS }: HttpRequest): Promise<HttpAnswer> {
     const { host, http: port, trust } = this.#member
     const protocol = trust === null ? 'http:' : 'https:'

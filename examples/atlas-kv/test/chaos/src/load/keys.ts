@@ -1,10 +1,11 @@
-// The keys of one round. Each round has new ones, so that the history of the one before can be judged and forgotten.
+// The keys of one round. Each round uses fresh keys, so that the previous round's history can be checked and then
+// discarded.
 
 const REGISTERS = 12
 const COUNTERS = 4
 const GROUPS = 5
 
-/** Keys that transactions change together: two with values, and a counter. */
+/** Keys that transactions update together: two registers and a counter. */
 export interface KeyGroup {
   readonly name: string
   readonly values: readonly [string, string]
@@ -12,9 +13,9 @@ export interface KeyGroup {
 }
 
 export interface RoundKeys {
-  /** What all of these keys begin with. */
+  /** Common prefix of the round's keys. */
   readonly prefix: string
-  /** Each value that is written to them is written once only. */
+  /** Register keys. No value is written to them twice. */
   readonly registers: readonly string[]
   readonly counters: readonly string[]
   readonly groups: readonly KeyGroup[]

@@ -1,4 +1,4 @@
-// All clients of a run, and the rounds that they go through together.
+// Runs all workload clients and moves them from round to round.
 import { join } from 'node:path'
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Login, Member } from '../cluster/member.js'
@@ -10,16 +10,18 @@ import { Tally } from './tally.js'
 
 const RESP_CLIENTS = 12
 const HTTP_CLIENTS = 6
-/** Every fourth over RESP. */
+/** Every fourth RESP client uses lease reads. */
 const LEASE_CLIENTS = 4
-/** Between two things that a client does: enough is asked at any time, and the nodes have the processor. */
+/**
+ * Maximum delay between a client's actions. It keeps enough requests in flight while leaving CPU time for the nodes.
+ */
 const MOST_PAUSE_MS = 40
 
 export interface LoadOptions {
   readonly members: readonly Member[]
   readonly logins: readonly Login[]
   readonly random: SimulationRandom
-  /** Where the histories are written. */
+  /** Directory for the history files. */
   readonly directory: string
   readonly repeatsUnknown: boolean
 }
@@ -42,7 +44,7 @@ export class Load {
     )
   }
 
-  /** All clients go on with new keys. Resolves with the round before, when its last call has ended. */
+  /** Switches all clients to fresh keys. Resolves with the previous round once its last call has finished. */
   async nextRound(): Promise<Round> {
     const before = this.#round
     this.#round = this.#newRound()
@@ -50,7 +52,7 @@ export class Load {
     return before
   }
 
-  /** Resolves with the last round when all clients have ended. */
+  /** Stops all clients and resolves with the last round. */
   async end(): Promise<Round> {
     this.#isOver = true
     await this.#running

@@ -1,10 +1,10 @@
-// Attributes each pause between two acknowledged writes to the faults that were in force during it.
+// Attributes each pause between two acknowledged writes to the faults that were active during it.
 
-/** The longest pause of each kind of fault, ms. */
+/** The longest write pause for each kind of fault, in ms. */
 export interface PauseSummary {
-  /** Faults overlap, so a pause counts for every fault that it touches. */
+  /** Longest pause by kind. Faults overlap, so a pause counts toward every fault that was active during it. */
   readonly longestMs: ReadonlyMap<string, number>
-  /** Of the pauses that touch no other fault. A kind that was never alone is missing. */
+  /** Longest pause by kind while no other fault was active. Kinds that never occurred alone are omitted. */
   readonly longestAloneMs: ReadonlyMap<string, number>
 }
 
@@ -16,10 +16,10 @@ export class Pauses implements PauseSummary {
   readonly longestMs = new Map<string, number>()
   readonly longestAloneMs = new Map<string, number>()
   readonly #inForce = new Set<Fault>()
-  /** Those that were in force at any time since the last write. */
+  /** Faults that have been active at any time since the last write. */
   #touched = new Set<Fault>()
 
-  /** Returns what ends the fault. */
+  /** Marks a fault as active. Returns a function that marks it as healed. */
   begin(kind: string): () => void {
     const fault = { kind }
     this.#inForce.add(fault)
@@ -27,7 +27,7 @@ export class Pauses implements PauseSummary {
     return () => void this.#inForce.delete(fault)
   }
 
-  /** A pause of that length ends now. */
+  /** Records a pause of `ms` that has just ended. */
   record(ms: number): void {
     const tables = this.#touched.size === 1 ? [this.longestMs, this.longestAloneMs] : [this.longestMs]
     for (const { kind } of this.#touched) {

@@ -1,4 +1,4 @@
-// A client over RESP: single commands, several in a pipeline, transactions with and without WATCH, and scripts.
+// A RESP workload client. Sends single commands, pipelines, transactions with and without WATCH, and scripts.
 import type { Reply } from '../../../../dist/resp/resp-client.js'
 import type { Answer, ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
 import { chosen, type Client, type ClientOptions, Identity } from './client.js'
@@ -11,9 +11,9 @@ import { scriptCommand } from './scripts.js'
 type Action = () => Promise<unknown>
 
 interface RespOptions extends ClientOptions {
-  /** Reads by lease, which promises the same as long as clocks run. */
+  /** Whether to use lease reads, which give the same guarantees as long as clocks keep running. */
   readonly readsByLease: boolean
-  /** A fault on purpose: it sends a write again when nobody can say what became of it. */
+  /** Seeded bug: resend a write whose outcome is unknown. */
   readonly repeatsUnknown: boolean
 }
 
@@ -81,11 +81,11 @@ export class RespActor implements Client {
     await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue)))
   }
 
-  /** Looks at the group, and changes it only if it is still the same. */
+  /** Reads the group under WATCH, then updates it only if it is unchanged. */
   async #compareAndSet(round: Round, caller: RespCaller): Promise<void> {
     const group = this.#self.random.pick(round.keys.groups)
     const keys = keysIn(group)
-    // One that failed is in force all the same: the next EXEC would change nothing.
+    // A failed WATCH still takes effect and would abort the next EXEC, so clear it.
     if ((await caller.ask('WATCH', ...keys)).outcome !== 'ok') return void (await caller.ask('UNWATCH'))
     const look = readOf(group)
     const seen = await round.call(this.#self.caller, look, async () => mapped(await caller.ask('MGET', ...keys), list))
@@ -94,7 +94,10 @@ export class RespActor implements Client {
     await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue), expects))
   }
 
-  /** The same with scripts, and half of the time without a condition. A script compares values, so its refusal is judged, too. */
+  /**
+   * Runs a transaction as a script, half the time as a compare-and-set. Unlike WATCH, a script compares values, so a
+   * failed condition is checked too.
+   */
   async #script(round: Round, caller: RespCaller): Promise<void> {
     const { random } = this.#self
     const group = random.pick(round.keys.groups)
@@ -104,14 +107,14 @@ export class RespActor implements Client {
     await this.#send(round, caller, scriptCommand(random.chance(0.5) ? 'EVAL' : 'EVALSHA', input))
   }
 
-  /** MULTI, the steps and EXEC, in one piece. */
+  /** Sends MULTI, the steps and EXEC as one pipeline. */
   async #execute(round: Round, caller: RespCaller, input: ChaosInput): Promise<void> {
     if (input.op !== 'transaction') return
     const isWatched = Object.keys(input.expects).length > 0
     await round.call(this.#self.caller, input, async (): Promise<Answer> => {
       const queued = [['MULTI'], ...input.steps.map(argsOf)].map((args) => caller.ask(...args))
       const [executed] = await Promise.all([caller.ask('EXEC'), ...queued])
-      // WATCH looks at writes, not at values: a key that was written may hold what it held before.
+      // WATCH detects writes, not value changes, so an aborted EXEC doesn't imply that any value differs.
       if (isWatched && executed.outcome === 'ok' && executed.output === null) return { outcome: 'rejected' }
       return mapped(executed, list)
     })
@@ -129,7 +132,7 @@ function readOf(group: KeyGroup): TransactionInput {
   )
 }
 
-/** @param output - of `readOf` */
+/** @param output - the output of the `readOf` transaction */
 function valuesOf(group: KeyGroup, output: ChaosOutput): TransactionInput['expects'] {
   return Object.fromEntries(keysIn(group).map((key, at) => [key, (output as readonly (string | null)[])[at] ?? null]))
 }

@@ -1,4 +1,4 @@
-// One connection over RESP to one node, and what its answers mean for the one who asked.
+// A RESP connection to one node. Classifies each reply as ok, rejected or unknown.
 import { dial } from '../../../../dist/doors/outbound.js'
 import { type Reply, RespClient } from '../../../../dist/resp/resp-client.js'
 import type { Login, Member } from '../cluster/member.js'
@@ -6,20 +6,20 @@ import type { Answer } from '../judge/operations.js'
 import { within } from './deadline.js'
 import type { Tally } from './tally.js'
 
-/** Longer than a node tries to find a leader, so that its own verdict is heard. */
+/** Reply timeout. It is longer than a node's own wait for a leader, so that the client receives the node's error. */
 const ANSWER_MS = 8_000
 const CONNECT_MS = 2_000
 
-/** Errors that mean that nothing was applied. */
+/** Error prefixes that guarantee the command was not applied. */
 const REJECTED = ['CLUSTERDOWN', 'LOADING', 'BUSY', 'TRYAGAIN', 'READONLY', 'EXECABORT', 'NOSCRIPT']
 const UNKNOWN = ['TIMEOUT', 'UNKNOWN']
-/** What is queued behind a refused MULTI. */
+/** Error reply to commands pipelined after a rejected MULTI. */
 const NOT_QUEUED = 'ERR not run: MULTI was refused'
 
 export class RespCaller {
   readonly #client: RespClient
   readonly #tally: Tally
-  /** Whether the connection can't be used any more. */
+  /** Whether the connection is no longer usable. */
   isBroken = false
 
   private constructor(client: RespClient, tally: Tally) {
@@ -27,7 +27,7 @@ export class RespCaller {
     this.#tally = tally
   }
 
-  /** Null when the node isn't there or doesn't let us in. */
+  /** Connects and authenticates. Returns null if the node is unreachable or authentication fails. */
   static async connect(member: Member, login: Login | null, tally: Tally): Promise<RespCaller | null> {
     const { id, host, resp: port, trust } = member
     const connecting = RespClient.over(dial(trust, { address: { host, port }, id }))
@@ -54,7 +54,8 @@ export class RespCaller {
     try {
       return this.#meaning(args, await within(ANSWER_MS, this.#client.call(...args)))
     } catch {
-      // Without an answer nobody knows, and a late one must not be taken for that of the next call.
+      // Without a reply, the outcome is unknown. Close the connection so that a late reply isn't matched to the next
+      // call.
       this.close()
       return { outcome: 'unknown' }
     }

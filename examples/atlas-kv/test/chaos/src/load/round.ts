@@ -1,10 +1,10 @@
-// One round of the load: its keys, its history, and the calls that are under way in it.
+// One round of the workload: its keys, its history and its in-flight calls.
 import { History } from '../judge/history.js'
 import type { Answer, ChaosInput } from '../judge/operations.js'
 import { keysOf, type RoundKeys } from './keys.js'
 import type { Tally } from './tally.js'
 
-/** Who makes a call, and of which node. */
+/** The client that makes a call and the node that receives it. */
 export interface Caller {
   readonly client: number
   readonly node: string
@@ -23,7 +23,7 @@ export class Round {
     this.#tally = options.tally
   }
 
-  /** What a client does in this round; the round isn't over before it has ended. */
+  /** Runs a client action in this round. The round can't close until the action has finished. */
   async during<T>(work: () => Promise<T>): Promise<T> {
     this.#underWay += 1
     try {
@@ -34,7 +34,7 @@ export class Round {
     }
   }
 
-  /** Makes a call and notes what the client knows of it afterwards. */
+  /** Makes a call and records its timing and outcome in the history. */
   async call<Got extends Answer>({ client, node }: Caller, input: ChaosInput, make: () => Promise<Got>): Promise<Got> {
     const invokedMs = performance.now()
     const answer = await make()
@@ -45,7 +45,10 @@ export class Round {
     return answer
   }
 
-  /** Once no client begins anything new in it: waits for the last answers, and closes the history. */
+  /**
+   * Waits for in-flight actions and closes the history. Call it only once clients have stopped starting actions in this
+   * round.
+   */
   async close(): Promise<void> {
     if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#whenQuiet = resolve))
     await this.history.close()

@@ -1,11 +1,12 @@
-// Transactions as a Lua script. To the judges a script is a transaction: it checks its conditions and runs its steps at one instant.
+// Transactions as a Lua script. The checkers treat a script as a transaction: it checks its conditions and runs its
+// steps atomically.
 import { createHash } from 'node:crypto'
 import type { TransactionInput } from '../judge/operations.js'
 import { argsOf, type Command } from './commands.js'
 
 type Evaluation = NonNullable<TransactionInput['script']>
 
-/** Answers nil, and changes nothing, if a key doesn't have the expected value. */
+/** The script returns nil and changes nothing if a key doesn't have the expected value. */
 const SCRIPT = `
 local request = cjson.decode(ARGV[1])
 for key, expected in pairs(request.expects) do

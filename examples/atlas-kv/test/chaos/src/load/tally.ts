@@ -1,21 +1,21 @@
-// Counts what the clients were told, and for how much of the time writes were possible.
+// Counts client outcomes and measures write availability.
 import type { Answer, ChaosInput } from '../judge/operations.js'
 import { Pauses, type PauseSummary } from './pauses.js'
 
-/** A tenth of a second counts as available when a write was acknowledged in it. */
+/** Length of an availability slot. A slot counts as available if a write was acknowledged during it. */
 const SLOT_MS = 100
-/** Of answers that no client should get. */
+/** Maximum number of unexpected responses to keep. */
 const MOST_SURPRISES = 20
 
-/** The numbers of a run. */
+/** Workload statistics for a run. */
 export interface LoadSummary {
   readonly ok: number
   readonly rejected: number
   readonly unknown: number
-  /** Scripts that were run and answered. */
+  /** Number of scripts that completed successfully. */
   readonly scripts: number
   readonly acknowledgedWrites: number
-  /** Share of the time in which writes were acknowledged, 0 to 1. */
+  /** Fraction of the time during which writes were acknowledged, from 0 to 1. */
   readonly availability: number
   /** The longest time without an acknowledged write, ms. */
   readonly longestGapMs: number
@@ -24,7 +24,7 @@ export interface LoadSummary {
 
 export class Tally {
   readonly #outcomes = { ok: 0, rejected: 0, unknown: 0 }
-  /** Answers that the documentation doesn't know. */
+  /** Descriptions of undocumented responses. */
   readonly surprises: string[] = []
   readonly pauses = new Pauses()
   acknowledgedWrites = 0
@@ -57,7 +57,7 @@ export class Tally {
     return this.#outcomes.ok + this.#outcomes.rejected + this.#outcomes.unknown
   }
 
-  /** Of the time since the beginning. */
+  /** Returns the statistics since the start of the run. */
   summary(): LoadSummary {
     const slots = Math.max(1, Math.floor((performance.now() - this.#startedMs) / SLOT_MS))
     this.#pauseUntil(performance.now())

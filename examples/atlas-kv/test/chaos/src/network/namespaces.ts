@@ -1,5 +1,5 @@
-// Partitions as real networks have them: each node has a network of its own, and all of them hang on one bridge. A link is cut by telling
-// its sender a wrong hardware address of the receiver: packets leave, and nobody ever takes them.
+// Realistic partitions: each node has its own network namespace, and all are attached to one bridge. A link is cut by
+// giving the sender a wrong MAC address for the receiver, so packets are sent but silently dropped.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Member } from '../cluster/member.js'
@@ -8,12 +8,12 @@ import type { Disturbance, Link, Network, Place } from './network.js'
 const HUB = 'hub'
 const HUB_ADDRESS = '10.213.77.254/24'
 const NOBODY = '02:00:00:00:00:ff'
-/** A slow link passes for that long between its gaps, ms. */
+/** How long a slow link stays up between outages, in ms. */
 const PASSING_MS = 100
 
 const run = promisify(execFile)
 
-/** Nodes that have whole machines to themselves, as far as they can tell. */
+/** Returns members that each have their own IP address and the same ports, as if on separate machines. */
 export function isolatedMembers(ids: readonly string[]): readonly Member[] {
   return ids.map((id, at) => ({ id, host: `10.213.77.${at + 1}`, resp: 6379, raft: 7000, http: 8080, trust: null }))
 }
@@ -21,7 +21,7 @@ export function isolatedMembers(ids: readonly string[]): readonly Member[] {
 export class Namespaces implements Network {
   readonly #members: readonly Member[]
   readonly #disturbances = new Set<Disturbance>()
-  /** Links that lose everything now, as `from to`. */
+  /** Links that are currently cut, as `from to`. */
   #cut = new Set<string>()
   #changing: Promise<void> = Promise.resolve()
 
@@ -30,7 +30,7 @@ export class Namespaces implements Network {
   }
 
   static async open(members: readonly Member[]): Promise<Namespaces> {
-    // Where `ip` keeps the names of networks.
+    // `ip` stores the names of network namespaces under /run.
     await run('mount', ['-t', 'tmpfs', 'tmpfs', '/run'])
     await ip('link set lo up')
     await ip(`link add ${HUB} type bridge`)
@@ -66,12 +66,12 @@ export class Namespaces implements Network {
     }
   }
 
-  /** The networks end with the processes in them. */
+  /** Waits for pending link changes. The namespaces need no cleanup: they disappear with their processes. */
   async close(): Promise<void> {
     await this.#changing
   }
 
-  /** What is lost is sent again later, so a link with gaps is a slow one. */
+  /** Simulates a slow link by cutting it intermittently, because TCP retransmits the dropped packets later. */
   async #flap(slow: Disturbance): Promise<void> {
     const gap: Disturbance = { ...slow, isCut: true }
     while (this.#disturbances.has(slow)) {
@@ -84,7 +84,7 @@ export class Namespaces implements Network {
     }
   }
 
-  /** Makes the links what all disturbances together want; one change after the other. */
+  /** Updates the links to reflect all active disturbances. Updates are serialized. */
   #apply(): Promise<void> {
     this.#changing = this.#changing.then(async () => {
       const links = [...this.#disturbances].filter(({ isCut }) => isCut).flatMap((each) => each.links)

@@ -1,21 +1,21 @@
-// The links between the nodes, each in one direction. Clients and operators reach every node at all times: they see both sides of a
-// partition.
+// Models the directed links between nodes. Clients and operators can always reach every node, so they see both sides of
+// a partition.
 
 export interface Link {
   readonly from: string
   readonly to: string
 }
 
-/** What a fault does to some links until it ends. Several may be in force at once. */
+/** A network fault on a set of links. Several may be active at the same time. */
 export interface Disturbance {
   readonly links: readonly Link[]
-  /** Nothing arrives, and nobody is told. */
+  /** Whether all traffic is silently dropped. */
   readonly isCut: boolean
-  /** What arrives comes so much later, ms. */
+  /** Added latency, in ms. */
   readonly delayMs: number
 }
 
-/** How one node is put into it. */
+/** How a node's process is attached to the network. */
 export interface Place {
   readonly runner: readonly string[]
   readonly detours: Readonly<Record<number, number>>
@@ -23,7 +23,7 @@ export interface Place {
 
 export interface Network {
   place(id: string): Place
-  /** Returns what ends it. */
+  /** Applies a network fault and resolves with a function that heals it. */
   disturb(disturbance: Disturbance): Promise<() => Promise<void>>
   close(): Promise<void>
 }

@@ -1,5 +1,5 @@
-// Partitions and slow links where nobody may change the network: each connection between two nodes goes through a proxy of its link. What
-// can't pass waits there, as it would in a real network that sends it again, and the one who sent it learns nothing.
+// Partitions and slow links without network privileges: each connection between two nodes goes through a per-link
+// proxy. The proxy holds blocked data until the link heals, as TCP retransmission would, and the sender sees no error.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { Member } from '../cluster/member.js'
@@ -10,10 +10,10 @@ const HOST = '127.0.0.1'
 export class Proxies implements Network {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
-  /** By the node that dials: the port that it dials, and the one where it is let in. */
+  /** For each dialing node, a map from target port to proxy port. */
   readonly #detours = new Map<string, Record<number, number>>()
   readonly #disturbances = new Set<Disturbance>()
-  /** Whoever waits for a link to pass again. */
+  /** Callbacks waiting for a cut link to heal. */
   readonly #waiting = new Set<() => void>()
 
   static async open(members: readonly Member[]): Promise<Proxies> {
@@ -71,7 +71,7 @@ export class Proxies implements Network {
     socket.once('close', () => this.#sockets.delete(socket))
   }
 
-  /** Until the source ends; how it ended is news that has to pass, too. */
+  /** Forwards data until the source closes. The close or error must also cross the link, so it is delayed like data. */
   async #carry(link: Link, source: Socket, sink: Socket): Promise<void> {
     try {
       for await (const piece of source) {

@@ -1,4 +1,4 @@
-// What a command of Redis may get as its arguments: usual and unusual, right and wrong.
+// Generators for Redis command arguments: common and unusual, valid and invalid.
 import * as fc from 'fast-check'
 
 type Words = fc.Arbitrary<string[]>
@@ -11,8 +11,8 @@ const number = fc.oneof(
   fc.constantFrom(...INT64, '01', '+1', '-0', '1.5', ' 1', ''),
 )
 const value = fc.oneof(number, fc.string({ unit: 'binary-ascii', maxLength: 8 }), fc.constant('\u0000\r\n\u00ff'))
-// Far enough ahead that none passes while the machine pauses. And further apart than the clocks of the two servers,
-// because GT and LT would see that difference.
+// TTLs are long enough that none expires if the machine stalls. They also differ by more than the clock skew between
+// the two servers, which would otherwise affect GT and LT.
 const amount = (unit: number): fc.Arbitrary<string> =>
   fc.noBias(fc.integer({ min: 1_000 * unit, max: 1_000_000 * unit })).map(String)
 const seconds = fc.oneof(amount(1), fc.constantFrom('0', '-1', 'x', '9223372036854775807', ''))
@@ -43,7 +43,7 @@ const decimals = [
 ]
 const decimal = fc.oneof(number, fc.double({ noNaN: true }).map(String), fc.constantFrom(...decimals))
 
-/** One after the other; what makes several words is joined in. */
+/** Concatenates the generated parts into one flat argument list. */
 const words = (...parts: fc.Arbitrary<string | readonly string[]>[]): Words =>
   fc.tuple(...parts).map((found) => found.flat())
 const some = (item: fc.Arbitrary<string | readonly string[]>, maxLength: number): Words =>
@@ -130,14 +130,14 @@ export const arbCommand: Words = fc.oneof(
   ...Object.keys(ARGUMENTS).map(commandOf),
   fc.constant<string[]>(['nonsense', 'a', 'b c']),
 )
-/** With more of what a transaction needs to come to its end. */
+/** Like `arbCommand`, but with extra weight on transaction commands so that transactions complete. */
 export const arbInTransactions: Words = fc.oneof(
   { weight: 8, arbitrary: arbCommand },
   { weight: 3, arbitrary: fc.constantFrom<string[]>(['MULTI'], ['EXEC'], ['EXEC'], ['DISCARD']) },
   { weight: 1, arbitrary: commandOf('watch') },
 )
 
-/** Commands of both servers whose replies are not compared as they are, each with its reason. */
+/** Commands that both servers support but whose replies aren't compared directly, each with the reason. */
 export const NOT_COMPARED: Readonly<Record<string, string>> = {
   asking: 'only a Redis that runs as a cluster takes it',
   bgsave: 'saves the state of this node as a snapshot',

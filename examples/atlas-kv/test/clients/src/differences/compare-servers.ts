@@ -1,4 +1,5 @@
-// `npm run clients -- --differences`: the commands that Atlas KV and Redis both have, sent to a real node and a real redis-server.
+// `npm run clients -- --differences`: sends the commands that Atlas KV and Redis share to a real node and a real
+// redis-server, and compares the replies.
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import * as fc from 'fast-check'
@@ -7,14 +8,14 @@ import { Comparison } from './compare.js'
 import { isX86, RedisConnection, RedisServer } from './redis-server.js'
 import { SCRIPTS, SCRIPTS_OF_X86 } from './scripts.js'
 
-/** The same in each run. */
+/** Fixed, so that every run sends the same commands. */
 const SEED = 1
 const SEQUENCES = 150
 const LONGEST = 40
 const PROTOCOLS = ['2', '3']
 
 interface Differences {
-  /** Command, number of answers, number of those that differ, reasons. */
+  /** Table rows: command, number of replies, number of differing replies, reasons. */
   readonly rows: readonly (readonly string[])[]
   readonly count: number
   readonly unexplained: readonly string[]
@@ -26,7 +27,7 @@ interface Tally {
   readonly reasons: Set<string>
 }
 
-/** @param port - of a node of Atlas KV */
+/** @param port - the RESP port of an Atlas KV node */
 export async function compareServers(port: number): Promise<Differences> {
   const tallies = new Map<string, Tally>()
   const unexplained: string[] = []
@@ -70,12 +71,12 @@ export async function compareServers(port: number): Promise<Differences> {
   return { rows: [...compared, ...scripts, ...others], count, unexplained }
 }
 
-/** A line for each protocol over which the answers to the script differ. */
+/** Runs the script over each protocol version and returns a line for each one where the replies differ. */
 async function differencesOf(script: string, comparison: Comparison): Promise<readonly string[]> {
   const lines: string[] = []
   for (const protocol of PROTOCOLS) {
     await comparison.begin()
-    // The greetings hold versions and numbers of their own.
+    // The HELLO replies aren't checked, because they contain server-specific versions and IDs.
     await comparison.send(['HELLO', protocol])
     const { replies } = await comparison.send(['EVAL', script, '0'])
     if (replies?.atlas !== replies?.redis) lines.push(JSON.stringify({ protocol, script, ...replies }))
