@@ -1,6 +1,6 @@
-// The entry of `npm run bench`: runs the benchmark that the command line names, or the short set. Progress goes to
-// stderr, so that stdout is the result. Exit 0; 1 when something failed, and with --strict when a floor is
-// missed; 2 for a wrong command line.
+// Entry point of `npm run bench`: runs the benchmark named on the command line, or the short set. Progress goes to
+// stderr, so that stdout contains only the result. Exits with 0 on success, 1 on failure (or a missed floor, with
+// --strict), and 2 for an invalid command line.
 import { checkDirectory, progress, runProgram } from './base/command-line.js'
 import { type CommandLine, helpFor, parseCommandLine } from './questions/options.js'
 import { type ProgramName, runBenchmark } from './programs.js'
@@ -14,7 +14,7 @@ async function run(args: readonly string[]): Promise<number> {
     for (const file of renderResults(asked.options)) console.log(file)
     return 0
   }
-  // Now, and not after the wait for an idle machine.
+  // Fail early, before waiting for the machine to become idle.
   checkDirectory(asked.options.directory)
   if (asked.benchmark === 'targets') return runTargets(asked.options, progress, console.log)
   const report = await runBenchmark<ProgramName>(asked.benchmark, asked.options as never, progress)

@@ -1,4 +1,4 @@
-// One program for each question. All run in the same way: when the machine is idle, with the result in a file.
+// The registry of benchmarks. All run the same way: wait for an idle machine, measure, and write the result to a file.
 import { catchUpBenchmark } from './questions/catch-up.js'
 import { coreBenchmark } from './questions/core.js'
 import { costBenchmark } from './questions/cost.js'
@@ -55,7 +55,7 @@ export async function runBenchmark<N extends ProgramName>(
 ): Promise<Report> {
   const conditions = await machineConditions(options, progress)
   const { notes, tables, figures = {}, reasons = {} } = await PROGRAMS[benchmark](options, progress)
-  // A figure is missing when the options left out what it is about.
+  // A figure is missing if the options excluded the case that it measures.
   const targets = (Object.keys(figures) as TargetName[]).flatMap((name) => {
     const figure = figures[name] ?? Number.NaN
     return Number.isNaN(figure) ? [] : [judged(libraryTarget(name), figure, reasons[name])]

@@ -1,5 +1,5 @@
-// Nodes in a process, and what can be done with them. Commands are raw bytes. The state machine only counts them, or
-// keeps the last one of each key, so that the library is what is measured.
+// Hosts the nodes of one process and implements the IPC calls on them. Commands are raw bytes. The state machine only
+// counts them, or keeps the last one per key, so that the benchmark measures only the library.
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
@@ -17,8 +17,8 @@ import { Profiler } from '../measure/profiler.js'
 import type { Store } from './stores.js'
 
 /**
- * These state machines neither keep nor change a command, so they can read it in place in the log, as those of the
- * Go libraries do. `bytesCodec` would make a copy for each node.
+ * These state machines neither retain nor modify a command, so they can read it from the log without a copy, as with
+ * the Go libraries. `bytesCodec` would make a copy for each node.
  */
 const IN_PLACE: Codec<Uint8Array> = { encode: (command) => command, decode: (data) => data }
 
@@ -32,13 +32,16 @@ const STORAGE: { readonly [S in Store]: (directory: string) => RaftStorage } = {
 }
 const DEFAULT_BYTES = 256
 const READY_MS = 300_000
-/** For filling a log fast: commands in a call, and calls in flight. */
+/** Batch size and number of concurrent calls used to fill a log quickly. */
 const FILL = { entries: 500, calls: 16 }
-/** Between two attempts to write while there is no leader, ms. */
+/** Interval between write attempts while there is no leader, in ms. */
 const TRY_MS = 5
-/** Election timeout that keeps a leader without answers in place while its memory is measured, ms. */
+/**
+ * Election timeout, in ms, long enough that the leader doesn't step down while its followers are paused and its memory
+ * is measured.
+ */
 const PATIENCE_MS = 10_000
-/** Time for writing and sending the proposals, ms. */
+/** Time allowed for the proposals to be written and sent, in ms. */
 const SETTLE_MS = 500
 
 export class Host {
@@ -135,7 +138,7 @@ export class Host {
     const began = performance.now()
     const { lastIncludedIndex } = await node.takeSnapshot()
     const seconds = (performance.now() - began) / 1_000
-    // The call returns at once then, and the figures would be nonsense.
+    // With no new entries, `takeSnapshot` returns immediately and the timings would be meaningless.
     if (lastIncludedIndex === before) throw new Error('nothing was written since the last snapshot')
     const { keys, valueBytes } = this.#setup.state
     return { sizeBytes: (keys ?? 0) * valueBytes, seconds }
@@ -148,7 +151,7 @@ export class Host {
   }
 }
 
-/** Calls `notice` before each call of that method. */
+/** Wraps a method so that the callback runs before each call. */
 function count<K extends string>(
   target: { [M in K]: (...args: never[]) => unknown },
   method: K,
@@ -182,7 +185,7 @@ async function fill(node: Node, entries: number, commandBytes: number): Promise<
   return null
 }
 
-/** A client that asks again and again. It doesn't matter which of its calls gets through first. */
+/** Proposes at a fixed interval, like a retrying client, and resolves as soon as any attempt commits. */
 async function firstCommit(node: Node): Promise<null> {
   const command = new Uint8Array(DEFAULT_BYTES)
   await new Promise<void>((resolve) => {
@@ -192,7 +195,7 @@ async function firstCommit(node: Node): Promise<null> {
           clearInterval(timer)
           resolve()
         },
-        // The call was refused, or lost with the old leader: that is no answer.
+        // The proposal was rejected, or lost with the old leader. Keep retrying.
         () => {},
       )
     }
@@ -215,7 +218,7 @@ async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldR
   collectGarbage()
   const held = heldBytes() - before
   await sampler?.take(profile ?? null)
-  // Only now, so that the memory of waiting for them isn't measured.
+  // Attach handlers only after measuring, so that their memory isn't counted.
   void Promise.allSettled(calls)
   return held / proposals
 }
@@ -228,7 +231,7 @@ function heldBytes(): number {
 function collectGarbage(): void {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
-  // The second run frees all buffers.
+  // A second collection is needed to free all buffers.
   collect()
   collect()
 }

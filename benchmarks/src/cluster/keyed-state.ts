@@ -1,25 +1,25 @@
-// A large state of many keys that changes during a snapshot: what a node that was away for long must be sent. It is
-// kept in pages, which are copied only when they change during a snapshot. So neither a full copy nor the garbage
-// collector distorts the figures.
+// A large key-value state machine that can change during a snapshot, used to measure the catch-up of a node that was
+// down for long. State is kept in copy-on-write pages, so that neither a full copy nor the garbage collector distorts
+// the results.
 import type { StateMachine } from 'helios-raft'
 
 const KEY_BYTES = 4
 const KEYS_PER_PAGE = 256
 
-/** A command is a key of four bytes and a value; all values have the same size. */
+/** A command is a four-byte key followed by a value. All values have the same size. */
 export class KeyedState implements StateMachine<Uint8Array, number> {
   readonly #pages: Uint8Array[] = []
-  /** Pages that the snapshot under way has yet to read. */
+  /** Pages that the snapshot in progress has not read yet. */
   #held = new Set<Uint8Array>()
 
-  /** Begins with that many keys, the same on every node. */
+  /** Starts with `keys` keys, identical on every node. */
   constructor(keys = 0, valueBytes = 0) {
     for (let key = 0; key < keys; key += KEYS_PER_PAGE) {
       this.#pages.push(new Uint8Array(KEYS_PER_PAGE * valueBytes).fill(1))
     }
   }
 
-  /** The command that sets that key. */
+  /** Returns a command that sets `key`. */
   static command(key: number, valueBytes: number): Uint8Array {
     const command = new Uint8Array(KEY_BYTES + valueBytes).fill(1)
     new DataView(command.buffer).setUint32(0, key)
@@ -65,8 +65,8 @@ export class KeyedState implements StateMachine<Uint8Array, number> {
     for (const page of pages) {
       const length = Buffer.alloc(4)
       length.writeUInt32BE(page.length)
-      // In two parts: joining them would need memory for each page, and the garbage collector would be busier than the
-      // snapshot.
+      // Yield two chunks: concatenating them would allocate for each page, and garbage collection would dominate the
+      // snapshot time.
       yield length
       yield page
       held.delete(page)

@@ -1,11 +1,11 @@
-// Links between the nodes that can be cut. Each node is dialled at a relay in front of it. A cut link drops what is
-// sent through it, so both ends hear nothing, as behind a broken switch, and no closed connection tells them.
+// Simulates network partitions. Peers reach each node through a TCP relay. A cut link silently drops traffic without
+// closing the connection, like a failed switch.
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
 interface Wire {
   readonly to: string
-  /** Known from the first bytes, in which a node names itself. */
+  /** Id of the dialing node, detected from its handshake. */
   from: string | null
   readonly sockets: readonly [near: Socket, far: Socket]
 }
@@ -20,7 +20,9 @@ export class Links {
     this.#ids = ids
   }
 
-  /** Resolves with the address at which other nodes dial the node that listens at `address`. */
+  /**
+   * Starts a relay for the node that listens at `address`. Resolves with the relay's address, which peers should dial.
+   */
   async add(id: string, address: string): Promise<string> {
     const port = Number(address.slice(address.lastIndexOf(':') + 1))
     const server = createServer({ noDelay: true }, (near) => {
@@ -34,12 +36,12 @@ export class Links {
     return `127.0.0.1:${typeof bound === 'object' ? bound?.port : 0}`
   }
 
-  /** Nothing reaches or leaves that node. */
+  /** Drops all traffic to and from the node. */
   cut(id: string): void {
     this.#cutOff = id
   }
 
-  /** Closes the connections that were cut; new ones pass. */
+  /** Ends the partition: closes the connections that were cut, and lets new ones through. */
   heal(): void {
     const held = [...this.#wires].filter((wire) => this.#isCut(wire))
     this.#cutOff = null
@@ -65,7 +67,7 @@ export class Links {
       socket.on('error', () => {})
       socket.on('close', () => {
         this.#wires.delete(wire)
-        // The other end of a cut link isn't told.
+        // Don't propagate the close across a cut link.
         if (this.#isCut(wire)) return
         for (const each of wire.sockets) each.destroy()
       })

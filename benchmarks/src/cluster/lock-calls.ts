@@ -1,4 +1,4 @@
-// What the processes that share locks are told by their parent, and what they say.
+// IPC messages between the lock benchmark's driver and its worker processes.
 
 export interface LockSetup {
   readonly id: string
@@ -8,14 +8,14 @@ export interface LockSetup {
 }
 
 export type LockOrder =
-  /** So many calls ask for one lock at once, and each has it for a moment. */
+  /** Requests one lock with `calls` concurrent calls, each of which holds it briefly. */
   | { readonly order: 'queue'; readonly lock: string; readonly calls: number }
-  /** Asks for each of the locks again and again, and holds it for `holdMs`. */
+  /** Acquires each of the locks in a loop, holding it for `holdMs` each time. */
   | { readonly order: 'cycle'; readonly locks: number; readonly holdMs: number }
   | { readonly order: 'look' }
 
 export type LockNews =
   | { readonly news: 'ready' | 'queued' }
-  /** `at` is of the clock that all processes of a machine share, ms. */
+  /** `at` is in ms, on the monotonic clock that all processes of a machine share. */
   | { readonly news: 'held' | 'ended'; readonly lock: string; readonly token: number; readonly at: number }
   | { readonly news: 'look'; readonly isLeader: boolean; readonly entries: number }

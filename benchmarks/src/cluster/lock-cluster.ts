@@ -1,4 +1,5 @@
-// Processes that share locks, and the judge of what they say: no token is given twice, and nobody begins before the last holder ended.
+// Runs processes that contend for locks and records their grants, so that the benchmark can check that no token is
+// issued twice and no two holders overlap.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -15,7 +16,7 @@ interface Grant {
   readonly id: string
   readonly token: number
   readonly from: number
-  /** Infinity while it is held. */
+  /** Release time; Infinity while the lock is held. */
   until: number
 }
 
@@ -56,7 +57,7 @@ export class LockCluster {
     this.#processes.get(id)?.send(order)
   }
 
-  /** All of them ask for one lock at once: resolves when each call has had it. */
+  /** Makes all processes contend for one lock. Resolves when every call has held it. */
   async queue(lock: string, calls: number): Promise<void> {
     const shares = this.ids.map((id, at) => ({ id, calls: Math.floor((calls + at) / this.ids.length) }))
     const done = shares.map(({ id }) => heard(this.#child(id), 'queued'))
@@ -64,7 +65,7 @@ export class LockCluster {
     await Promise.all(done)
   }
 
-  /** What each process knows of the log, by id. */
+  /** Resolves with each process's leader status and commit index, by id. */
   async look(): Promise<ReadonlyMap<string, News<'look'>>> {
     const asked = this.ids.map(async (id) => {
       const answer = heard(this.#child(id), 'look')
@@ -74,7 +75,7 @@ export class LockCluster {
     return new Map(await Promise.all(asked))
   }
 
-  /** At once, like a power cut. What it held counts as held until then. */
+  /** Kills the process immediately, as in a power failure. Its locks count as held until the kill. */
   async kill(id: string): Promise<void> {
     const child = this.#child(id)
     const ended = once(child, 'exit')
@@ -87,7 +88,7 @@ export class LockCluster {
     }
   }
 
-  /** By lock, in the order of the tokens. */
+  /** Grants by lock, sorted by fencing token. */
   get grants(): ReadonlyMap<string, readonly Grant[]> {
     return new Map([...this.#grants].map(([lock, all]) => [lock, all.toSorted((a, b) => a.token - b.token)]))
   }
@@ -116,7 +117,7 @@ export class LockCluster {
   }
 }
 
-/** Resolves with the next news of that name. @throws Error when the process ends before */
+/** Resolves with the next event of type `name`. @throws Error if the process exits first */
 function heard<Name extends LockNews['news']>(child: ChildProcess, name: Name): Promise<News<Name>> {
   return new Promise((resolve, reject) => {
     const onEnd = (): void => reject(new Error(`a process ended before it said '${name}'`))

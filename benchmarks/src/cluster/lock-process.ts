@@ -1,4 +1,5 @@
-// A process that shares locks with others by `openCluster`, as an application does. Its parent tells it what to do, and may kill it.
+// A process that contends for locks through `openCluster`, as an application would. Its parent sends it commands, and
+// may kill it.
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Grant, openCluster } from 'helios-raft/cluster'
 import type { LockNews, LockOrder, LockSetup } from './lock-calls.js'
@@ -11,7 +12,7 @@ const cluster = await openCluster({ id, members, directory, aliveMs })
 
 async function hold(lock: string, { token, signal }: Grant, holdMs: number): Promise<void> {
   if (signal.aborted) return
-  // At the signal itself: what runs later would count as held for longer.
+  // Report the release from the abort listener: a later timestamp would overstate the hold time.
   signal.addEventListener('abort', () => say({ news: 'ended', lock, token, at: now() }), { once: true })
   say({ news: 'held', lock, token, at: now() })
   await wait(holdMs, undefined, { signal }).catch(() => {})

@@ -1,5 +1,5 @@
-// A process that opens a cluster by `openCluster` and writes into a map, as an application does. It can close and open again, and so comes
-// back with its code compiled. It ends with its parent.
+// A process that calls `openCluster` and writes to a map, as an application would. It can close and reopen the cluster,
+// and so rejoin with a warm JIT. It exits when its parent does.
 import { setTimeout as wait } from 'node:timers/promises'
 import { consoleLogger } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
@@ -24,15 +24,15 @@ interface Writes {
 
 export interface Written {
   readonly load: Load
-  /** Of this process, until every member had all of it. */
+  /** CPU time of this process until all writes were replicated to every member. */
   readonly cpuUs: number
-  /** How long that took after the load. */
+  /** Time from the end of the load until all members had caught up. */
   readonly lagMs: number
-  /** Members without a vote at the end. */
+  /** Number of non-voting members at the end. */
   readonly learners: number
 }
 
-/** Few, so that a joining process has little to fetch. */
+/** Kept small, so that a joining process has little state to fetch. */
 const KEYS = 100
 const OPEN_MS = 60_000
 const LOOK_MS = 5
@@ -45,7 +45,7 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
   const before = process.cpuUsage()
   const measured = await closedLoop({ callers, seconds, call: () => map.set(String(count++ % KEYS), value) })
   const [endedAt, { commitIndex }] = [performance.now(), cluster.node.status()]
-  // What a slow member is sent later is a cost of these writes, too.
+  // Wait for slow members, because catching them up is part of the cost of these writes.
   while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
     await wait(LOOK_MS)
   }
@@ -54,7 +54,7 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
   if (role !== 'leader') throw new Error('another process has become the leader: the machine is too busy')
   const learners = configuration.members.filter(({ suffrage }) => suffrage === 'learner').length
   const lagMs = performance.now() - endedAt
-  // The next process to join needn't apply all these writes.
+  // Take a snapshot, so that the next process to join doesn't have to replay these writes.
   await cluster.node.takeSnapshot()
   return { load: measured, cpuUs: user + system, lagMs, learners }
 }

@@ -1,5 +1,5 @@
-// The process of one node of the measured cluster, or of all its nodes. Its parent gives it orders over IPC, and it
-// ends with its parent.
+// The process that hosts one node of the cluster under test, or all of them. The parent calls it over IPC, and it exits
+// when the parent does.
 import type { Answered, Asked, Setup } from './calls.js'
 import { Host } from './host.js'
 
@@ -16,5 +16,5 @@ process.on('message', ({ number, call, request }: Asked) => {
   )
 })
 process.on('disconnect', () => process.exit(0))
-// A Ctrl-C reaches the whole process group, and the parent ends the run.
+// Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.
 process.on('SIGINT', () => {})

@@ -1,4 +1,4 @@
-// How the nodes of a measured cluster know each other over TCP, and what each needs for it.
+// Transport security modes for the cluster under test, and the credentials that each mode needs.
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,7 +11,7 @@ export type Credentials = Pick<TcpTransportOptions, 'tls' | 'secret'>
 
 const certificateProgram = fileURLToPath(new URL('../../../examples/certificates/bin/helios-certs.js', import.meta.url))
 
-/** What each node of the cluster is given. Files that it takes are in `directory`. */
+/** Returns a function that gives each node's credentials. Certificates are generated in `directory`. */
 export function credentialsOf(
   protection: Protection,
   ids: readonly string[],

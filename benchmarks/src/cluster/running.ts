@@ -1,4 +1,5 @@
-// Clusters that are running. On a termination signal they are ended first, which also removes their directories.
+// The running clusters. On SIGINT or SIGTERM they are killed before this process exits, which also removes their
+// directories.
 
 export const running = new Set<{ end(): void }>()
 

@@ -1,5 +1,5 @@
-// What the machine can do without any library: a bare durable write and a bare round trip. They are measured in the
-// same run, so that the figures of a cluster can be read as ratios on any machine.
+// Hardware baselines, without the library: a raw durable write and a raw round trip. They are measured in the same run
+// as the cluster, so that its results can be read as ratios on any machine.
 import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { constants } from 'node:fs'
@@ -16,15 +16,15 @@ const RECYCLED_BYTES = 4 * 1024 * 1024
 const SYSTEM_CALLS = 200_000
 
 export interface Anchors {
-  /** A: one write with O_DSYNC into a file whose blocks exist already. */
+  /** A: one O_DSYNC write to a preallocated file. */
   readonly durableWrite: Measured
   /** A write at the end of a growing file, then fdatasync. */
   readonly growingWrite: Measured
   /** R: a round trip over one TCP connection to another process. */
   readonly roundTrip: Measured
-  /** S: a call of the kernel that does nothing. */
+  /** S: a no-op system call. */
   readonly systemCall: Measured
-  /** 64 callers of a function that answers at once: what the load itself costs. */
+  /** Overhead of the load generator: 64 callers of a function that resolves immediately. */
   readonly generator: Measured
 }
 
@@ -46,7 +46,7 @@ export async function measureAnchors(options: {
 
 type Options = Parameters<typeof measureAnchors>[0]
 
-/** A + R of one round, µs: the least that a proposal can take. */
+/** Returns A + R for one round, in µs: the lower bound on proposal latency. */
 export function leastUs({ durableWrite, roundTrip }: Anchors): number {
   return durableWrite.p50Us + roundTrip.p50Us
 }
@@ -66,7 +66,7 @@ export function anchorTable(rounds: readonly Anchors[]): Table {
   }
 }
 
-/** All of them together: one alone is shorter than any clock can tell. */
+/** Times the system calls as a batch, because a single call is below the clock's resolution. */
 function systemCalls(): Measured {
   const { getuid } = process
   if (getuid === undefined) return { perSecond: Number.NaN, p50Us: Number.NaN, p99Us: Number.NaN }
@@ -144,7 +144,7 @@ function echoCall(socket: Socket, sizeBytes: number): () => Promise<void> {
     })
 }
 
-/** Sends back what it receives. It tells its port to the process that forked it, and ends with that process. */
+/** Runs a TCP echo server. Sends its port to the parent process, and exits when the parent does. */
 export function serveEcho(): void {
   const server = createServer({ noDelay: true }, (socket) => socket.pipe(socket))
   server.listen(0, '127.0.0.1', () => {

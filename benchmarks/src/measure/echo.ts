@@ -1,4 +1,4 @@
-// The other end of the bare round trip. It is a process of its own, like a peer.
+// The echo server for the round-trip baseline. It runs in a separate process, like a peer.
 import { serveEcho } from './anchors.js'
 
 serveEcho()

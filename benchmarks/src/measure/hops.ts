@@ -1,5 +1,6 @@
-// Where the time of a single write goes. Each process notes when it uses its sockets and its disk, below the program that is measured, so
-// the library and the bare program are timed alike. The notes are joined on the monotonic clock that all processes of a machine share.
+// Breaks down the latency of a single write. Each process timestamps its socket and disk activity by patching Node's
+// APIs, so the library and the baseline program are timed the same way. The events are joined on the monotonic clock
+// that all processes of a machine share.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
@@ -24,12 +25,12 @@ export const HOPS = [
 
 type Call = (...args: unknown[]) => unknown
 
-/** For one process. */
+/** Records the I/O events of one process. */
 export class Moments {
   #noted: Moment[] | null = null
   readonly #undo: (() => void)[] = []
 
-  /** Wraps a caller's function, to note when it is called and answered. */
+  /** Wraps a function to record when it is called and when it resolves. */
   timed(call: () => Promise<unknown>): () => Promise<unknown> {
     if (this.#noted === null) return call
     return async () => {
@@ -80,8 +81,8 @@ export class Moments {
 }
 
 /**
- * The length of each hop, µs, for each call of a single caller. A command is recognized by its size. Calls that can't be followed are
- * left out, as when a follower is still busy with the one before.
+ * Returns the duration of each hop, in µs, for each call of a single caller. A command is recognized by its size. Calls
+ * that can't be traced are skipped, for example when a follower is still busy with the previous one.
  */
 export function hopsOf(
   leader: readonly Moment[],
@@ -105,7 +106,7 @@ export function hopsOf(
   })
 }
 
-/** Infinity if there is none. */
+/** Returns the time of the first matching event at or after `afterUs`, or Infinity if there is none. */
 function firstAfter(moments: readonly Moment[], afterUs: number, kind: Kind, leastBytes = 0): number {
   let [low, high] = [0, moments.length]
   while (low < high) {

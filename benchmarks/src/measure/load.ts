@@ -1,24 +1,24 @@
-// The load: a number of callers, each of which makes its next call when its last one was answered.
+// A closed-loop load generator: each caller makes its next call as soon as its previous one completes.
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../base/error-text.js'
 import { Latencies, type Measured } from './samples.js'
 
 export interface Load extends Measured {
-  /** Calls that were answered. */
+  /** Number of successful calls. */
   readonly operations: number
-  /** Longest time for which the event loop was blocked, ms; NaN if it wasn't watched, because watching costs time. */
+  /** Longest event loop stall, in ms. NaN unless `watchesStalls` is set, because monitoring adds overhead. */
   readonly stallMs: number
-  /** Calls that were refused; the other figures leave them out. */
+  /** Number of failed calls, which are excluded from the other figures. */
   readonly failed: number
-  /** What the first refusal said. */
+  /** Error message of the first failed call. */
   readonly failure: string | null
 }
 
-/** How often the event loop is checked, ms. */
+/** Sampling interval of the event loop monitor, in ms. */
 const LOOK_MS = 1
 
-/** Calls in flight at the end are waited for, and count with the time that they took. */
+/** Runs the load. Calls still in flight at the deadline are awaited, and their latency is included. */
 export async function closedLoop(options: {
   readonly callers: number
   readonly seconds: number
@@ -44,7 +44,7 @@ export async function closedLoop(options: {
       } catch (error) {
         failed += 1
         failure ??= errorText(error)
-        // Without a pause, a node that refuses at once would get no time to work.
+        // Back off, or a node that rejects immediately would be starved of CPU time.
         await wait(1)
       }
       now = performance.now()

@@ -1,11 +1,11 @@
-// How fast the disk takes a long file from a program that does nothing else: the most that a snapshot could reach.
+// Measures the disk's raw sequential write throughput, which is the upper bound for writing a snapshot.
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 
-/** As much as the library writes and syncs at once (src/stores/files/write-behind.ts). */
+/** Matches the size of the library's synced writes (src/stores/files/write-behind.ts). */
 const PIECE_BYTES = 512 * 1024
 
-/** MB/s. Each piece is on the disk before the next one is written. */
+/** Resolves with the throughput in MB/s. Each chunk is synced before the next one is written. */
 export async function longFileRate(directory: string, sizeBytes: number): Promise<number> {
   const path = join(directory, 'long-file')
   const piece = Buffer.alloc(PIECE_BYTES, 1)

@@ -1,14 +1,17 @@
-// What every result says of the machine: what it is, how busy others kept it, and how long the bare operations take on it. Ratios
-// between systems differ from one kind of machine to another, and these are what they depend on.
+// Collects the machine information included in every result: hardware, background load and baseline latencies. These
+// explain why ratios between systems vary from one kind of machine to another.
 import { type Conditions, idleConditions } from '../report/conditions.js'
 import { measureAnchors } from './anchors.js'
 import type { Progress } from './rounds.js'
 
 const ANCHOR_SECONDS = 0.3
-/** Size of a command in most programs. */
+/** The command size used by most benchmarks. */
 const SIZE_BYTES = 256
 
-/** Waits until the machine is idle, but not longer than `idleSeconds`. `directory` is on the disk that is measured. */
+/**
+ * Waits up to `idleSeconds` for the machine to be idle, then measures the baselines. `directory` is on the disk under
+ * test.
+ */
 export async function machineConditions(
   { directory, idleSeconds }: { readonly directory: string; readonly idleSeconds: number },
   progress: Progress,

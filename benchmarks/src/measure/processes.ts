@@ -1,19 +1,19 @@
-// What the kernel counts for processes: their processor time, and the system calls by which they read and write. Counting
-// costs the processes nothing. Only Linux has these files.
+// Reads the kernel's per-process counters from /proc: CPU time, and read and write system calls. This adds no overhead
+// to the measured processes. Linux only.
 import { readFileSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 
 /** Linux counts in hundredths of a second, whatever the kernel's own tick is. */
 const TICK_US = 10_000
 
-/** What processes have used since they began; null where the kernel doesn't tell. */
+/** Cumulative resource usage of a set of processes. A field is null if the kernel doesn't provide it. */
 export interface Used {
   readonly cpuUs: number | null
   /** System calls that read or write files and sockets. */
   readonly readsAndWrites: number | null
 }
 
-/** Of all threads, and of children that have ended. A process that has ended counts as unknown. */
+/** Returns the total usage, including all threads and exited children. If a process has exited, the values are null. */
 export function usedBy(pids: readonly number[]): Used {
   return {
     cpuUs: sum(pids, 'stat', (text) => parseStat(text) * TICK_US),
@@ -21,18 +21,18 @@ export function usedBy(pids: readonly number[]): Used {
   }
 }
 
-/** Only the processor time of the thread that runs JavaScript. */
+/** Returns the CPU time of the main JavaScript thread only. */
 export function usedByMainThread(pid: number): Used {
   return { cpuUs: sum([pid], `task/${pid}/stat`, (text) => parseStat(text) * TICK_US), readsAndWrites: null }
 }
 
-/** How much of the machine the processes of a cluster kept busy, in words. */
+/** Describes how many of the machine's processors a cluster kept busy. */
 export function busyText(servers: number, processors: number): string {
   const ours = servers === 1 ? 'our server keeps' : `our ${servers} servers keep`
   return `${ours} ${processors.toFixed(1)} of ${availableParallelism()} processors busy`
 }
 
-/** What was used between the two, for each of that many operations. */
+/** Returns the usage per operation between two samples. */
 export function usedFor(operations: number, before: Used, after: Used): Used {
   const each = (from: number | null, to: number | null) =>
     from === null || to === null ? null : (to - from) / operations
@@ -50,7 +50,10 @@ function sum(pids: readonly number[], file: string, parse: (text: string) => num
   }
 }
 
-/** Hundredths of a second. The name of the program is in brackets, and may itself contain brackets. */
+/**
+ * Returns the CPU time in hundredths of a second. The program name in `stat` is in parentheses, and may itself contain
+ * parentheses.
+ */
 export function parseStat(text: string): number {
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
   // utime, stime, cutime and cstime are the fields 14 to 17 of proc(5); `fields` begins with the third.

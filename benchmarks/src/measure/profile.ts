@@ -1,5 +1,5 @@
-// A CPU profile as tables: where a process spent its time, by the part of the library that caused it, and by function.
-// The developer tools of a browser can open the file itself.
+// Turns a CPU profile into tables of time spent, by library component and by function. The profile file itself can be
+// opened in browser developer tools.
 import { readFileSync } from 'node:fs'
 import type { Table } from '../report/report.js'
 
@@ -7,7 +7,7 @@ import type { Table } from '../report/report.js'
 export interface Profile {
   readonly nodes: readonly ProfileNode[]
   readonly samples?: readonly number[] | undefined
-  /** Before each sample, µs. */
+  /** Time since the previous sample, in µs. */
   readonly timeDeltas?: readonly number[] | undefined
 }
 
@@ -19,17 +19,17 @@ export interface ProfileNode {
 
 const MOST_FUNCTIONS = 25
 const SUMMARY_PARTS = 5
-/** A smaller one explains nothing. */
+/** Shares below this are omitted from a summary. */
 const LEAST_SHARE = 0.01
 const IDLE = '(idle)'
-/** Not the work of the process: waiting, and the profiler itself. */
+/** Frames that don't count as work: idle time and the profiler itself. */
 const IGNORED = new Set([IDLE, 'node:inspector'])
 
 export function readProfile(file: string): Profile {
   return JSON.parse(readFileSync(file, 'utf8')) as Profile
 }
 
-/** Shares of the time in which the process was not idle. A function counts without what it calls. */
+/** Returns tables of each component's and function's share of non-idle time. Functions are charged self time only. */
 export function profileTables(profile: Profile): readonly Table[] {
   const { parts, functions, busy } = timesOf(profile)
   const rows = (of: ReadonlyMap<string, number>) => byTime(of).map(([name, time]) => [name, (100 * time) / busy])
@@ -39,7 +39,7 @@ export function profileTables(profile: Profile): readonly Table[] {
   ]
 }
 
-/** For readers who don't know the source: what files are for, by the beginnings of their names. The first that fits counts. */
+/** Maps file path prefixes to categories, for readers who don't know the source. The first match wins. */
 const DEEDS: readonly (readonly [deed: string, ...files: readonly string[]])[] = [
   ['messages between nodes', 'transports/'],
   [
@@ -63,7 +63,7 @@ const DEEDS: readonly (readonly [deed: string, ...files: readonly string[]])[] =
   ['Node itself', '(program)'],
 ]
 
-/** Those that read what LevelDB has written. */
+/** Returns the path prefixes of the given modules, which parse LevelDB's files. */
 function inLevel(...names: readonly string[]): readonly string[] {
   return names.map((name) => `stores/level/${name}.`)
 }
@@ -71,11 +71,11 @@ function inLevel(...names: readonly string[]): readonly string[] {
 export interface Thread {
   /** @defaultValue "the leader's thread" */
   readonly name: string
-  /** What it waits for when it is idle, if that is known. */
+  /** What the thread waits for when idle, if known. */
   readonly waitsFor: string
 }
 
-/** How busy a thread was, and with what, in a few words. */
+/** Returns a one-line summary of a thread's utilization and where its time went. */
 export function profileSummary(
   profile: Profile,
   { name: thread = "the leader's thread", waitsFor }: Partial<Thread> = {},
@@ -89,7 +89,7 @@ export function profileSummary(
   return `${thread} ${much}, of which ${sharesOf(profile)}`
 }
 
-/** What the process was busy with, largest first. */
+/** Formats the top categories of busy time, largest first. */
 export function sharesOf(profile: Profile): string {
   const most = deedsOf(profile)
     .slice(0, SUMMARY_PARTS)
@@ -97,7 +97,7 @@ export function sharesOf(profile: Profile): string {
   return most.map(([deed, share]) => `${deed} ${percent(share, 1)}`).join(', ')
 }
 
-/** The same as shares of the time in which it was busy, which add up to 1. */
+/** Returns each category's share of busy time, largest first. The shares add up to 1. */
 export function deedsOf(profile: Profile): readonly (readonly [deed: string, share: number])[] {
   const { files, busy } = timesOf(profile)
   const deeds = new Map<string, number>()
@@ -116,7 +116,7 @@ function byTime(times: ReadonlyMap<string, number>): readonly (readonly [string,
   return [...times].toSorted(([, a], [, b]) => b - a)
 }
 
-/** By part, file and function, µs. */
+/** Sums the sample times by component, file and function, in µs. */
 function timesOf({ nodes, samples = [], timeDeltas = [] }: Profile) {
   const callers = new Map(nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node] as const)))
   const named = new Map(nodes.map((node) => [node.id, namesOf(node, callers)]))
@@ -141,12 +141,12 @@ function add(times: Map<string, number>, name: string, time: number): void {
 
 interface Names {
   readonly part: string
-  /** The part itself where there is no file. */
+  /** Source file, or the same as `part` if the frame has none. */
   readonly file: string
   readonly name: string
 }
 
-/** Work of Node or a dependency belongs to its caller: a write to a socket belongs to the transport. */
+/** Attributes time in Node or a dependency to its caller. For example, a socket write is charged to the transport. */
 function namesOf(node: ProfileNode, callers: ReadonlyMap<number, ProfileNode>): Names {
   const { functionName, url, lineNumber } = node.callFrame
   if (functionName.startsWith('(')) return { part: functionName, file: functionName, name: functionName }
@@ -165,7 +165,7 @@ function namesOf(node: ProfileNode, callers: ReadonlyMap<number, ProfileNode>): 
   return { part, file, name }
 }
 
-/** The file by its name within its package. */
+/** Returns the file's path relative to its package. */
 function shortened(url: string): string {
   const [, inModule] = url.split('/node_modules/')
   if (inModule !== undefined) return inModule

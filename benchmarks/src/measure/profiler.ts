@@ -1,15 +1,15 @@
-// Takes a profile of the process that it runs in.
+// Takes a CPU or heap profile of the current process.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { Session } from 'node:inspector/promises'
 import { dirname } from 'node:path'
 import { profileSummary, readProfile, type Thread } from './profile.js'
 
-/** Between two samples of the heap on average, bytes. */
+/** Average sampling interval of the heap profiler, in bytes. */
 const SAMPLED_BYTES = 4_096
 
-/** What the inspector is asked at the beginning and at the end. */
+/** The inspector calls that start and stop each kind of profile. */
 const KINDS = {
-  /** Where the time goes. */
+  /** Samples CPU time. */
   cpu: {
     begin: async (session: Session) => {
       await session.post('Profiler.enable')
@@ -17,7 +17,7 @@ const KINDS = {
     },
     end: (session: Session) => session.post('Profiler.stop'),
   },
-  /** The objects that were made since it began and are still there. */
+  /** Samples objects that were allocated since the start and are still live. */
   heap: {
     begin: (session: Session) => session.post('HeapProfiler.startSampling', { samplingInterval: SAMPLED_BYTES }),
     end: (session: Session) => session.post('HeapProfiler.stopSampling'),
@@ -32,7 +32,9 @@ export class Profiler {
     this.#kind = KINDS[kind]
   }
 
-  /** Without a file it begins a profile; with a file it ends the profile and writes it there, for the tools of a browser. */
+  /**
+   * Starts profiling if `file` is null; otherwise stops and writes the profile to `file`, for browser developer tools.
+   */
   async take(file: string | null): Promise<null> {
     if (file === null) {
       this.#session = new Session()
@@ -47,7 +49,7 @@ export class Profiler {
   }
 }
 
-/** Takes a CPU profile of this process during `run`. Resolves with a summary; the file is for a closer look. */
+/** Takes a CPU profile of this process during `run`. Resolves with a summary, and writes the full profile to `file`. */
 export async function profileHere(file: string, run: () => unknown, thread: Partial<Thread>): Promise<string> {
   const profiler = new Profiler()
   mkdirSync(dirname(file), { recursive: true })

@@ -1,5 +1,5 @@
-// What all benchmarks need. Variants are measured in turns, and every second round in reverse order, so that a drift of
-// the machine affects all of them. Median, spread and failures of the rounds become rows of a table.
+// Helpers shared by all benchmarks. Variants are interleaved, in reverse order every other round, so that machine drift
+// affects them equally. The median, spread and failures over the rounds become table rows.
 import type { Load } from './load.js'
 import type { Figures, Reasons } from '../report/library-targets.js'
 import type { Cell, Chart, Table } from '../report/report.js'
@@ -7,7 +7,7 @@ import { type Measured, median, summarize } from './samples.js'
 
 export type Progress = (line: string) => void
 
-/** What a benchmark found. */
+/** The results of a benchmark. */
 export interface Result {
   readonly notes: readonly string[]
   readonly tables: readonly Table[]
@@ -15,21 +15,21 @@ export interface Result {
   readonly reasons?: Reasons
 }
 
-/** Every second round runs in reverse order. */
+/** Returns the variants in the order for this round, which is reversed every other round. */
 export function inTurns<T>(variants: readonly T[], round: number): readonly T[] {
   return round % 2 === 1 ? variants : variants.toReversed()
 }
 
 const LOAD_COLUMNS = ['operations/s', 'p50 µs', 'p99 µs', 'lowest..highest operations/s', 'failed']
 
-/** Loads of all rounds, by variant. */
+/** Collects the load results of all rounds, by variant. */
 export class Loads {
   readonly #title: string
   readonly #columns: readonly string[]
   readonly #chart: Chart | undefined
   readonly #variants = new Map<string, { readonly cells: readonly Cell[]; readonly loads: Load[] }>()
 
-  /** @param columns - that distinguish the variants */
+  /** @param columns - the columns that identify a variant */
   constructor(title: string, columns: readonly string[], chart?: Chart) {
     this.#title = title
     this.#columns = columns
@@ -47,7 +47,7 @@ export class Loads {
     return this.#variants.get(JSON.stringify(cells))?.loads ?? []
   }
 
-  /** In the order of the first round. */
+  /** Returns a table with a row per variant, in the order of the first round. */
   table(): Table {
     const rows = [...this.#variants.values()].map(({ cells, loads }) => {
       const failed = loads.reduce((sum, load) => sum + load.failed, 0)
@@ -57,18 +57,18 @@ export class Loads {
   }
 }
 
-/** Rate, median, 99th percentile, and how far apart the rounds were. */
+/** Returns table cells for throughput, p50, p99 and the range of throughput over the rounds. */
 export function summaryCells(rounds: readonly Measured[]): readonly Cell[] {
   const { perSecond, p50Us, p99Us, spread } = summarize(rounds)
   return [perSecond, p50Us, p99Us, spread.map((rate) => rate.toFixed(0)).join('..')]
 }
 
-/** The median of a figure over the rounds, with the lowest and the highest. */
+/** Returns the median, minimum and maximum of a figure over the rounds. */
 export function spreadCells(values: readonly number[]): readonly [median: number, lowest: number, highest: number] {
   return [median(values), Math.min(...values), Math.max(...values)]
 }
 
-/** The median over the rounds of the ratio of two figures of the same round. */
+/** Returns the median of the per-round ratios of two figures. */
 export function medianRatio(values: readonly number[], against: readonly number[]): number {
   return median(values.map((value, round) => value / (against[round] ?? Number.NaN)))
 }

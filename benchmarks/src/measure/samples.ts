@@ -1,10 +1,10 @@
-// Latencies of one measurement, in a histogram of fixed size, and the summary of several measurements.
+// Records the latencies of one measurement in a fixed-size histogram, and summarizes several measurements.
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 
 const LONGEST_NS = 600_000_000_000
 const DIGITS = 3
 
-/** Operations of one measurement. Latencies in µs. */
+/** Throughput and latency percentiles (in µs) of one measurement. */
 export interface Measured {
   readonly perSecond: number
   readonly p50Us: number
@@ -14,7 +14,7 @@ export interface Measured {
 export class Latencies {
   readonly #histogram: RecordableHistogram = createHistogram({ lowest: 1, highest: LONGEST_NS, figures: DIGITS })
 
-  /** @param beganMs - of `performance.now()` */
+  /** @param beganMs - start time, from `performance.now()` */
   record(beganMs: number): void {
     this.#histogram.record(Math.max(1, Math.round((performance.now() - beganMs) * 1e6)))
   }
@@ -37,7 +37,7 @@ export function median(values: readonly number[]): number {
   return sorted.length % 2 === 1 ? upper : (upper + (sorted[middle - 1] ?? Number.NaN)) / 2
 }
 
-/** The median of each figure over the rounds, and how far apart the rounds were. */
+/** The median of each figure over the rounds, and the range of throughput. */
 interface Summary extends Measured {
   /** Lowest and highest `perSecond`. */
   readonly spread: readonly [lowest: number, highest: number]

@@ -1,4 +1,4 @@
-// Atlas KV, the server among the examples, with its defaults: three processes, with redis-benchmark on the leader.
+// Runs the Atlas KV example server with its defaults: three processes, with redis-benchmark against the leader.
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from '../cluster/free-ports.js'
@@ -8,7 +8,7 @@ import { RedisBenchmark } from './redis-benchmark.js'
 import { found, serverInfo } from './server-info.js'
 import { NODES, type Place, type System } from './system.js'
 
-/** Not the joined one that `bin` starts: a profile names parts by their files. */
+/** The unbundled entry point, not the bundle that `bin` starts, because profiles attribute time by file. */
 const program = join(fileURLToPath(new URL('../../..', import.meta.url)), 'examples/atlas-kv/dist/main.js')
 
 export function startAtlas(place: Place): Promise<System> {
@@ -41,7 +41,7 @@ export function startAtlas(place: Place): Promise<System> {
     const load = new RedisBenchmark()
     let profiled = await leader()
     return {
-      // Another node may lead since the last time, if the machine was busy.
+      // Leadership may have changed since the last measurement if the machine was busy.
       measure: async (workload, seconds) => load.measure(await leader(), workload, seconds),
       leaderAndFollower: async () => {
         const leads = programs.get(await leader()) as Program
@@ -55,7 +55,7 @@ export function startAtlas(place: Place): Promise<System> {
   })
 }
 
-/** The port of the leader, once all nodes know it. */
+/** Resolves with the leader's port if all nodes agree on the leader, otherwise null. */
 async function leaderOf(nodes: readonly { readonly id: string; readonly resp: number }[]): Promise<number | null> {
   const infos = await Promise.all(nodes.map(({ resp }) => serverInfo(resp, 'raft')))
   const [leader, ...others] = new Set(infos.map((info) => info?.get('raft_leader') ?? ''))

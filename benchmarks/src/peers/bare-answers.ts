@@ -1,4 +1,4 @@
-// The least that a Node server does for redis-benchmark: it answers each request with +OK, without parsing it.
+// A minimal Node server for redis-benchmark: it replies +OK to each request without parsing it.
 import type { Duplex } from 'node:stream'
 
 const OK = Buffer.from('+OK\r\n')
@@ -12,6 +12,6 @@ export function answerOk(socket: Duplex): void {
     for (let at = chunk.indexOf(ASTERISK); at >= 0; at = chunk.indexOf(ASTERISK, at + 1)) requests += 1
     if (requests > 0) socket.write(requests === 1 ? OK : Buffer.allocUnsafe(requests * OK.length).fill(OK))
   })
-  // redis-benchmark resets its connections when it has enough answers.
+  // redis-benchmark resets its connections once it has enough replies.
   socket.on('error', () => {})
 }

@@ -1,4 +1,4 @@
-// The process of the bare server. It prints its port, and ends with its parent.
+// The process of the baseline server. It prints its port, and exits when its parent does.
 import { type AddressInfo, createServer } from 'node:net'
 import { answerOk } from './bare-answers.js'
 

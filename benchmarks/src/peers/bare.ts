@@ -1,4 +1,4 @@
-// The two programs that show what Node can do without the library.
+// Starts the two baseline programs, which show what Node can do without the library.
 import { fileURLToPath } from 'node:url'
 import { BareCluster } from '../cluster/bare-cluster.js'
 import { startPrograms } from './program-group.js'

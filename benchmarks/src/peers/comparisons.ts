@@ -1,8 +1,10 @@
-// Which systems are compared, and what is expected: three processes on one machine, 256 B a command. Each system gets
-// the kind of load that it is fastest with.
+// Defines the comparisons and their targets: three processes on one machine, 256 B per command. Each system is driven
+// with the kind of load that it handles fastest.
 import type { Target } from '../report/targets.js'
 
-/** Ours are helios-* and atlas, the key-value server among the examples. The bare ones show what Node can do at most. */
+/**
+ * Our systems are helios-* and atlas, the example key-value server. The bare-* baselines show the upper bound for Node.
+ */
 export const SYSTEMS = [
   'helios-memory',
   'hashicorp-memory',
@@ -21,9 +23,9 @@ export type SystemName = (typeof SYSTEMS)[number]
 /** `propose` is a call in the leader's process; the others come from clients over TCP. */
 export interface Workload {
   readonly operation: 'propose' | 'set' | 'get'
-  /** Each makes its next call when its last one was answered. */
+  /** Number of concurrent callers. Each waits for a response before making its next call. */
   readonly callers: number
-  /** Calls that each caller sends at once. */
+  /** Number of calls that each caller pipelines. */
   readonly pipeline: number
 }
 
@@ -31,14 +33,14 @@ export interface Comparison {
   readonly ours: SystemName
   readonly theirs: SystemName
   readonly workload: Workload
-  /** The target, if there is one: our processor time for an operation, on all servers, divided by theirs. */
+  /** Optional target for the ratio of our CPU time per operation, summed over all servers, to theirs. */
   readonly costBounds?: readonly [floor: number, goal: number]
 }
 
 const propose = (callers: number): Workload => ({ operation: 'propose', callers, pipeline: 1 })
 const client = (operation: 'set' | 'get', pipeline = 1): Workload => ({ operation, callers: 64, pipeline })
 
-/** Only the bare programs set targets: a ratio to Go or C says as much about Node as about the library. */
+/** Targets are set only against the Node baselines, because a ratio to Go or C measures Node as much as the library. */
 export const COMPARISONS: readonly Comparison[] = [
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(16) },
   { ours: 'helios-wal', theirs: 'bare-node', workload: propose(64), costBounds: [1.2, 1.2] },
@@ -64,12 +66,12 @@ export const COMPARISONS: readonly Comparison[] = [
   { ours: 'atlas', theirs: 'redis', workload: client('set', 16) },
 ]
 
-/** The bare program that takes this kind of load. */
+/** Returns the baseline system for this kind of workload. */
 export function bareFor({ operation }: Workload): SystemName {
   return operation === 'propose' ? 'bare-node' : 'bare-server'
 }
 
-/** The comparisons that one of the `only` systems is part of, and that no missing system is part of. */
+/** Returns the comparisons that involve a system in `only` (all, if it is empty) and no system in `missing`. */
 export function selected(only: readonly SystemName[], missing: readonly SystemName[]): readonly Comparison[] {
   return COMPARISONS.filter(({ ours, theirs }) => {
     const isWanted = only.length === 0 || only.includes(ours) || only.includes(theirs)
@@ -77,12 +79,12 @@ export function selected(only: readonly SystemName[], missing: readonly SystemNa
   })
 }
 
-/** In the order of measurement, which keeps compared systems together. */
+/** Returns the systems involved, in measurement order, which keeps compared systems adjacent. */
 export function systemsOf(comparisons: readonly Comparison[]): readonly SystemName[] {
   return SYSTEMS.filter((name) => comparisons.some(({ ours, theirs }) => ours === name || theirs === name))
 }
 
-/** The loads that a system is measured with, each once. */
+/** Returns the distinct workloads that a system is measured with. */
 export function workloadsOf(system: SystemName, comparisons: readonly Comparison[]): readonly Workload[] {
   const of = comparisons.filter(({ ours, theirs }) => ours === system || theirs === system)
   return [...new Map(of.map(({ workload }) => [workloadName(workload), workload])).values()]

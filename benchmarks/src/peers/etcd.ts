@@ -1,4 +1,4 @@
-// etcd with its defaults, loaded through its own client.
+// Runs etcd with its defaults, and drives it through its own client.
 import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'

@@ -1,11 +1,12 @@
-// Turns the rounds into ratios. They are taken within a round, because the machine drifts from one round to the next.
+// Computes ratios from the rounds. Each ratio is taken within a round, because machine performance drifts between
+// rounds.
 import { median } from '../measure/samples.js'
 import { cellText } from '../report/report.js'
 import { type Judged, judged } from '../report/targets.js'
 import { type Comparison, type SystemName, targetOf, type Workload, workloadName } from './comparisons.js'
 import type { Round, Taken } from './one-system.js'
 
-/** Of ours divided by theirs, over the rounds. */
+/** Our result divided by theirs, summarized over the rounds. */
 interface Ratio {
   readonly median: number
   readonly lowest: number
@@ -15,9 +16,9 @@ interface Ratio {
 export interface Compared {
   readonly comparison: Comparison
   readonly throughput: Ratio
-  /** Of the processor time that an operation takes on all servers. */
+  /** Ratio of CPU time per operation, summed over all servers. */
   readonly cost: Ratio
-  /** Where the time of our leader goes; null if that wasn't looked at. */
+  /** Summary of our leader's CPU profile; null if it wasn't profiled. */
   readonly why: string | null
 }
 
@@ -39,7 +40,10 @@ export function compare(comparisons: readonly Comparison[], taken: readonly Take
 
 const cpuUsOf = ({ used }: Round) => used.cpuUs ?? Number.NaN
 
-/** What limits both when they keep the processors busy. Empty where the system doesn't tell. */
+/**
+ * Describes the CPU time per operation of both systems, which is their limit when CPU-bound. Empty if the OS doesn't
+ * report it.
+ */
 function bill(ours: Taken, theirs: Taken | undefined): string {
   const costs = [ours, theirs].map((taken) => median(taken?.rounds.map(cpuUsOf) ?? []))
   if (costs.some(Number.isNaN)) return ''
@@ -47,7 +51,7 @@ function bill(ours: Taken, theirs: Taken | undefined): string {
   return `an operation takes ${here} µs of processor time on our servers and ${there} µs on theirs; `
 }
 
-/** Each target with its figure. */
+/** Evaluates each target against its measured value. */
 export function verdicts(of: readonly Compared[]): readonly Judged[] {
   return of.flatMap(({ comparison, cost, why }) => {
     const target = targetOf(comparison)

@@ -1,4 +1,4 @@
-// The Go programs that run the other systems (benchmarks/peers). Go's own cache knows what has to be built again.
+// Builds the Go programs that run the other systems (benchmarks/peers). Go's build cache decides what needs rebuilding.
 import { execFile, spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -26,7 +26,7 @@ export function goVersions(): readonly string[] {
   return [stdout.trim(), ...directModules(readFileSync(join(sources, 'go.mod'), 'utf8'))]
 }
 
-/** `owner/module version` of each module that a go.mod requires directly. */
+/** Returns `owner/module version` for each direct dependency in a go.mod. */
 export function directModules(goMod: string): readonly string[] {
   const lines = goMod.matchAll(/^\t[\w.-]+\/(\S+) (v\S+)$/gm)
   return [...lines].map(([, module, version]) => `${module} ${version}`)

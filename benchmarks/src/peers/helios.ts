@@ -1,4 +1,4 @@
-// This library as embedded in a program: the calls are made in the leader's process.
+// Runs this library embedded in a program, with the load generated in the leader's process.
 import { Cluster } from '../cluster/cluster.js'
 import type { Store } from '../cluster/stores.js'
 import { COMMAND_BYTES, NODES, type Place, type System } from './system.js'
@@ -12,7 +12,7 @@ export async function startHelios(store: Store, { directory }: Place): Promise<S
     pause: () => nodes.forEach((id) => cluster.pause(id)),
     resume: () => nodes.forEach((id) => cluster.resume(id)),
     measure: async ({ callers }, seconds) => {
-      // Another node may lead since the last time, if the machine was busy.
+      // Leadership may have changed since the last measurement if the machine was busy.
       await cluster.whole()
       return await cluster.load({ callers, seconds, commandBytes: COMMAND_BYTES })
     },

@@ -1,5 +1,6 @@
-// `npm run bench:peers`: the same load on this library and on other systems. Progress goes to stderr, so that stdout is
-// the result. Exit 0; 1 when something failed, and with --strict when a floor is missed; 2 for a wrong command line.
+// `npm run bench:peers`: runs the same load against this library and other systems. Progress goes to stderr, so that
+// stdout contains only the result. Exits with 0 on success, 1 on failure (or a missed floor, with --strict), and 2 for
+// an invalid command line.
 import { machineConditions } from '../measure/machine.js'
 import { errorText } from '../base/error-text.js'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'
@@ -17,7 +18,7 @@ import { runRounds } from './run.js'
 
 async function run(args: readonly string[]): Promise<number> {
   const options = parsePeersOptions(args)
-  // Now, and not after minutes of building.
+  // Fail early, before spending minutes on the build.
   checkDirectory(options.directory)
   const missing = missingTools(systemsOf(selected(options.only, [])))
   const skipped = missing.map(skippedLine)

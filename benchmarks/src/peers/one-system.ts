@@ -11,20 +11,23 @@ import type { Table } from '../report/report.js'
 import { type SystemName, type Workload, workloadName } from './comparisons.js'
 import { type Measurement, NODES, type System } from './system.js'
 
-/** What a fresh system does is measured for so long. */
+/** Length of the cold-start measurement. */
 const FRESH_SECONDS = 5
-/** The load on a fresh system comes in parts, because one of the tools has to learn how many requests a second takes. */
+/**
+ * The cold-start load runs in slices of this length, because redis-benchmark counts requests and its rate has to be
+ * calibrated.
+ */
 const PART_SECONDS = 1
-/** How long system calls are counted, and how long a profile is taken, with each load. */
+/** Duration of the system call count and of the CPU profile, for each workload. */
 export const COUNTED_SECONDS = 1
 
-/** How long a load lasts before it is measured. */
+/** Duration of the unmeasured load before each measurement. */
 export const SETTLE_SECONDS = 0.4
-/** A system that elects a leader refuses its load so many times at most. */
+/** Maximum number of retries while a system rejects the load during an election. */
 const MOST_REFUSALS = 30
 const REFUSED_MS = 100
 
-/** With what an operation took of the system's processes. */
+/** A measurement, plus the resources that the system's processes used per operation. */
 export interface Round extends Measurement {
   readonly used: Used
 }
@@ -33,15 +36,15 @@ export interface Taken {
   readonly system: SystemName
   readonly workload: Workload
   readonly rounds: Round[]
-  /** Of an operation; null if they can't be counted. */
+  /** System calls per operation; null if they can't be counted. */
   systemCalls: number | null
-  /** Where the time of the leader goes; null for a system that isn't ours. */
+  /** Summary of the leader's CPU profile; null for third-party systems. */
   why: string | null
-  /** What each part costs; only for one load of one system. */
+  /** CPU cost by component. Set for only one workload of one system. */
   parts?: Table | null
 }
 
-/** What a system did in its first seconds under load. */
+/** A system's cold-start performance, in its first seconds under load. */
 export interface Fresh {
   readonly system: SystemName
   readonly workload: Workload
@@ -49,7 +52,7 @@ export interface Fresh {
   readonly used: Used
 }
 
-/** Resolves with what the profile says, which is kept in the directory. */
+/** Profiles the leader under load and resolves with a summary. The profile is saved under `directory`. */
 export async function profiled(system: System, { system: name, workload, rounds }: Taken, directory: string) {
   if (system.profile === undefined) return null
   const file = resolve(directory, 'profiles', `${name}-${workloadName(workload)}.cpuprofile`)
@@ -70,7 +73,7 @@ export async function systemCallsOf(system: System, workload: Workload): Promise
   return calls === null ? null : calls / operations
 }
 
-/** Begins with writes, so that there is something to read. The load of the first seconds is measured. */
+/** Warms up the system and measures its first seconds. Starts with writes, so that reads have data. */
 export async function warmUp(
   name: SystemName,
   system: System,
@@ -93,8 +96,8 @@ export async function warmUp(
 }
 
 /**
- * Load that isn't measured, until all of it is answered. To a system that resumes after a pause, its leader seems to have been silent,
- * so it may elect another one; and its code and data are no longer in the caches.
+ * Runs an unmeasured load until it completes without failures. After a pause, a system may hold an election because its
+ * leader appears to have timed out, and its CPU caches are cold.
  */
 export async function settle(system: System, workload: Workload): Promise<void> {
   for (let refusals = 0; ; refusals += 1) {

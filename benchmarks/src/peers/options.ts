@@ -1,4 +1,4 @@
-// The command line of the comparison with other systems.
+// Parses the command line of `npm run bench:peers`.
 import { numberOf, parseFlags, UsageError } from '../base/command-line.js'
 import { SYSTEMS, type SystemName } from './comparisons.js'
 
@@ -21,7 +21,7 @@ export interface PeersOptions {
   readonly seconds: number
   readonly warmUpSeconds: number
   readonly idleSeconds: number
-  /** Empty for all systems. */
+  /** The systems selected with --only; empty means all. */
   readonly only: readonly SystemName[]
   readonly directory: string
   readonly json: string

@@ -1,5 +1,5 @@
-// What each part of a server costs for one operation, on its leader and on a follower. The kernel says how much processor time a thread
-// took, and a profile says what it was for.
+// Breaks down a server's CPU time per operation by component, on the leader and on a follower. The kernel provides each
+// thread's total, and a profile provides the shares.
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { usedBy, usedByMainThread, usedFor } from '../measure/processes.js'
@@ -9,12 +9,12 @@ import { type SystemName, type Workload, workloadName } from './comparisons.js'
 import type { Member, System } from './system.js'
 
 const SECONDS = 3
-/** Parts that take less on every node are added up, µs. */
+/** Components that cost less than this on every node are merged into one row, in µs. */
 const LEAST_US = 0.5
 const REST = 'the rest'
 const OTHER_THREADS = 'other threads: disk, garbage collection, compiler'
 
-/** Null for a system that can't be looked into, and where the kernel doesn't tell. */
+/** Resolves with the breakdown, or null if the system can't be profiled or the kernel doesn't report CPU time. */
 export async function partsOf(
   system: System,
   { name, workload, directory }: { readonly name: SystemName; readonly workload: Workload; readonly directory: string },
@@ -36,7 +36,10 @@ export async function partsOf(
   return partsTable(`What each part of ${name} costs with ${workloadName(workload)}, µs an operation`, leader, follower)
 }
 
-/** Of each process and of its main thread, µs an operation. Without a profiler, which takes time of its own. */
+/**
+ * Measures the CPU time per operation of each process and its main thread, in µs. Runs without the profiler, which adds
+ * overhead.
+ */
 async function timesOf(system: System, members: readonly Member[], workload: Workload) {
   const read = () => members.map(({ pid = 0 }) => [usedBy([pid]), usedByMainThread(pid)] as const)
   const before = read()

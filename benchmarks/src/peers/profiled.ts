@@ -1,10 +1,10 @@
-// Loaded before a Node program that is measured (`node --import`): takes a CPU profile of it when the process that started it says
-// so. A message is what `Profiler.take` takes, and the answer says that it is done.
+// Preloaded into a measured Node program with `node --import`, so that the parent can request CPU profiles over IPC.
+// Each message carries the argument of `Profiler.take`, and is acknowledged when the call completes.
 import { Profiler } from '../measure/profiler.js'
 
 const profiler = new Profiler()
 process.on('message', ({ profile }: { readonly profile: string | null }) => {
   void profiler.take(profile).then(() => process.send?.({ profile }))
 })
-// Listening must not keep a program alive that has nothing left to do.
+// The IPC channel must not keep an otherwise finished program alive.
 process.channel?.unref()

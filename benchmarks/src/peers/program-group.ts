@@ -1,12 +1,12 @@
-// The programs of one measured system, and the directory of their files. They end together and leave nothing behind,
-// also when this process is told to end.
+// Manages the processes and the data directory of one measured system. They are cleaned up together, even when this
+// process receives SIGINT or SIGTERM.
 import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorText } from '../base/error-text.js'
 import { Program, type ProgramOptions } from './program.js'
 import type { Place, System } from './system.js'
 
-/** Of the output of each server, when a load has failed. */
+/** Number of output lines shown per server when a load fails. */
 const TOLD_LINES = 6
 
 const running = new Set<ProgramGroup>()
@@ -14,7 +14,10 @@ let lastNumber = 0
 let isEnding = false
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, endBy)
 
-/** The directories can be removed only when the programs are gone. Until then, further signals are ignored. */
+/**
+ * Cleans up, then re-raises the signal. Directories can be removed only after the programs exit, so further signals are
+ * ignored until then.
+ */
 function endBy(signal: NodeJS.Signals): void {
   if (isEnding) return
   isEnding = true
@@ -24,7 +27,7 @@ function endBy(signal: NodeJS.Signals): void {
   })
 }
 
-/** Whether this process was told to end: what fails after that is no failure. */
+/** Returns whether this process received a termination signal, after which errors are expected. */
 export function isInterrupted(): boolean {
   return isEnding
 }
@@ -34,14 +37,14 @@ class ProgramGroup implements AsyncDisposable {
   readonly #programs: Program[] = []
   readonly #servers: Program[] = []
 
-  /** @param parent - directory for the directory of these programs */
+  /** @param parent - the directory in which this group's directory is created */
   constructor(parent: string) {
     lastNumber += 1
     this.#directory = resolve(parent, `peers-${process.pid}-${lastNumber}`)
     running.add(this)
   }
 
-  /** A new, empty directory for one of the programs. */
+  /** Creates an empty directory for one of the programs. */
   directory(name: string): string {
     const directory = join(this.#directory, name)
     mkdirSync(directory, { recursive: true })
@@ -55,22 +58,27 @@ class ProgramGroup implements AsyncDisposable {
     return program
   }
 
-  /** Of all programs but the load. */
+  /** Pids of all programs except the load generator. */
   get serverPids(): readonly number[] {
     return this.#servers.flatMap(({ pid }) => pid ?? [])
   }
 
-  /** Also the load, whose connections must not see that the servers are silent. */
+  /**
+   * Signals all programs, including the load generator, whose connections would otherwise notice the paused servers.
+   */
   signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
     for (const program of this.#programs) program.signal(signal)
   }
 
-  /** @throws Error with the last output of a program that has ended by itself */
+  /** @throws Error with the last output of any program that has exited unexpectedly */
   checkAlive(): void {
     for (const program of this.#programs) program.checkAlive()
   }
 
-  /** Runs a load. If it fails, the error also says what the servers printed last: the load only sees that they refused. */
+  /**
+   * Awaits a load. On failure, adds the servers' last output to the error, because the load generator sees only the
+   * rejections.
+   */
   async during<T>(load: Promise<T>): Promise<T> {
     try {
       return await load
@@ -90,7 +98,9 @@ class ProgramGroup implements AsyncDisposable {
   }
 }
 
-/** The programs that `begin` starts end with the system, or at once if it can't be started. */
+/**
+ * Starts a system with `begin`. Its programs are killed when the system is disposed, or immediately if startup fails.
+ */
 export async function startPrograms(
   { directory }: Place,
   begin: (group: ProgramGroup) => Promise<Pick<System, 'measure' | 'profile' | 'leaderAndFollower'>>,

@@ -1,5 +1,5 @@
-// A process of another system, or of ours when it is used like one. It answers by lines. Other output is kept for the
-// error message if it ends by itself.
+// A child process with a line-based protocol: a third-party system, or ours when it is run the same way. Output other
+// than replies is kept for the error message, in case the process exits unexpectedly.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
@@ -10,9 +10,9 @@ const PROFILED = new URL('./profiled.js', import.meta.url).href
 export interface ProgramOptions {
   readonly command: string
   readonly args: readonly string[]
-  /** A Node program gets a channel that closes when this process ends. `command` is Node itself. */
+  /** Whether `command` is Node. If so, the program gets an IPC channel that closes when this process exits. */
   readonly isNode?: boolean
-  /** Whether it only makes the load: what it costs is none of the system's. */
+  /** Whether this is only a load generator, whose resource usage isn't charged to the system. */
   readonly isLoad?: boolean
 }
 
@@ -42,18 +42,21 @@ export class Program {
       // 'close' comes after all output was read.
       this.#child.once('close', (code, signal) => gone(String(signal ?? code)))
     })
-    // A program that has ended reads nothing more; `gone` tells the caller that waits for its answer.
+    // Writing to an exited program fails. Ignore that here, because the exit handler above rejects the waiting caller.
     this.#child.stdin?.on('error', () => {})
     this.#hear(this.#child.stdout, (line) => this.#answer(line))
     this.#hear(this.#child.stderr, () => false)
   }
 
-  /** Undefined if it couldn't be started. */
+  /** The process id; undefined if spawning failed. */
   get pid(): number | undefined {
     return this.#child.pid
   }
 
-  /** The next line of its standard output. Rejects with its last output if it ends first. Only one caller may wait. */
+  /**
+   * Resolves with the next line of stdout. Rejects with the program's last output if it exits first. Only one caller
+   * may wait at a time.
+   */
   nextLine(): Promise<string> {
     if (this.#failure !== null) return Promise.reject(this.#failure)
     return new Promise((resolve, reject) => {
@@ -67,19 +70,19 @@ export class Program {
     return answer
   }
 
-  /** Only of a Node program. Without a file it begins a CPU profile; with a file it ends the profile and writes it there. */
+  /** Starts a CPU profile if `file` is null; otherwise stops it and writes it to `file`. For Node programs only. */
   async profile(file: string | null): Promise<void> {
     const done = once(this.#child, 'message')
     this.#child.send({ profile: file })
     await Promise.race([done, this.#exited])
   }
 
-  /** @throws Error with its last output if it has ended */
+  /** @throws Error with the program's last output if it has exited */
   checkAlive(): void {
     if (this.#failure !== null) throw this.#failure
   }
 
-  /** What it printed last, apart from answers. */
+  /** The most recent output lines, excluding replies. */
   get lastLines(): readonly string[] {
     return this.#lastLines
   }
@@ -89,7 +92,7 @@ export class Program {
     this.#child.kill(signal)
   }
 
-  /** Kills it. Resolves when it is gone. */
+  /** Kills the process and resolves when it has exited. */
   async end(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.#exited

@@ -1,18 +1,18 @@
-// The load of Redis's own tool, on any server that speaks its protocol. The tool counts requests, not seconds, so the
-// rate is learned while the server warms up.
+// Generates load with redis-benchmark, against any server that speaks the Redis protocol. The tool takes a request
+// count, not a duration, so the rate is calibrated during warm-up.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Workload } from './comparisons.js'
 import { COMMAND_BYTES, KEYS, type Measurement } from './system.js'
 
-/** Requests of the first run, which finds the first rate, for each connection and place in its pipeline. */
+/** Number of requests in the calibration run, per connection and pipeline slot. */
 const FIRST_REQUESTS = 10
 
 export class RedisBenchmark {
-  /** Requests a second, by workload. */
+  /** Last measured requests per second, by workload. */
   readonly #rates = new Map<string, number>()
 
-  /** @param port - on loopback */
+  /** @param port - the server's loopback port */
   async measure(port: number, workload: Workload, seconds: number): Promise<Measurement> {
     const key = JSON.stringify(workload)
     const leastRequests = FIRST_REQUESTS * workload.callers * workload.pipeline
@@ -23,7 +23,7 @@ export class RedisBenchmark {
     return known === undefined ? { ...measured, operations: measured.operations + leastRequests } : measured
   }
 
-  /** Rejects if a request was refused, because the tool ends then. */
+  /** Runs redis-benchmark once. Rejects if any request fails, because the tool exits on an error reply. */
   async #run(port: number, { operation, callers, pipeline }: Workload, requests: number): Promise<Measurement> {
     const flags = { p: port, t: operation, c: callers, P: pipeline, n: requests, d: COMMAND_BYTES, r: KEYS }
     const args = Object.entries(flags).flatMap(([flag, value]) => [`-${flag}`, String(value)])
@@ -32,7 +32,7 @@ export class RedisBenchmark {
   }
 }
 
-/** @throws Error if the text has no figures */
+/** @throws Error if the output contains no results */
 export function parseCsv(text: string): Omit<Measurement, 'operations'> {
   const [names = [], values = []] = text
     .trim()

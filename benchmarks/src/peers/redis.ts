@@ -1,5 +1,5 @@
-// Redis with every write on disk before it is answered, and two replicas in memory that no write waits for. This is the
-// fastest setting that a Redis client can call durable.
+// Runs Redis with an fsync before every reply, and two asynchronous in-memory replicas. This is the fastest
+// configuration that a Redis client can consider durable.
 import { spawnSync } from 'node:child_process'
 import { freePorts } from '../cluster/free-ports.js'
 import { startPrograms } from './program-group.js'
@@ -7,7 +7,7 @@ import { RedisBenchmark } from './redis-benchmark.js'
 import { found, serverInfo } from './server-info.js'
 import { NODES, type Place, type System } from './system.js'
 
-/** The replicas stay connected while all servers are paused; by default they are given up after a minute. */
+/** Keeps the replicas connected while all servers are paused. By default, replication times out after a minute. */
 const PATIENT = ['--repl-timeout', '3600']
 const DURABLE = ['--appendonly', 'yes', '--appendfsync', 'always']
 

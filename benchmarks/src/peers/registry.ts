@@ -44,7 +44,7 @@ export function needsGo(name: SystemName): boolean {
   return ENTRIES[name].tools.includes('go')
 }
 
-/** Tools that one of these systems needs and that this machine lacks. */
+/** Returns the tools that these systems need and that aren't installed. */
 export function missingTools(names: readonly SystemName[]): readonly Tool[] {
   const needed = new Set(names.flatMap((name) => ENTRIES[name].tools))
   return [...needed].filter((tool) => spawnSync(tool, [tool === 'go' ? 'version' : '--version']).error !== undefined)

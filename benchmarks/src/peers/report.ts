@@ -1,4 +1,4 @@
-// The comparison as a report: what each system did, and how ours compare with the others.
+// Builds the comparison report: each system's results, and the ratios of ours to the others.
 import { type Anchors, anchorTable } from '../measure/anchors.js'
 import type { Conditions } from '../report/conditions.js'
 import type { Report, Table } from '../report/report.js'
@@ -67,7 +67,7 @@ function systemTable(taken: readonly Taken[]): Table {
   return { title: 'What each system does', columns, rows }
 }
 
-/** Compared with what the same load takes when the system is warm. */
+/** Builds the table that compares cold-start and warm performance under the same load. */
 function freshTable(fresh: readonly Fresh[], taken: readonly Taken[]): Table {
   const rows = fresh.map(({ system, workload, perSecond, used }) => {
     const load = workloadName(workload)

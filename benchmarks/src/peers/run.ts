@@ -1,6 +1,6 @@
-// Every system is started once and gets its load until it is warm. Then each round measures what the machine can do at all,
-// and each system with each of its loads, while the others are paused. Every second round runs in reverse order, so that a drift
-// of the machine affects all of them. A system that fails is left out from then on.
+// Runs the comparison. Each system is started once and warmed up. Each round then measures the hardware baselines, and
+// each system with each of its workloads while the others are paused. Every other round runs in reverse order, so that
+// machine drift affects all systems equally. A system that fails is skipped from then on.
 import { type Anchors, measureAnchors } from '../measure/anchors.js'
 import { inTurns, type Progress } from '../measure/rounds.js'
 import { errorText } from '../base/error-text.js'
@@ -24,7 +24,7 @@ import { Systems } from './systems.js'
 import { TimeLeft } from './time-left.js'
 
 const ANCHOR_SECONDS = 0.3
-/** What the start of a system usually takes. */
+/** Typical startup time of a system. */
 const START_SECONDS = 1
 
 interface Run {
@@ -60,7 +60,7 @@ export async function runRounds(
     })
     left.pass('start')
   }
-  /** Each system has a turn of its own, with all of its loads. */
+  /** Resumes each system in turn and measures all of its workloads. */
   const inOrder = async (order: readonly SystemName[], look: (system: System, each: Taken) => Promise<void>) => {
     for (const name of order)
       await attempts.make(name, () =>
@@ -104,7 +104,7 @@ function planOf({ rounds, seconds, warmUpSeconds }: PeersOptions, systems: numbe
   }
 }
 
-/** One system that fails after minutes must not take the figures of the others with it. */
+/** Isolates failures, so that one system failing minutes into a run doesn't discard the results of the others. */
 class Attempts {
   readonly failures = new Map<SystemName, string>()
   readonly #progress: Progress
@@ -113,7 +113,7 @@ class Attempts {
     this.#progress = progress
   }
 
-  /** Does nothing for a system that has failed before. */
+  /** Runs `action` and records any failure. Skips a system that has already failed. */
   async make(name: SystemName, action: () => Promise<void>): Promise<void> {
     if (this.failures.has(name)) return
     try {

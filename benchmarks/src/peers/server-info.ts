@@ -1,4 +1,4 @@
-// INFO of a server that speaks the protocol of Redis: it tells whether the server is ready, and who leads.
+// Queries a Redis-compatible server with INFO, to find out whether it is ready and which node is the leader.
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -6,7 +6,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 const LOOK_MS = 25
 const LONGEST_MS = 30_000
 
-/** Null if it can't be reached or doesn't answer with a section. */
+/** Resolves with the section's fields, or null if the server is unreachable or returns none. */
 export async function serverInfo(port: number, section: string): Promise<ReadonlyMap<string, string> | null> {
   const socket = connect({ port, host: '127.0.0.1' })
   try {
@@ -26,7 +26,7 @@ export async function serverInfo(port: number, section: string): Promise<Readonl
   }
 }
 
-/** Repeats `look` until it finds something. `check` throws if waiting is pointless. */
+/** Polls until the result is not null. `check` runs before each attempt, and throws to abort the wait. */
 export async function found<T>(what: string, look: () => Promise<T | null>, check: () => void): Promise<T> {
   for (const end = performance.now() + LONGEST_MS; performance.now() < end; await wait(LOOK_MS)) {
     check()

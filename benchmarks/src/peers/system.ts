@@ -1,37 +1,40 @@
-// What all measured systems have in common.
+// The interface that all measured systems implement.
 import type { Load } from '../measure/load.js'
 import type { Workload } from './comparisons.js'
 
-/** Rate, latencies, and the calls that failed, which the other figures leave out. */
+/** Throughput, latencies and failed calls. Failed calls are excluded from the other figures. */
 export type Measurement = Pick<Load, 'operations' | 'perSecond' | 'p50Us' | 'p99Us' | 'failed' | 'failure'>
 
 export const NODES = 3
 export const COMMAND_BYTES = 256
-/** Few enough that nearly all of them exist when they are read. */
+/** Size of the key space, small enough that nearly all keys exist by the time they are read. */
 export const KEYS = 10_000
 
 export interface System extends AsyncDisposable {
-  /** Of its servers. The load is in one of them, or in a process of its own that isn't among them. */
+  /** Pids of the servers. The load generator runs either inside a server or in a separate process that isn't listed. */
   readonly pids: readonly number[]
-  /** Of the leader of a system in Node. Without a file it begins a CPU profile; with a file it ends it and writes it there. */
+  /**
+   * Starts a CPU profile of the leader if `file` is null; otherwise stops it and writes it to `file`. Node systems
+   * only.
+   */
   profile?(file: string | null): Promise<unknown>
-  /** Of a server in Node whose parts are reported. */
+  /** Resolves with the leader and one follower. Only for Node servers that get a per-component breakdown. */
   leaderAndFollower?(): Promise<readonly [Member, Member]>
-  /** Pauses its processes until `resume`. */
+  /** Pauses the system's processes until `resume`. */
   pause(): void
   resume(): void
-  /** Resolves when the load has ended. */
+  /** Runs a workload for `seconds` and resolves with the results. */
   measure(workload: Workload, seconds: number): Promise<Measurement>
 }
 
-/** One process of a system in Node. */
+/** One process of a Node-based system. */
 export interface Member {
   readonly pid: number | undefined
-  /** As `profile` of a System. */
+  /** Like `System.profile`, for this process. */
   profile(file: string | null): Promise<unknown>
 }
 
 export interface Place {
-  /** On the disk that is measured. */
+  /** A directory on the disk under test. */
   readonly directory: string
 }

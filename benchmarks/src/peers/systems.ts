@@ -1,5 +1,5 @@
-// The systems of a run, each started once. One of them runs at a time, and the others are paused: even idle ones have
-// timers, which take the processors and the caches from the one that is measured. They end together.
+// Manages the systems of a run. Each is started once, and all are stopped together. Only one runs at a time: the others
+// are paused, because even idle systems have timers that compete for CPU time and caches.
 import type { SystemName } from './comparisons.js'
 import { startSystem } from './registry.js'
 import type { Place, System } from './system.js'
@@ -15,7 +15,7 @@ export class Systems implements AsyncDisposable {
     this.#start = start
   }
 
-  /** It runs until `use` is done, and is then paused. */
+  /** Starts a system, runs `use`, and then pauses the system. */
   async start(name: SystemName, place: Place, use: (system: System) => Promise<void>): Promise<void> {
     const system = await this.#start(name, place)
     this.#started.set(name, system)
@@ -32,7 +32,7 @@ export class Systems implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     const all = [...this.#started.values()]
-    // Some are asked to end, and must hear it.
+    // Resume first: some systems are shut down by a request, which a paused process can't handle.
     for (const system of all) resume(system)
     await Promise.all(all.map((system) => system[Symbol.asyncDispose]()))
   }

@@ -1,7 +1,7 @@
-// How long a run will still take. Its parts are of a few kinds, and a part takes as long as those of its kind took so far. Before the
-// first of them is done, its plan counts.
+// Estimates the remaining time of a run. Each step is assumed to take the average time of the completed steps of its
+// kind, or the planned time if none has completed yet.
 
-/** How many parts of a kind there are, and how long each takes as planned. */
+/** For each kind of step, the number of steps and the planned duration of each. */
 export type Plan<Kind extends string> = {
   readonly [K in Kind]: { readonly parts: number; readonly seconds: number }
 }
@@ -9,7 +9,7 @@ export type Plan<Kind extends string> = {
 export class TimeLeft<Kind extends string> {
   readonly #plan: Plan<Kind>
   readonly #done = new Map<Kind, { readonly parts: number; readonly seconds: number }>()
-  /** When the last part ended, ms. */
+  /** End time of the previous step, in ms. */
   #since: number
 
   constructor(plan: Plan<Kind>, now: number = performance.now()) {
@@ -17,14 +17,14 @@ export class TimeLeft<Kind extends string> {
     this.#since = now
   }
 
-  /** A part is done, and the next one begins. */
+  /** Records that a step has finished and the next one begins. */
   pass(kind: Kind, now: number = performance.now()): void {
     const { parts, seconds } = this.#done.get(kind) ?? { parts: 0, seconds: 0 }
     this.#done.set(kind, { parts: parts + 1, seconds: seconds + (now - this.#since) / 1_000 })
     this.#since = now
   }
 
-  /** To be asked between two parts. */
+  /** Formats the remaining time. Call it between steps. */
   text(): string {
     let left = 0
     for (const [kind, { parts, seconds }] of Object.entries(this.#plan) as [Kind, Plan<Kind>[Kind]][]) {

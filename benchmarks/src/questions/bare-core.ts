@@ -1,5 +1,5 @@
-// A core with the least that it needs to replicate: a log in memory that is durable at once, a state machine that does
-// nothing, and the real wire format between the nodes. Without driver, promises and sockets, only the protocol is left.
+// A minimal harness around the Raft core: an in-memory log that persists instantly, a no-op state machine, and the real
+// wire format between nodes. With no driver, promises or sockets, only the protocol is measured.
 import { decodeMessage, encodeMessage, type LogEntry, type Message } from 'helios-raft'
 import {
   type AppendRange,
@@ -10,11 +10,11 @@ import {
   type RestoredState,
 } from 'helios-raft/core'
 
-/** Entries between two snapshots, and entries kept in the log after compaction, as by default. */
+/** Entries between snapshots, and entries retained after compaction. Matches the library's defaults. */
 const SNAPSHOT_ENTRIES = 10_000
-/** Steps of the clock during an election, ms. */
+/** Clock step during an election, in ms. */
 const STEP_MS = 10
-/** Time that passes with each batch, ms, so that heartbeats are sent at a usual rate. */
+/** Simulated time per batch, in ms, so that heartbeats are sent at a realistic rate. */
 const BATCH_MS = 0.25
 const WALL_TIME = 1_700_000_000_000
 

@@ -1,5 +1,5 @@
-// How long a node that missed many writes takes to catch up by a snapshot while writes continue, and what the writers
-// notice: three processes over TCP, a state of many keys, the load in the leader's process.
+// Measures how long a node that missed many writes takes to catch up from a snapshot while writes continue, and the
+// impact on writers. Uses three processes over TCP and a large key-value state, with the load in the leader's process.
 import { setTimeout as wait } from 'node:timers/promises'
 import { Cluster } from '../cluster/cluster.js'
 import type { Load } from '../measure/load.js'
@@ -8,12 +8,14 @@ import type { Cell } from '../report/report.js'
 import type { Progress, Result } from '../measure/rounds.js'
 
 const NODES = 3
-/** Proposers that make the writes that the node misses. */
+/** Number of proposers that generate the writes while the node is down. */
 const FILLING_PROPOSERS = 256
 const LONGEST_SECONDS = 600
-/** The node has caught up when it lacks no more entries than may be under way at that load. */
+/**
+ * The node counts as caught up when it lags by at most this many entries, which may simply be in flight at this load.
+ */
 const CAUGHT_UP_ENTRIES = 1_000
-/** How often the node is asked how far it has got, ms. */
+/** Interval for polling the node's progress, in ms. */
 const LOOK_MS = 50
 
 export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress: Progress): Promise<Result> {
@@ -86,8 +88,8 @@ async function residentBytes(cluster: Cluster, id: string): Promise<number> {
 }
 
 /**
- * Resolves when the node has applied nearly everything that is committed, with its snapshot and the peak memory of
- * both.
+ * Waits until the node has applied nearly all committed entries. Resolves with its snapshot index, and the peak memory
+ * of the node and the leader.
  */
 async function untilCaughtUp(cluster: Cluster, away: string) {
   let [leaderBytes, nodeBytes] = [0, 0]

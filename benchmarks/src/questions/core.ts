@@ -1,5 +1,5 @@
-// What the protocol itself costs: three cores in this process with the real codec between them, and nothing to wait
-// for. The difference from `cost`, of whole nodes, is the driver, the sockets and the disk.
+// Measures the CPU cost of the protocol alone: three cores in this process, with the real codec and no I/O. The `cost`
+// benchmark measures whole nodes, so the difference is the driver, the sockets and the disk.
 import { join } from 'node:path'
 import { profileHere } from '../measure/profiler.js'
 import { BareCluster } from './bare-core.js'
@@ -7,7 +7,7 @@ import type { OptionsOf } from './options.js'
 import { inTurns, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
-/** Batch of the target: 64 proposers usually have their proposals in one batch. */
+/** Batch size for the target. The proposals of 64 proposers usually land in one batch. */
 const USUAL_BATCH = 64
 
 export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progress): Promise<Result> {
@@ -31,7 +31,7 @@ export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progre
   }
 }
 
-/** Processor time that a proposal takes on all three cores together, µs. */
+/** Returns the CPU time per proposal, summed over all three cores, in µs. */
 function measure(
   cluster: BareCluster,
   { batch, commandBytes, seconds }: { readonly batch: number; readonly commandBytes: number; readonly seconds: number },

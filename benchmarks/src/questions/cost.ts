@@ -1,5 +1,5 @@
-// What a proposal takes from each node: processor time, system calls, writes of the log, messages; and what it took before the
-// code was compiled. Processor time hardly depends on other programs, so it is the figure to trust on a busy machine.
+// Measures the cost of a proposal on each node (CPU time, system calls, log writes and messages), and its cost before
+// JIT warm-up. CPU time is barely affected by other programs, so it is the figure to trust on a busy machine.
 import { join } from 'node:path'
 import type { Usage } from '../cluster/calls.js'
 import type { Cluster } from '../cluster/cluster.js'
@@ -16,7 +16,7 @@ import { countSystemCalls, UNCOUNTED } from '../measure/system-calls.js'
 import { BEST_STORE, type Store } from '../cluster/stores.js'
 
 const NODES = 3
-/** Load of the target. */
+/** Number of proposers that the targets are defined for. */
 const PROPOSERS = 64
 
 /** Cost of one proposal, in one round. */
@@ -31,7 +31,7 @@ interface Cost {
 
 interface Measured {
   readonly costs: ReadonlyMap<string, readonly Cost[]>
-  /** System calls of a proposal on all nodes; NaN where they can't be counted. */
+  /** System calls per proposal, summed over all nodes; NaN if they can't be counted. */
   readonly systemCalls: ReadonlyMap<string, number>
   readonly fresh: ReadonlyMap<Store, readonly Part[]>
   readonly generatorUs: number
@@ -65,7 +65,7 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
   for (const { variant: store, cluster } of clusters.all)
     for (const callers of proposers)
       systemCalls.set(key(store, callers), await systemCallsOf(cluster, { callers, seconds, commandBytes }))
-  // That of the targets, if it was measured.
+  // Profile the store that the targets use, if it was measured.
   const profiled = clusters.all.find(({ variant }) => variant === BEST_STORE) ?? clusters.all.at(-1)
   const callers = proposers.includes(PROPOSERS) ? PROPOSERS : (proposers.at(-1) ?? PROPOSERS)
   const profile = options.profile === '' ? join(directory, 'profiles/cost.cpuprofile') : options.profile
@@ -159,7 +159,7 @@ async function systemCallsOf(cluster: Cluster, load: Parameters<Cluster['load']>
   return (calls ?? Number.NaN) / operations
 }
 
-/** The first load, measured in parts. */
+/** Runs the warm-up load and measures it in intervals. */
 async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): Promise<readonly Part[]> {
   const parts: Part[] = []
   for (const span of spansOf(seconds)) {
@@ -174,7 +174,7 @@ async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): 
 
 const NOTHING: Usage = { cpuUs: 0, logWrites: 0, messages: 0, heapBytes: 0, residentBytes: 0, receivingMs: 0 }
 
-/** Processor time of a call that does nothing, µs. */
+/** Measures the load generator's CPU time per no-op call, in µs. */
 async function generatorCost(): Promise<number> {
   const before = process.cpuUsage()
   const { operations } = await closedLoop({ callers: PROPOSERS, seconds: 0.3, call: () => Promise.resolve() })

@@ -1,5 +1,5 @@
-// How long no write succeeds when the leader is gone. If it is killed, closed connections tell its peers; if it is
-// stopped or cut off, nothing does. Measured until the first write through another node is committed.
+// Measures write unavailability after a leader failure, until the first write through another node commits. Peers
+// detect a killed leader from its closed connections, but get no such signal when it is paused or partitioned.
 import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
 import type { FaultName, OptionsOf } from './options.js'
@@ -35,7 +35,7 @@ const FAULTS: { readonly [F in FaultName]: Fault } = {
 export async function failoverBenchmark(options: OptionsOf<'failover'>, progress: Progress): Promise<Result> {
   const { directory, rounds, store, faults } = options
   const times = new Map<FaultName, number[]>(faults.map((fault) => [fault, []]))
-  // With a relay between the nodes only if links are to be cut.
+  // Route traffic through relays only if links will be cut.
   await using cluster = await Cluster.start({ nodes: NODES, store, directory, hasLinks: faults.includes('cut') })
   await cluster.load({ callers: 16, seconds: 1 })
   for (let round = 1; round <= rounds; round += 1) {
@@ -59,12 +59,12 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
             'failover-after-SIGKILL-median-ms': median(killed),
             'failover-after-SIGKILL-worst-ms': Math.max(...killed),
           },
-    // One more kill says nothing of the slowest one.
+    // The profile of one extra kill can't explain the worst case, so only the median gets a reason.
     reasons: { 'failover-after-SIGKILL-median-ms': why },
   }
 }
 
-/** Resolves when the cluster is whole again. */
+/** Measures one failover, in ms. Resolves after the cluster has recovered. */
 async function failover(cluster: Cluster, fault: Fault): Promise<number> {
   const { leader } = cluster
   const began = performance.now()
@@ -75,15 +75,15 @@ async function failover(cluster: Cluster, fault: Fault): Promise<number> {
   return ms
 }
 
-/** Strikes the leader. Resolves when a write through another node is committed. */
+/** Injects the fault into the leader. Resolves when a write through another node is committed. */
 async function untilCommit(cluster: Cluster, { strike }: Fault): Promise<void> {
   const { leader, followers } = cluster
   await strike(cluster, leader)
-  // Both are asked, because a client can't know which of them will lead.
+  // Try both followers, because a client can't know which will become the leader.
   await Promise.any(followers.map((id) => cluster.ask(id, 'firstCommit', {})))
 }
 
-/** One more killed leader. Resolves with what a CPU profile says of a node that is left. */
+/** Kills the leader once more. Resolves with a summary of a surviving node's CPU profile. */
 async function profiledKill(cluster: Cluster, directory: string): Promise<string> {
   const [on = ''] = cluster.followers
   const thread = { on, name: 'the thread of a node that is left', waitsFor: 'its peers and the disk' }

@@ -1,34 +1,34 @@
-// What a fresh cluster does under its first load, while V8 is still compiling its code.
+// Cold-start performance of a cluster under its first load, while V8 is still compiling the code.
 import { type Cell, cellText, type Table } from '../report/report.js'
 
 /** Seconds since the load began. */
 type Span = readonly [from: number, to: number]
 
-/** The load is measured in parts that end at these times. Every span below begins and ends at one of them. */
+/** The load is measured in intervals that end at these times. Every span below begins and ends at one of them. */
 const MARKS = [3, 5, 10, 20, 25, 30]
 /** scripts/readme-figures.mjs reads the rows '0 to 5' and '20 to 25'. */
 const STEPS = [5, 10, 20, 25, 30]
 const TOTALS = [3, 10, 30]
-/** The speed "after 3 s" is that of the part that begins then. */
+/** The speed "after 3 s" is measured over the interval that starts at this time. */
 const TARGET_SECOND = 3
 
 export interface Part {
   readonly span: Span
   readonly operations: number
-  /** A little more than the span, because the last calls are waited for. */
+  /** Actual duration, slightly longer than the span because the last calls are awaited. */
   readonly seconds: number
-  /** Of all nodes. */
+  /** CPU time, summed over all nodes. */
   readonly cpuUs: number
 }
 
-/** The first load of one cluster, and what the same load does when the cluster is warm; NaN if that wasn't measured. */
+/** One cluster's cold-start results, and its warm results under the same load (NaN if not measured). */
 export interface FirstLoad {
   readonly store: string
   readonly parts: readonly Part[]
   readonly warm: { readonly perSecond: number; readonly cpuUs: number }
 }
 
-/** Splits a load of that length at the marks. */
+/** Splits a load of `seconds` into spans at the marks. */
 export function spansOf(seconds: number, marks: readonly number[] = MARKS): readonly Span[] {
   const ends = seconds > 0 ? [...marks.filter((mark) => mark < seconds), seconds] : []
   return ends.map((to, at) => [ends[at - 1] ?? 0, to])
@@ -61,7 +61,10 @@ export function firstLoadTables(loads: readonly FirstLoad[]): readonly Table[] {
   ]
 }
 
-/** The speed after 3 s divided by the warm speed, and what a proposal costs then. NaN if the load was too short. */
+/**
+ * Returns the ratio of throughput after 3 s to warm throughput, with a description of the CPU cost then. NaN if the
+ * load was too short.
+ */
 export function earlySpeed(load: FirstLoad | undefined): { readonly ratio: number; readonly why: string } {
   const part = load?.parts.find(({ span: [from] }) => from === TARGET_SECOND)
   if (load === undefined || part === undefined) return { ratio: Number.NaN, why: 'it was not measured' }

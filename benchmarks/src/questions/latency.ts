@@ -1,6 +1,6 @@
-// One proposer that waits for each proposal, so that every hop and every durable write shows. The result is a multiple
-// of what the machine needs at least: a durable write and a round trip, measured just before. bare-node shows how close
-// three Node processes can get to that.
+// Measures latency with a single sequential proposer, which exposes every hop and durable write. The result is a
+// multiple of the machine's lower bound: one durable write plus one round trip, measured just before. bare-node shows
+// how close three Node processes can get to that bound.
 import { join } from 'node:path'
 import { type Anchors, anchorTable, leastUs, measureAnchors } from '../measure/anchors.js'
 import { BareCluster } from '../cluster/bare-cluster.js'
@@ -72,7 +72,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
   }
 }
 
-/** Only for logs that write through `fs.write`. */
+/** Builds the hop-by-hop latency table. Works only for logs that write through `fs.write`. */
 async function hopsTable(
   all: readonly { readonly variant: string; readonly cluster: Cluster | BareCluster }[],
   { seconds, commandBytes }: OptionsOf<'latency'>,
@@ -85,7 +85,7 @@ async function hopsTable(
     await cluster.load({ callers: 1, seconds: 3 * seconds, commandBytes })
     const [leader = [], ...followers] = await Promise.all(processes.map((each) => each.ask('endMoments', {})))
     const calls = hopsOf(leader, followers, commandBytes)
-    // During the first half, V8 compiles the code that takes the notes.
+    // Discard the first half, during which V8 is still compiling the tracing code.
     columns.push(calls.slice(calls.length / 2))
   }
   const rowOf = (name: string, usOf: (hops: readonly number[]) => number) => [

@@ -1,5 +1,6 @@
-// What processes without a disk and a vote cost: the same three voters of `helios-raft/cluster` get the same load, while more or fewer of
-// them are members. All share the processors of one machine, so the leader's time for a write says more than the rate.
+// Measures the cost of diskless learners: the same three `helios-raft/cluster` voters get the same load while the
+// number of learners varies. All processes share one machine's CPUs, so the leader's CPU time per write is more
+// meaningful than throughput.
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child } from '../cluster/child.js'
@@ -51,7 +52,7 @@ export async function learnersBenchmark(options: OptionsOf<'learners'>, progress
   return { notes: [note], tables: [loads.table(), ratiosOf(all, options)] }
 }
 
-/** Resolves with their addresses. */
+/** Bootstraps a cluster of the voters, and resolves with their addresses. */
 async function found(voters: readonly Process[], directory: string): Promise<readonly string[]> {
   const ports = await freePorts(VOTERS.length)
   const members = Object.fromEntries(VOTERS.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
@@ -59,7 +60,10 @@ async function found(voters: readonly Process[], directory: string): Promise<rea
   return Object.values(members)
 }
 
-/** The function lets processes join or leave until so many are members. Those that have left take no time of the processors. */
+/**
+ * Returns a function that joins or removes processes until `count` of them are members. Processes that have left use no
+ * CPU time.
+ */
 function doorFor(processes: readonly Process[], addresses: readonly string[]): (count: number) => Promise<void> {
   let present = 0
   return async (count) => {

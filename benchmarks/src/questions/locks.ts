@@ -1,5 +1,5 @@
-// What a lock of `helios-raft/cluster` costs when many wait for it, and whether it keeps its promise while leaders are killed: three
-// processes of an application, over loopback and on the disk.
+// Measures the cost of a contended `helios-raft/cluster` lock, and checks mutual exclusion while leaders are killed.
+// Uses three application processes, over loopback and with disk storage.
 import { setTimeout as wait } from 'node:timers/promises'
 import { LockCluster } from '../cluster/lock-cluster.js'
 import type { Progress, Result } from '../measure/rounds.js'
@@ -38,7 +38,7 @@ async function costOf(cluster: LockCluster, waiters: number): Promise<readonly n
   return [waiters, ((await entries()) - before) / waiters, waiters / seconds]
 }
 
-/** All processes want all locks, all the time, while one leader after the other is killed. */
+/** Kills one leader after another while all processes continuously contend for all locks. */
 async function killLeaders(
   cluster: LockCluster,
   { locks, kills }: OptionsOf<'locks'>,
@@ -52,7 +52,7 @@ async function killLeaders(
     if (leader === undefined) continue
     progress(`kill ${kill} of ${kills}: ${leader}`)
     await cluster.kill(leader)
-    // Long enough for what it held to be taken for free.
+    // Wait long enough for the killed process's locks to expire.
     await wait(2 * ALIVE_MS)
     await cluster.startOne(leader)
     cycle(leader)
@@ -61,7 +61,7 @@ async function killLeaders(
   return judge(cluster, kills)
 }
 
-/** @throws Error when a token was given twice, or a lock was held by two at once */
+/** @throws Error if a token was issued twice, or two holders of a lock overlapped */
 function judge(cluster: LockCluster, kills: number): readonly (readonly [string, number])[] {
   const all = [...cluster.grants].filter(([lock]) => lock.startsWith('lock-'))
   const grants = all.flatMap(([, each]) => each)

@@ -1,5 +1,5 @@
-// What a proposal in flight holds in the leader's memory. The followers are stopped, so that nothing is committed, and
-// heap and buffers grow by the proposals alone.
+// Measures the leader's memory per in-flight proposal. The followers are paused, so nothing commits, and all heap and
+// buffer growth comes from the proposals.
 import { mkdirSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import type { HoldRequest } from '../cluster/calls.js'
@@ -9,9 +9,9 @@ import { heapSummary, readHeapProfile } from '../measure/heap-profile.js'
 import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
-/** Size of a command for the target, bytes. */
+/** Command size that the target is defined for, in bytes. */
 const USUAL_BYTES = 256
-/** Most that is proposed at once, bytes: half of what a leader accepts by default. */
+/** Maximum total size of the pending proposals, in bytes: half of a leader's default limit. */
 const MOST_BYTES = 32 * 1024 * 1024
 
 export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Progress): Promise<Result> {
@@ -40,7 +40,9 @@ export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Pr
   }
 }
 
-/** Resolves with the bytes that a proposal holds while the followers are stopped, when the cluster is whole again. */
+/**
+ * Measures the bytes retained per proposal while the followers are paused. Resolves after the cluster has recovered.
+ */
 async function held(cluster: Cluster, request: Omit<HoldRequest, 'on'>): Promise<number> {
   const { leader, followers } = cluster
   const proposals = Math.min(request.proposals, Math.floor(MOST_BYTES / request.commandBytes))

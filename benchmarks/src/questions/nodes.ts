@@ -1,5 +1,5 @@
-// What a larger cluster costs: the same load on clusters of several sizes. All nodes share the processors of one
-// machine.
+// Measures the cost of cluster size, by running the same load on clusters of several sizes. All nodes share one
+// machine's CPUs.
 import { join } from 'node:path'
 import { Clusters } from '../cluster/clusters.js'
 import type { Figures } from '../report/library-targets.js'
