@@ -1,5 +1,5 @@
-// Loaded before a server of a test, which runs unchanged. On demand it gives the process what makes nodes ill: another wall clock, a
-// disk that is slow or nearly full, and a network that takes nothing from it.
+// Preloaded into an unmodified server under test. Injects faults on demand: a wall-clock offset, a slow or nearly full
+// disk, and dropped outgoing traffic.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
@@ -8,7 +8,7 @@ let ailment = { clockMs: 0, writeMs: 0, isFull: false, mutePorts: [] }
 process.on('message', (changes) => {
   ailment = { ...ailment, ...changes }
 })
-// It must not keep the process alive by itself.
+// The IPC channel must not keep the process alive.
 process.channel?.unref()
 
 const { now } = Date
@@ -17,7 +17,7 @@ Date.now = () => now() + ailment.clockMs
 const { write } = fs
 fs.write = (...args) => {
   const done = args.at(-1)
-  // Only files of the log are written at a position.
+  // Only log files use positional writes.
   const isLog = typeof args[4] === 'number' && typeof done === 'function'
   if (!isLog || ailment.writeMs === 0) return write(...args)
   return write(...args.slice(0, -1), (...results) => setTimeout(done, ailment.writeMs, ...results))

@@ -1,4 +1,4 @@
-// Real processes of Atlas KV for the integration tests: start, watch, kill, and never leave one behind.
+// Starts, monitors and kills real Atlas KV processes for the integration tests, and makes sure that none is leaked.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -52,7 +52,7 @@ export class AtlasProcess {
     running.add(this)
   }
 
-  /** Waits until a text has been printed; rejects when the process ends without it. */
+  /** Waits until `text` appears on stdout. Rejects if the process exits first. */
   async waitForOutput(text: string | RegExp): Promise<void> {
     const matches = (): boolean => (typeof text === 'string' ? this.stdout.includes(text) : text.test(this.stdout))
     while (!matches()) {
@@ -70,7 +70,10 @@ export class AtlasProcess {
     return exit
   }
 
-  /** Not the event 'close': that one waits for the channel, too. */
+  /**
+   * Waits for the process to exit and its output to end. Avoids the 'close' event, which also waits for the IPC
+   * channel.
+   */
   async #ended(): Promise<Exit> {
     const streams = [this.child.stdout, this.child.stderr].map(async (stream) => stream && (await once(stream, 'end')))
     const [code, signal] = (await once(this.child, 'exit')) as [number | null, NodeJS.Signals | null]
@@ -87,16 +90,16 @@ export class AtlasProcess {
 
 const running = new Set<AtlasProcess>()
 
-/** For afterEach: ends what still runs. */
+/** Kills all remaining processes. Call it from `afterEach`. */
 export async function cleanUp(): Promise<void> {
   await Promise.all([...running].map((process) => process.kill()))
 }
 
 export { freePorts }
 
-/** TLS on every port, and a password, for up to nine nodes. */
+/** Security settings for up to nine nodes: TLS on every port and a password. */
 export interface Protection {
-  /** Of the certificates; those of the nodes are NODE.crt and NODE.key. */
+  /** Certificate directory. Each node's files are NODE.crt and NODE.key. */
   readonly directory: string
   readonly password: string
   readonly ca: string
@@ -118,9 +121,9 @@ function flagsOf({ directory }: Protection, id: string): readonly string[] {
   return Object.entries(files).map(([flag, name]) => `--${flag}=${join(directory, name)}`)
 }
 
-/** Elections that are quick. On a busy machine a leader may lose its office to one at any time. */
+/** Timings for fast elections. On a busy machine, they can cause a leader change at any time. */
 const TIMINGS: readonly string[] = ['--election-timeout=300ms', '--heartbeat-interval=50ms']
-/** For tests that name the leader: it stays one until somebody else is told to lead. */
+/** Timings for tests that need a stable leader, which changes only through a leadership transfer. */
 export const CALM: readonly string[] = ['--election-timeout=4s', '--heartbeat-interval=100ms']
 
 interface AtlasNode {
@@ -130,7 +133,7 @@ interface AtlasNode {
   readonly http: number
 }
 
-/** Of what a node says of itself. */
+/** The fields of a node's status that tests use. */
 interface AtlasStatus {
   readonly role: string
   readonly suffrage: string
@@ -142,11 +145,11 @@ interface AtlasStatus {
   readonly explanation: string | null
 }
 
-/** Three nodes in one directory, each startable again, and those that join them. */
+/** A cluster of three restartable nodes in one directory, plus any nodes that join later. */
 export class AtlasCluster {
   readonly #nodes: AtlasNode[]
   readonly processes = new Map<string, AtlasProcess>()
-  /** For the next start of each node, in addition to that of the tests. */
+  /** Extra environment variables for nodes started from now on, added to the test process's environment. */
   environment: NodeJS.ProcessEnv = {}
   readonly #directory = tempDirectory()
   #extra: readonly string[]
@@ -167,7 +170,7 @@ export class AtlasCluster {
     return cluster
   }
 
-  /** Three nodes that know of each other, none of them started. */
+  /** Creates a cluster of three nodes configured as each other's peers, without starting them. */
   static async listed(extra: readonly string[] = [], by: Protection | null = null): Promise<AtlasCluster> {
     const ports = await freePorts(9)
     const port = (i: number): number => ports[i] ?? 0
@@ -180,7 +183,7 @@ export class AtlasCluster {
     return new AtlasCluster(nodes, extra, by)
   }
 
-  /** Those that have ever been started. */
+  /** All of the cluster's nodes, whether or not they are running. */
   get nodes(): readonly AtlasNode[] {
     return this.#nodes
   }
@@ -189,32 +192,38 @@ export class AtlasCluster {
     for (const { id } of this.nodes) this.startNode(id)
   }
 
-  /** Every node has that from its next start on, and clients can do both at once with `--insecure` among the flags. */
+  /**
+   * Applies the security settings to each node from its next start. If `extra` includes `--insecure`, clients use
+   * either TLS or plaintext.
+   */
   protect(by: Protection, extra: readonly string[]): void {
     this.#extra = extra
     this.#protection = { ...by, takesPlain: extra.includes('--insecure') }
     this.#client = clientFor(this.#protection)
   }
 
-  /** Every node gets another Raft port, for its next start. */
+  /** Assigns every node a new Raft port, effective at its next start. */
   async move(): Promise<void> {
     const ports = await freePorts(this.#nodes.length)
     this.#nodes.splice(0, ports.length, ...this.#nodes.map((node, at) => ({ ...node, raft: ports[at] ?? 0 })))
   }
 
-  /** Starts a node and waits until it is one of the others. @param member - HTTP or RESP port of a member */
+  /**
+   * Starts a new node and waits until it has joined the cluster.
+   * @param member - HTTP or RESP port of a member
+   */
   async join(id: string, member: number): Promise<void> {
     const [resp = 0, raft = 0, http = 0] = await freePorts(3)
     this.#nodes.push({ id, resp, raft, http })
     await this.rejoin(id, member)
   }
 
-  /** The same, for one that was one of them before, at its old place. */
+  /** Restarts a former member on its old ports and waits until it has rejoined. */
   async rejoin(id: string, member: number): Promise<void> {
     await this.startJoining(id, member).waitForOutput('Joined the cluster')
   }
 
-  /** Starts it so that it asks to be added, and no more. */
+  /** Starts a node with --raft-join, without waiting for it to join. */
   startJoining(id: string, member: number): AtlasProcess {
     return this.#start(id, `--raft-join=127.0.0.1:${member}`)
   }
@@ -246,7 +255,7 @@ export class AtlasCluster {
     return join(this.#directory, id)
   }
 
-  /** A new disk. The node must not run. */
+  /** Deletes the node's data directory, as if its disk were replaced. The node must be stopped. */
   wipe(id: string): void {
     rmSync(this.directory(id), { recursive: true, force: true })
   }
@@ -283,7 +292,10 @@ export class AtlasCluster {
     return (await this.ask(this.node(id).http, 'GET', '/admin/status')).body as never
   }
 
-  /** Over TLS and signed where the cluster has that. @param http - port of the node that is asked */
+  /**
+   * Sends an HTTP request, signed and over TLS if the cluster is secured.
+   * @param http - HTTP port of the target node
+   */
   async ask(http: number, method: string, path: string): Promise<{ readonly status: number; readonly body: unknown }> {
     const client = await this.#client
     const target = {
@@ -295,7 +307,7 @@ export class AtlasCluster {
     return { status, body: JSON.parse(text) }
   }
 
-  /** A connection to that port for RESP, with the password shown. */
+  /** Opens a RESP connection to the port and authenticates if the cluster has a password. */
   async connect(resp: number): Promise<RespClient> {
     const id = this.#nodes.find((node) => node.resp === resp)?.id ?? null
     const client = await RespClient.over(

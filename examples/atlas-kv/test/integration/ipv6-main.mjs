@@ -1,5 +1,5 @@
-// Runs in a network of its own, which has only loopback: two nodes found a cluster over IPv6, and a third one joins it. All listen on
-// bare ports. Prints what clients are told as JSON.
+// Runs in a loopback-only network namespace: two nodes bootstrap a cluster over IPv6, and a third joins. All listen on
+// a port without a host. Prints the replies that clients get, as JSON.
 import { spawn } from 'node:child_process'
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -16,7 +16,7 @@ for (const [at, entrance] of ENTRANCES.entries()) {
   spawn(process.execPath, [SERVER, ...raft, ...rest], { stdio: ['ignore', 2, 2] })
 }
 
-/** The reply or the error, as text. */
+/** Sends a command and returns the reply or the error message as a string. */
 async function ask(host, ...command) {
   const client = await RespClient.connect(6003, host).catch(() => null)
   return String(await client?.call(...command).catch(({ message }) => message))
@@ -26,5 +26,5 @@ let moved = ''
 while (!moved.includes('MOVED')) moved = await wait(100).then(() => ask('::1', 'SET', 'key', '1'))
 const ends = await Promise.all(['::1', '127.0.0.1'].map((host) => ask(host, 'CLIENT', 'INFO')))
 console.log(JSON.stringify({ moved, ends: ends.map((line) => /laddr=(\S+)/.exec(line)?.[1]) }))
-// The nodes end with the namespace of processes.
+// The nodes are killed when the PID namespace is destroyed.
 process.exit()

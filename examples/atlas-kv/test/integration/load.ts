@@ -1,22 +1,23 @@
-// Clients of Atlas KV that write without pause and count what they were told: acknowledged, unknown, and how long nobody was
-// answered. A write that failed for certain is written again; a client whose node is gone or out goes to another one.
+// Atlas KV clients that write continuously and track acknowledged writes, unknown outcomes and the longest gap between
+// acknowledgements. A write that definitely failed is retried. A client switches nodes when its node is down or
+// removed.
 import { RespClient } from '../../src/resp/resp-client.js'
 
 interface AtlasLoadOptions {
   readonly clients: number
-  /** RESP ports to choose from, at each moment. */
+  /** Returns the RESP ports that clients can currently use. */
   readonly ports: () => readonly number[]
-  /** @defaultValue plain, without a password */
+  /** @defaultValue a plaintext connection without a password */
   readonly connect?: ((port: number) => Promise<RespClient>) | undefined
 }
 
 export class AtlasLoad {
-  /** INCRs of `n`. */
+  /** Number of acknowledged INCRs of the key `n`. */
   acknowledged = 0
   unknown = 0
   /** Keys whose SET was acknowledged, with their values. */
   readonly values = new Map<string, string>()
-  /** What no client may ever be told. */
+  /** Unexpected errors that no client should ever receive. */
   readonly surprises: string[] = []
   /** The longest time without an acknowledged INCR, ms. */
   longestGapMs = 0
@@ -31,7 +32,7 @@ export class AtlasLoad {
     this.#running = Promise.all(Array.from({ length: clients }, (_, i) => this.#client(i, ports)))
   }
 
-  /** Resolves when that many more are acknowledged. */
+  /** Resolves after `count` more INCRs are acknowledged. */
   async more(count: number): Promise<void> {
     const target = this.acknowledged + count
     while (this.acknowledged < target) await new Promise<void>((resolve) => this.#waiting.add(resolve))
@@ -52,7 +53,7 @@ export class AtlasLoad {
     }
   }
 
-  /** Until this node can't serve any more. */
+  /** Writes until the node stops serving or the load is stopped. */
   async #write(client: RespClient, prefix: string): Promise<void> {
     for (let i = 0; !this.#isOver; i++) {
       const key = `${prefix}-${i}`
@@ -75,7 +76,7 @@ export class AtlasLoad {
     this.#waiting.clear()
   }
 
-  /** Whether the client should go elsewhere. */
+  /** Records an error and returns whether the client should switch nodes. */
   #refused(message: string): boolean {
     if (/^(UNKNOWN|TIMEOUT) /.test(message)) this.unknown += 1
     else if (!/^(CLUSTERDOWN|BUSY|LOADING) /.test(message)) this.surprises.push(message)

@@ -1,4 +1,4 @@
-// A Prometheus of a test, on a free port of this machine, which collects from the nodes of a test cluster and from nobody else.
+// A Prometheus server for tests. It listens on a free local port and scrapes only the nodes of a test cluster.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
@@ -21,7 +21,10 @@ export class Prometheus {
     this.#url = url
   }
 
-  /** Collects each second. @param ports - of HTTP, of the nodes */
+  /**
+   * Starts Prometheus with a scrape interval of one second.
+   * @param ports - the nodes' HTTP ports
+   */
   static async start(ports: readonly number[], by: Protection, rules: string): Promise<Prometheus> {
     const directory = tempDirectory()
     const config = {
@@ -51,7 +54,7 @@ export class Prometheus {
     return prometheus
   }
 
-  /** What an expression gives now. */
+  /** Evaluates a PromQL expression as an instant query. */
   async ask(expression: string): Promise<readonly Series[]> {
     const answer = await fetch(`${this.#url}/api/v1/query`, {
       method: 'POST',

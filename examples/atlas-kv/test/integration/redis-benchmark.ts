@@ -1,9 +1,9 @@
-// Runs of the real redis-benchmark, one after the other, each counting on a key of its own: a run that ends well had an
-// answer to each of its INCRs, and its key must hold exactly that many. It ends at the first error; then it may hold less.
+// Runs the real redis-benchmark repeatedly, each run incrementing its own key. After a successful run, every INCR was
+// acknowledged and the key must equal their count. A run stops at the first error, in which case the key may be lower.
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 
-/** INCRs of one run. */
+/** Number of INCRs per run. */
 export const RUN_COUNT = 100
 const CLIENTS = 8
 
@@ -11,25 +11,25 @@ export function hasRedisBenchmark(): boolean {
   return spawnSync('redis-benchmark', ['--version']).status === 0
 }
 
-/** One end of the program. */
+/** Result of one redis-benchmark run. */
 interface BenchmarkRun {
   readonly key: string
-  /** What it said of the error that ended it; null after all of its INCRs were acknowledged. */
+  /** The error that aborted the run, or null if all of its INCRs were acknowledged. */
   readonly error: string | null
 }
 
-/** Programs that run, and those who would start another one. */
+/** Running processes, and the loops that would start new ones. */
 const running = new Set<ChildProcess>()
 const open = new Set<RedisBenchmarks>()
 
-/** For afterEach. */
+/** Stops all benchmark loops and kills their processes. Call it from `afterEach`. */
 export async function endBenchmarks(): Promise<void> {
   const ends = [...open].map((benchmarks) => benchmarks.end())
   for (const child of running) child.kill('SIGKILL')
   await Promise.allSettled(ends)
 }
 
-/** The program against one port each, started again whenever it ends, until `end`. */
+/** Runs redis-benchmark in a loop against each port until `end` is called. */
 export class RedisBenchmarks {
   readonly runs: BenchmarkRun[] = []
   #isOver = false
@@ -38,7 +38,7 @@ export class RedisBenchmarks {
 
   constructor(ports: readonly number[]) {
     this.#loops = Promise.all(ports.map((port) => this.#loop(port)))
-    // `end` reports it to the waiting caller.
+    // Prevents an unhandled rejection; `end` reports the error to its caller.
     this.#loops.catch(() => undefined)
     open.add(this)
   }
@@ -51,13 +51,13 @@ export class RedisBenchmarks {
     return this.runs.filter(({ error }) => error !== null)
   }
 
-  /** Resolves when that many more have ended well. */
+  /** Resolves after `count` more runs have succeeded. */
   async more(count: number): Promise<void> {
     const target = this.completed.length + count
     while (this.completed.length < target) await new Promise<void>((resolve) => this.#waiting.add(resolve))
   }
 
-  /** Lets those end that run. */
+  /** Stops starting runs and waits for the current ones to finish. */
   async end(): Promise<void> {
     this.#isOver = true
     open.delete(this)

@@ -1,4 +1,4 @@
-// Cluster clients that keep retrying while their node is down, and that a test closes together.
+// ioredis clients that keep reconnecting while their node is down, and are all closed together after a test.
 import { Redis } from 'ioredis'
 import type { AtlasCluster } from './atlas-process.js'
 
@@ -11,7 +11,7 @@ export function connect(cluster: AtlasCluster, id: string): Redis {
   return client
 }
 
-/** For afterEach. */
+/** Disconnects all clients. Call it from `afterEach`. */
 export function disconnect(): void {
   for (const client of clients.splice(0)) client.disconnect()
 }

@@ -1,4 +1,5 @@
-// Loaded into the process of a node before the server, which runs unchanged: each write takes as long as its parent says.
+// Preloaded into a node process before the unmodified server. Delays each file write by a duration that the parent
+// process sets.
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 

@@ -1,4 +1,5 @@
-// A collector for tests: takes OTLP over HTTP on loopback, and reads it with the official messages of the protocol.
+// An OpenTelemetry collector for tests. Receives OTLP over HTTP on loopback and decodes it with the official protobuf
+// definitions.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import root from 'otlp-messages/build/src/generated/root.js'
@@ -7,15 +8,15 @@ export interface ReceivedSpan {
   readonly name: string
   readonly traceId: string
   readonly spanId: string
-  /** Empty for none. */
+  /** Empty for a root span. */
   readonly parentSpanId: string
   readonly ms: number
-  /** Of the process that sent it. */
+  /** Resource attributes of the sending process. */
   readonly resource: Readonly<Record<string, unknown>>
   readonly attributes: Readonly<Record<string, unknown>>
 }
 
-/** Has no types of its own. */
+/** Shape of the generated protobuf module, which ships no types. */
 interface Messages {
   readonly opentelemetry: {
     readonly proto: {

@@ -1,9 +1,12 @@
-// Prometheus itself, for tests of what it is given: Debian's package `prometheus`.
+// Helpers for testing the monitoring files with the real Prometheus tools (Debian package `prometheus`).
 import { spawnSync } from 'node:child_process'
 
 const PROGRAMS = ['prometheus', 'promtool']
 
-/** False where it isn't installed, with a line that says what is skipped. @throws Error in CI, where nothing may be skipped */
+/**
+ * Returns whether Prometheus is installed. If it isn't, logs what is being skipped.
+ * @throws Error in CI, where skipping isn't allowed
+ */
 export function hasPrometheus(skipped: string): boolean {
   const missing = PROGRAMS.filter((program) => spawnSync(program, ['--version']).status !== 0)
   if (missing.length === 0) return true
@@ -13,7 +16,7 @@ export function hasPrometheus(skipped: string): boolean {
   return false
 }
 
-/** What a run of promtool says. */
+/** Runs promtool and returns its exit status and output. */
 export function promtool(
   args: readonly string[],
   input = '',

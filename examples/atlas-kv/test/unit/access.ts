@@ -1,4 +1,4 @@
-// Access for tests of the servers: with no password, or with those of some users.
+// Access control fixtures for server tests, with or without user passwords.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,13 +8,13 @@ import type { PasswordSources } from '../../src/config/password-options.js'
 
 const SILENT: Logger = { debug() {}, info() {}, warn() {}, error() {} }
 
-/** Wrong passwords are answered at once. */
+/** Creates an `Access` that rejects wrong passwords without a delay. */
 export function accessOf(sources: Partial<PasswordSources>, logger: Logger = SILENT): Promise<Access> {
   const all = { password: null, passwordFile: null, usersFile: null, ...sources }
   return Access.open({ sources: all, logger, delayMs: 0 })
 }
 
-/** Users as in --users-file, and the password `secret` for everything. */
+/** Creates an `Access` from --users-file lines, plus the admin password `secret`. */
 export async function accessOfUsers(...users: readonly string[]): Promise<Access> {
   const directory = mkdtempSync(join(tmpdir(), 'atlas-users-'))
   try {
@@ -25,5 +25,5 @@ export async function accessOfUsers(...users: readonly string[]): Promise<Access
   }
 }
 
-/** Without passwords. */
+/** An `Access` that requires no password. */
 export const OPEN: Access = await accessOf({})

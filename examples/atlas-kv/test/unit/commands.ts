@@ -73,13 +73,13 @@ const type = <Type extends string>(name: Type): fc.Arbitrary<Type> => fc.constan
 const pairs = fc.array(fc.tuple(key, value), { maxLength: 4 })
 const database = fc.constantFrom(1, 2, 15)
 
-/** A script as it comes from a client who may do everything. */
+/** Builds a script command as sent by a client with full permissions. */
 export function script(text: string, keys: readonly string[] = [], values: readonly string[] = []): ScriptCommand {
   const may = { mayWrite: true, mayFlush: true, mayGrow: true, maxDataBytes: 0, maxValueBytes: 400 }
   return { type: 'script', text: bytes(text), keys, values: values.map(bytes), ...may }
 }
 
-/** What scripts are made of: writes, errors in mid-script, answers of all kinds, chance, and order. */
+/** Sample scripts covering writes, mid-script errors, every kind of reply, randomness and iteration order. */
 const SCRIPTS = [
   "return redis.call('set', KEYS[1], ARGV[1])",
   "return redis.pcall('incrby', KEYS[1], 5)",
@@ -95,7 +95,7 @@ const arbScript = fc
   .tuple(fc.constantFrom(...SCRIPTS), key, value)
   .map(([text, name, argument]) => ({ ...script(text, [name]), values: [argument] }))
 
-/** Also those that a transaction may hold. */
+/** Simple commands, which are also the ones allowed inside a transaction. */
 const arbSimple: fc.Arbitrary<SimpleCommand> = fc.oneof(
   arbScript,
   arbSet,
@@ -138,7 +138,7 @@ export const arbCommand: fc.Arbitrary<KvCommand> = fc.oneof(
   }),
 )
 
-/** Commands with rising timestamps, as a log has them. */
+/** A sequence of commands with non-decreasing timestamps, as in a Raft log. */
 export const arbLog: fc.Arbitrary<readonly { readonly command: KvCommand; readonly timestamp: number }[]> = fc
   .array(fc.record({ command: arbCommand, step: fc.nat(1_500) }), { maxLength: 60 })
   .map((items) => {
@@ -160,7 +160,7 @@ export function applyAll(
   return machine
 }
 
-/** A result that came in one turn. */
+/** Returns a synchronous `apply` result. Throws if the command needs more than one event loop turn. */
 export function applied(result: KvResult | Promise<KvResult>): KvResult {
   if (result instanceof Promise) throw new Error('the command takes several turns')
   return result

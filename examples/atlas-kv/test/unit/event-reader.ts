@@ -1,4 +1,5 @@
-// Reads server-sent events as a browser does: an event counts when its empty line has come, and the last id stays.
+// Parses server-sent events as a browser does: an event is dispatched at its terminating blank line, and the last event
+// ID carries over.
 export interface SentEvent {
   readonly id: string
   readonly data: any
@@ -7,7 +8,7 @@ export interface SentEvent {
 export class EventReader {
   /** The id that a client would resume from. */
   lastId = ''
-  /** Comments, which clients don't see. */
+  /** Comment lines received, which a real client would ignore. */
   readonly comments: string[] = []
   readonly #body: AsyncIterator<Uint8Array>
   readonly #decoder = new TextDecoder()
@@ -17,7 +18,7 @@ export class EventReader {
     this.#body = body[Symbol.asyncIterator]()
   }
 
-  /** The next event; null at the end. */
+  /** Returns the next event, or null at the end of the stream. */
   async next(): Promise<SentEvent | null> {
     for (;;) {
       const block = await this.#block()

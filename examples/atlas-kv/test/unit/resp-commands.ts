@@ -1,4 +1,4 @@
-// A server of commands without a network, for tests of replies. It applies writes at once.
+// Runs RESP commands without a network, for testing replies. Writes are applied immediately.
 import type { CallOptions } from 'helios-raft'
 import type { Access } from '../../src/access/access.js'
 import { Gatekeeper } from '../../src/doors/gatekeeper.js'
@@ -73,7 +73,7 @@ export class CommandRunner {
     refusal: TOO_OLD,
     rise: async (): Promise<void> => {},
   }
-  /** How the node answers a call of `replicas`. */
+  /** Stub for the node's `replicas` method. */
   replicas: (index: number, count: number, options: CallOptions) => Promise<number> = async () => 2
   client: ClientPresence = { ended: new AbortController().signal, closed: new AbortController().signal }
   #index = 0
@@ -134,7 +134,7 @@ export class CommandRunner {
     }
   }
 
-  /** The bytes of the reply, latin-1. */
+  /** Runs a command and returns the raw reply as a latin-1 string. */
   run(args: Arguments): string {
     const step = commandStep(args, this.session)
     if (step.kind === 'answer') step.reply(this.writer)
@@ -150,7 +150,7 @@ export class CommandRunner {
     return this.writer.take()
   }
 
-  /** The bytes of the reply of a command that may have to wait. */
+  /** Runs a command that may block and resolves with the raw reply. */
   async ask(...args: readonly string[]): Promise<string> {
     const step = commandStep(
       args.map((arg) => Buffer.from(arg, 'latin1')),

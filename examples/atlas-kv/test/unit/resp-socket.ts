@@ -1,10 +1,10 @@
-// A RESP server over a single node, and a client on a real socket, for tests of what happens between them.
+// A RESP server backed by a single node, and a client on a real socket, for connection-level tests.
 import type { Socket } from 'node:net'
 import { RespServer, type RespServerOptions } from '../../src/resp/resp-server.js'
 import { OPEN } from './access.js'
 import type { SingleNode } from './single-node.js'
 
-/** It throws what it should report, unless the changes say otherwise. */
+/** Creates a RESP server for the node. Reported errors are thrown unless `changes` overrides `report`. */
 export function respServerOf(node: SingleNode, changes: Partial<RespServerOptions>): RespServer {
   return new RespServer({
     node: node as never,
@@ -48,7 +48,7 @@ export class Client {
     }
   }
 
-  /** What the server has sent by the time that `isDone` holds. */
+  /** Resolves with the text received so far, once `isDone` returns true or the connection closes. */
   async until(isDone: (text: string) => boolean): Promise<string> {
     while (!isDone(this.text) && !this.closed) {
       await new Promise<void>((resolve) => this.#waiting.add(resolve))

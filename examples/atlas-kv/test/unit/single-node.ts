@@ -1,4 +1,4 @@
-// A cluster of one node, for tests of the servers. It applies at once, records its calls, and fails when told to.
+// A fake single-node cluster for server tests. It applies commands immediately, records its calls, and fails on demand.
 import type { CallOptions, Configuration, Member, MembershipOptions, MemberSpec, MemberUpdate } from 'helios-raft'
 import { RaftError } from 'helios-raft'
 import type { Hono } from 'hono'
@@ -26,19 +26,22 @@ export class SingleNode {
   /** The leader's wall clock when it appends. */
   wallTime = (): number => 1_000_000
   error: unknown = null
-  /** How many voters hold a write, this node included; and the arguments of the calls: index, count, options. */
+  /**
+   * Result of `replicas`: the number of voters that hold a write, including this node. `replicaCalls` records each
+   * call's index, count and options.
+   */
   held = 2
   readonly replicaCalls: (readonly [number, number, CallOptions])[] = []
   readonly writer = new Writer({ node: this as never, now: () => 0 })
   changes: object = {}
   readonly admin = new Administration({ node: this as never, patienceMs: 10 })
-  /** What `status().configuration` holds. */
+  /** The members reported in `status().configuration`. */
   members: readonly Member[] = STATUS.configuration.members
-  /** The operator's calls, in order. */
+  /** Recorded admin calls, in order. */
   readonly adminCalls: (readonly unknown[])[] = []
-  /** Errors for the operator's calls, one after the other. */
+  /** Errors to throw from successive admin calls. */
   readonly refusals: unknown[] = []
-  /** Of the state machine, as the cluster has it. */
+  /** The cluster's current state machine version. */
   version = 2
   /** Awaited before anything is applied. */
   gate: Promise<void> = Promise.resolve()
@@ -137,7 +140,7 @@ export class SingleNode {
   }
 }
 
-/** The routes of HTTP over this node; `report` takes unexpected errors. */
+/** Creates the HTTP app for the node. `report` receives unexpected errors. */
 export function httpAppOf(
   node: SingleNode,
   report: (error: unknown) => void = () => {},

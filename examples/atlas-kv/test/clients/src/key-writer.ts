@@ -1,11 +1,11 @@
-// Writes with a client in this process until it is told to end.
+// Writes keys with an in-process client until stopped.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Writing } from './trial-cluster.js'
 
-/** After an error. */
+/** Delay before the next write after an error. */
 const PAUSE_MS = 20
 
-/** @param set - resolves when the write was answered with OK */
+/** @param set - writes a key and resolves when the write is acknowledged */
 export function writeKeys(prefix: string, set: (key: string, value: string) => Promise<unknown>): Writing {
   const acknowledged: string[] = []
   const errors = new Map<string, number>()

@@ -1,11 +1,11 @@
-// Versions as their packages tell them.
+// Reads package versions from package.json.
 import { readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { dirname, join } from 'node:path'
 
-/** Of a package that this workspace depends on. */
+/** Returns the installed version of a dependency of this workspace. */
 export function packageVersion(name: string): string {
-  // Not every package lets its package.json be imported, so it is looked for above the entry.
+  // Not every package exports its package.json, so search upward from the entry point.
   for (let at = dirname(fileURLToPath(import.meta.resolve(name))); ; at = dirname(at)) {
     const found = manifestIn(at)
     if (found?.name === name) return found.version

@@ -1,4 +1,4 @@
-// What the trial uses of redlock 4, which has no types of its own.
+// Type declarations for the parts of redlock 4 that the trial uses. The package ships no types.
 declare module 'redlock' {
   import type { Redis } from 'ioredis'
 

@@ -1,4 +1,4 @@
-// Three real nodes on free ports, which the trials share, and from which each takes one away for a while.
+// A real three-node cluster on free ports, shared by the trials, with helpers to kill and restart nodes.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -8,18 +8,18 @@ import { DemoCluster } from '../../../dist/tools/demo-cluster.js'
 import { freeNodes, type LocalNode } from '../../../dist/tools/local-cluster.js'
 import { type LocalSecurity, secure } from '../../../dist/tools/local-security.js'
 
-/** A client that takes longer to resume has not recovered by itself. */
+/** A client that takes longer than this to resume writing has failed to recover. */
 const RECOVERY_MS = 30_000
 const POLL_MS = 10
-/** Writes that must be answered after a node has died. */
+/** Number of writes that must be acknowledged after a node is killed. */
 const WRITES = 50
 const LEADER_KILLS = 3
 
-/** A client that writes one key after the other, each with its own name as the value. */
+/** A client that writes keys sequentially, using each key's name as its value. */
 export interface Writing {
-  /** Keys whose write was answered with OK, as they come. */
+  /** Keys whose writes were acknowledged, in order. */
   readonly acknowledged: readonly string[]
-  /** Answers with an error, by their text. */
+  /** Error counts by message. */
   readonly errors: ReadonlyMap<string, number>
   end(): Promise<void>
 }
@@ -35,7 +35,7 @@ export class TrialCluster {
     this.security = security
   }
 
-  /** @param isSecure - with TLS on every port, and a password */
+  /** @param isSecure - whether to enable TLS on every port and require a password */
   static async start(isSecure = false): Promise<TrialCluster> {
     const directory = await mkdtemp(join(tmpdir(), 'atlas-clients-'))
     const nodes = await freeNodes()
@@ -56,23 +56,23 @@ export class TrialCluster {
     return this.#cluster.nodes
   }
 
-  /** For RESP, on 127.0.0.1. */
+  /** The nodes' RESP ports on 127.0.0.1. */
   get ports(): readonly number[] {
     return this.#cluster.nodes.map(({ resp }) => resp)
   }
 
-  /** The port of a node that doesn't lead. */
+  /** Returns the RESP port of a follower. */
   async followerPort(): Promise<number> {
     const leader = await this.#cluster.agreedLeader()
     return this.#cluster.nodes.find(({ id }) => id !== leader)?.resp ?? 0
   }
 
-  /** On the first node. */
+  /** Sends a command to the first node. */
   call(...args: readonly string[]): Promise<Reply> {
     return this.#cluster.call(this.#cluster.nodes[0]?.id ?? '', ...args)
   }
 
-  /** Runs something while the leader is dead, killed a moment ago. */
+  /** Kills the leader, calls `run` immediately, and restarts the node afterward. */
   async withoutLeader<T>(run: () => Promise<T>): Promise<T> {
     const leader = await this.#cluster.agreedLeader()
     await this.#cluster.kill(leader)
@@ -114,7 +114,7 @@ export class TrialCluster {
   }
 }
 
-/** Waits for the next writes. Resolves with how long the first of them took, ms. */
+/** Waits for the next `WRITES` acknowledged writes. Resolves with the time until the first one, in ms. */
 async function moreWrites({ acknowledged, errors }: Progress, id: string): Promise<number> {
   const [before, start] = [acknowledged.length, performance.now()]
   let first = 0

@@ -1,17 +1,17 @@
-// What is tried with one client library, and what came of it.
+// Defines a trial: a compatibility test of one client library against the cluster.
 import type { TrialCluster } from './trial-cluster.js'
 
 export interface Trial {
   readonly library: string
-  /** Of the installed library. Throws NotTried where there is none. */
+  /** Returns the installed library's version. Throws NotTried if it isn't installed. */
   version(): string | Promise<string>
-  /** What it is for, as the table shows it. */
+  /** Description of the scenario, as shown in the results table. */
   readonly tried: string
-  /** Resolves with what was seen, in a few words. Rejects when the library doesn't do its job. */
+  /** Resolves with a short summary of the result. Rejects if the trial fails. */
   run(cluster: TrialCluster): Promise<string>
 }
 
-/** Something is missing on this machine. The message says what, and how to get it. */
+/** Thrown when a prerequisite is missing on this machine. The message names it and explains how to install it. */
 export class NotTried extends Error {}
 
 export function expectEqual(actual: unknown, expected: unknown, what: string): void {

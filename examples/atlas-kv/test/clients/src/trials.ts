@@ -1,4 +1,4 @@
-// All trials, in the order of the table.
+// All trials, in the order of the results table.
 import type { Trial } from './trial.js'
 import { IOREDIS } from './trials/ioredis.js'
 import { KEYV } from './trials/keyv.js'

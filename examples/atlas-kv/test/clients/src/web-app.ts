@@ -1,4 +1,4 @@
-// An Express app on a free port, and a browser's worth of requests to it.
+// An Express app on a free port, with a minimal client that passes cookies like a browser.
 import { once } from 'node:events'
 import type { Server } from 'node:http'
 import type { AddressInfo } from 'node:net'

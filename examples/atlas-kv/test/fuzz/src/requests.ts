@@ -1,4 +1,4 @@
-// What HTTP requests ask for, and by what they show who sends them.
+// Fuzz targets for parsing HTTP requests and their signatures.
 import { HttpError } from '../../../dist/admin/http-error.js'
 import { formatProof, parseProof } from '../../../dist/doors/signature.js'
 import { idempotencyKeyOf } from '../../../dist/http/idempotent-write.js'
@@ -23,7 +23,7 @@ const bodies: FuzzTarget = {
   isRefusal: isHttpError,
 }
 
-/** A line each: query, If-Match, If-None-Match and Idempotency-Key. */
+/** The input has one line each for the query string, If-Match, If-None-Match and Idempotency-Key. */
 const headers: FuzzTarget = {
   name: 'http-headers',
   samples: () =>

@@ -1,4 +1,4 @@
-// What comes in on the RESP port, and what the client of the demo reads.
+// Fuzz targets for the RESP parsers: commands received by the server, and replies read by the demo client.
 import { splitInline } from '../../../dist/resp/inline.js'
 import { ProtocolError, RefusedCommand, RespParser } from '../../../dist/resp/parser.js'
 import { ReplyParser } from '../../../dist/resp/reply-parser.js'
@@ -26,7 +26,7 @@ const commands: FuzzTarget = {
 
 type Found = { readonly command: unknown } | { readonly error: unknown; readonly message: string }
 
-/** All commands as the connection takes them: it ends at the first error. */
+/** Parses commands as a connection does, stopping at the first error. */
 function commandsIn(chunks: readonly Uint8Array[]): readonly Found[] {
   const found: Found[] = []
   const parser = new RespParser()
@@ -62,7 +62,8 @@ const replies: FuzzTarget = {
   feed(input) {
     const whole = repliesIn([input])
     const cut = repliesIn(bytewise(input))
-    // A line of another protocol is refused as soon as it is known, so that less of it is in the message.
+    // A non-RESP line is rejected as soon as it is detected, so with bytewise input the error message quotes less of
+    // it.
     expect(
       cut.error === whole.error || (cut.error !== null && whole.error !== null),
       'only one way of cutting is refused',

@@ -1,4 +1,4 @@
-// Scripts in Lua, as clients send them. Whatever a script does, two nodes must come to the same state and the same answer.
+// Fuzz target for client Lua scripts. For any script, two nodes must reach the same state and return the same reply.
 import { isDeepStrictEqual } from 'node:util'
 import { luaProgram } from '../../../dist/lua/lua-programs.js'
 import type { ScriptCommand } from '../../../dist/state-machine/command.js'
@@ -30,7 +30,7 @@ const scripts: FuzzTarget = {
     expect(isDeepStrictEqual(results[0], results[1]), 'a script answers differently on two nodes')
     expect(one.digest() === other.digest(), 'a script leaves two nodes with different data')
   },
-  // The interpreter, and what it keeps ready.
+  // Memory allowance for the Lua interpreter and its caches.
   freeBytes: 128 * 1024 * 1024,
   isRefusal: () => false,
 }

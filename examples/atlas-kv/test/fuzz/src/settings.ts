@@ -1,4 +1,4 @@
-// What people write for Atlas KV: command lines, and the files that a node reads at its start.
+// Fuzz targets for Atlas KV's configuration: command lines and the files that a node reads at startup.
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -28,7 +28,7 @@ const OPERATOR = [
   ['recover', '--data-dir', 'DIR', '--members', 'a=h:1', '--dry-run'],
 ]
 
-/** A word a line. */
+/** Creates a command-line target whose input has one argument per line. */
 function commandLine(
   name: string,
   lines: readonly (readonly string[])[],
@@ -43,7 +43,7 @@ function commandLine(
   }
 }
 
-/** The input as the file `name` of a folder that is gone afterwards. */
+/** Writes the input to the file `name` in a temporary folder, calls `use`, and removes the folder. */
 async function withFile(name: string, input: Uint8Array, use: (folder: string) => Promise<void>): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'fuzz-file-'))
   try {
@@ -85,7 +85,7 @@ const users: FuzzTarget = {
   isRefusal: (error) => error instanceof StartError,
 }
 
-/** With the settings that follow from it. */
+/** Parses a config file and resolves the resulting options. */
 const configFile: FuzzTarget = {
   name: 'atlas-config-file',
   samples: () => {

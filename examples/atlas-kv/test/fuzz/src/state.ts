@@ -1,4 +1,4 @@
-// What Atlas KV keeps in the log and in snapshots: commands, results and the state.
+// Fuzz targets for the data that Atlas KV stores in the log and in snapshots: commands, results and state.
 import { createHash } from 'node:crypto'
 import { kvCommandCodec } from '../../../dist/state-machine/command-codec.js'
 import type { KvCommand, KvResult } from '../../../dist/state-machine/command.js'
@@ -47,7 +47,7 @@ const KV_COMMANDS: readonly KvCommand[] = [
 const commands: FuzzTarget = {
   name: 'kv-commands',
   samples: () => KV_COMMANDS.map((command) => kvCommandCodec.encode(command)),
-  // Of a Buffer the values are Buffers, too.
+  // Decoding a Buffer yields Buffer values, so convert to a plain Uint8Array for the comparison.
   feed: (input) =>
     expectRoundTrip(kvCommandCodec.decode(input), kvCommandCodec.encode, (bytes) =>
       kvCommandCodec.decode(new Uint8Array(bytes)),

@@ -1,4 +1,4 @@
-// The targets of Atlas KV: one for each parser that it has. `npm run fuzz` hands this list to the fuzzer of the library.
+// Atlas KV's fuzz targets, one per parser. `npm run fuzz` passes this list to the library's fuzzer.
 import { withCorpus } from '../../../../../test/fuzz/dist/harness/corpus.js'
 import type { FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
 import { REQUEST_TARGETS } from './requests.js'

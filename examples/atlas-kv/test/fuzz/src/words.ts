@@ -1,4 +1,4 @@
-// Texts with a grammar of their own in the arguments of commands: patterns of keys, and numbers with decimals.
+// Fuzz targets for command arguments that have their own grammar: key glob patterns and decimal numbers.
 import { addDecimal, isDecimal } from '../../../dist/state-machine/decimal.js'
 import { globPattern } from '../../../dist/state-machine/glob.js'
 import { expect, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'

@@ -1,4 +1,4 @@
-// What the Dockerfile makes, made by its own command lines in a folder of this machine.
+// Reproduces the Docker image in a local folder by running the Dockerfile's own commands.
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ interface Instruction {
   readonly text: string
 }
 
-/** Of the last stage, how a container is started and looked at. */
+/** The image's folders, and the start and health check commands of the Dockerfile's last stage. */
 export interface Image {
   readonly folders: Readonly<Record<string, string>>
   readonly command: readonly string[]
@@ -29,7 +29,7 @@ function instructions(): readonly Instruction[] {
   return lines.map((line) => ({ name: line.split(' ')[0] ?? '', text: line.slice(line.indexOf(' ') + 1).trim() }))
 }
 
-/** Takes half a minute: it packs the program, as the Dockerfile says. */
+/** Runs the Dockerfile's RUN steps in `directory`. Takes about 30 seconds, because they pack the program. */
 export async function buildImage(directory: string): Promise<Image> {
   const all = instructions()
   const text = (name: string): string => all.findLast((each) => each.name === name)?.text ?? ''
@@ -37,7 +37,7 @@ export async function buildImage(directory: string): Promise<Image> {
   for (const { text: line } of all.filter(({ name }) => name === 'RUN')) {
     const here = line
       .replaceAll(/(?<= )\/(?=(app|packed|data|secret)\b)/g, `${directory}/`)
-      // The user of the image isn't known here.
+      // The image's `node` user doesn't exist on this machine.
       .replaceAll(' -o node -g node', '')
     await promisify(execFile)('sh', ['-ec', here], { cwd: SOURCES, maxBuffer: 2 ** 26 })
   }

@@ -1,4 +1,4 @@
-// A machine of a deployment that has the programs of Atlas KV, and the files that say how they are deployed.
+// A test machine with the Atlas KV programs installed, and helpers to read the deployment files.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,7 +10,7 @@ import { type Reply, RespClient } from '../../../src/resp/resp-client.js'
 
 export { hasMachines, Network, stopMachines } from '../../../../../test/integration/support/machines/machine.js'
 
-/** What the image has in /app. */
+/** Folder of the programs that the image has under /app. */
 export const programFolder: string = fileURLToPath(new URL('../../../bin', import.meta.url))
 
 export class Machine extends BareMachine {

@@ -1,4 +1,4 @@
-// What `examples/atlas-kv/deploy/monitoring` gives to Prometheus and Grafana.
+// Loads the Prometheus alert rules and Grafana dashboards from `examples/atlas-kv/deploy/monitoring`.
 import { readdirSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { parse } from 'yaml'
@@ -13,7 +13,7 @@ export interface Rule {
   readonly annotations: Readonly<Record<string, string>>
 }
 
-/** By the names of their files, without the ending. */
+/** Dashboards by file name, without the extension. */
 export const dashboards: ReadonlyMap<string, DashboardFile> = new Map(
   readdirSync(DASHBOARDS)
     .filter((name) => name.endsWith('.json'))
@@ -23,7 +23,7 @@ export const dashboards: ReadonlyMap<string, DashboardFile> = new Map(
 const { groups } = parse(readFileSync(`${MONITORING}alerts.yml`, 'utf8')) as { groups: { rules: Rule[] }[] }
 export const rules: readonly Rule[] = groups.flatMap((group) => group.rules)
 
-/** Each expression, with where it stands. */
+/** Every PromQL expression, with the panel or alert that contains it. */
 export const expressions: readonly (readonly [where: string, expression: string])[] = [
   ...[...dashboards].flatMap(([name, { panels }]) =>
     panels.flatMap(({ title, targets }) =>

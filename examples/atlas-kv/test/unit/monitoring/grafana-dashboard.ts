@@ -1,5 +1,5 @@
-// What Grafana takes as a dashboard, by its own types. A file has the texts of enums, and fewer keys than a dashboard in memory:
-// Grafana fills in what a panel doesn't say.
+// The type of a dashboard file, derived from Grafana's own types. A file has enum values as strings, and fewer keys
+// than an in-memory dashboard, because Grafana fills in panel defaults.
 import type { Dashboard, FieldConfig, GraphFieldConfig, Panel } from '@grafana/schema'
 import type { Options as Stat } from '@grafana/schema/dist/esm/raw/composable/stat/panelcfg/x/StatPanelCfg_types.gen'
 import type {
@@ -16,7 +16,7 @@ type InFile<Value> = Value extends string
       ? { [Key in keyof Value]: InFile<Value[Key]> }
       : Value
 
-/** A query of the data source Prometheus. */
+/** A query for the Prometheus data source. */
 interface Query {
   refId: string
   expr: string

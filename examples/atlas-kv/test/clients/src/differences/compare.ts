@@ -1,20 +1,20 @@
-// Sends the same commands to Atlas KV and to a real redis-server, and compares the bytes of their replies. Remaining times may differ by
-// the time in between. Known differences are reported with their reason.
+// Sends the same commands to Atlas KV and a real redis-server, and compares the replies byte for byte. TTLs may differ
+// by the time elapsed between the two calls. Known differences are reported with their reason.
 import { oneLine } from '../../../../dist/log/one-line.js'
 import { isX86 } from './redis-server.js'
 
-/** Resolves with the bytes of the reply, as latin-1. */
+/** Sends a command and resolves with the raw reply as a latin-1 string. */
 export type Ask = (args: readonly Buffer[]) => string | Promise<string>
 
 export interface Compared {
-  /** Null if the command was skipped, because the two may diverge after it. */
+  /** Both replies, or null if the command was skipped because the servers could diverge after it. */
   readonly replies: { readonly atlas: string; readonly redis: string } | null
-  /** Why they may differ; null where they may not. */
+  /** Known reason for a difference, or null if the replies must match. */
   readonly reason: string | null
 }
 
 const TIMES = /^p?(ttl|expiretime)$/i
-/** More than passes between the two, ms. */
+/** Tolerance for times in replies, in ms. It exceeds the delay between the calls to the two servers. */
 const SLACK_MS = 30_000
 
 const MISSING_WATCHED = 'WATCH of a missing key is left out: a key that comes and goes again before EXEC is not noticed'
@@ -23,12 +23,12 @@ const NOT_IN_TRANSACTION = 'what asks the cluster is refused between MULTI and E
 const OTHER_FLOATS = 'left out: on this processor Redis computes with another number of digits than on x86-64'
 const REFUSED_IN_TRANSACTION = '-ERR Command not allowed inside a transaction\r\n'
 
-/** One connection to each server. */
+/** Compares replies, using one connection to each server. */
 export class Comparison {
   readonly #atlas: Ask
   readonly #redis: Ask
   #isOpen = false
-  /** A transaction that answers with times. */
+  /** Whether the open transaction has queued a command that returns a TTL or an expiry time. */
   #hasTimes = false
 
   constructor(atlas: Ask, redis: Ask) {
@@ -36,7 +36,7 @@ export class Comparison {
     this.#redis = redis
   }
 
-  /** Both are empty then, and their connections are as new. */
+  /** Flushes both servers and resets their connections. */
   async begin(): Promise<void> {
     for (const word of ['RESET', 'FLUSHALL']) {
       await this.#atlas([Buffer.from(word)])
@@ -66,14 +66,14 @@ export class Comparison {
     return { replies: { atlas, redis }, reason: isEscaped ? VISIBLE_CONTROLS : null }
   }
 
-  /** Whether one of the keys is missing. */
+  /** Whether any of the keys in a WATCH command doesn't exist. */
   async #watchesNothing(command: readonly string[]): Promise<boolean> {
     for (const key of command.slice(1))
       if ((await this.#redis([Buffer.from('EXISTS'), Buffer.from(key, 'latin1')])) === ':0\r\n') return true
     return false
   }
 
-  /** What comes next is compared outside of a transaction. */
+  /** Discards the transaction on both servers, so that later commands are compared outside it. */
   async #discard(): Promise<void> {
     const args = [Buffer.from('DISCARD')]
     await this.#atlas(args)
@@ -86,12 +86,12 @@ export class Comparison {
       this.#isOpen = true
       this.#hasTimes = false
     } else if (this.#isOpen && redis === '+QUEUED\r\n') this.#hasTimes ||= TIMES.test(name)
-    // An EXEC with too many arguments leaves it open.
+    // An EXEC with too many arguments leaves the transaction open.
     else if ((name === 'exec' || name === 'discard') && !redis.startsWith('-ERR')) this.#isOpen = false
   }
 }
 
-/** Whether only times differ. */
+/** Whether two replies differ only in time values, within the tolerance. */
 function areClose(atlas: string, redis: string): boolean {
   const [ours, theirs] = [atlas.split('\r\n'), redis.split('\r\n')]
   return (

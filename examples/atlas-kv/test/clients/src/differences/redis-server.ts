@@ -7,7 +7,7 @@ import { join } from 'node:path'
 
 const { status, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
 export const hasRedis: boolean = status === 0
-/** Atlas KV answers as Redis 7.0 does on x86-64. With another one, what is known to differ there is left out. */
+/** Atlas KV matches Redis 7.0 on x86-64. With any other version or architecture, cases known to differ are skipped. */
 export const isRelease70: boolean = hasRedis && stdout.includes(' v=7.0.')
 export const isX86: boolean = process.arch === 'x64'
 if (!hasRedis) console.log('skipped: redis-server is not installed (Debian: apt install redis-server)')
@@ -20,12 +20,12 @@ const REWORDED: readonly (readonly [later: RegExp, text: string])[] = [
   [/^(-NOAUTH .* HELLO )<proto> /, '$1'],
 ]
 
-/** A reply of the installed server, as release 7.0 would word it. */
+/** Rewrites a reply from the installed server into the wording of Redis 7.0. */
 export function asRedis70Reply(reply: string): string {
   return isRelease70 ? reply : REWORDED.reduce((text, [later, earlier]) => text.replace(later, earlier), reply)
 }
 
-/** The end of the reply that begins at `start`, or -1 if it is incomplete. */
+/** Returns the end offset of the reply that begins at `start`, or -1 if the reply is incomplete. */
 function replyEnd(text: string, start: number): number {
   const line = text.indexOf('\r\n', start)
   if (line < 0) return -1
@@ -78,7 +78,7 @@ export class RedisServer {
     this.#process = process
   }
 
-  /** @param settings - as flags */
+  /** @param settings - extra command-line flags for redis-server */
   static async start(...settings: readonly string[]): Promise<RedisServer> {
     const directory = mkdtempSync(join(tmpdir(), 'atlas-redis-'))
     const own = ['--port', '0', '--save', '', '--dir', directory]

@@ -1,4 +1,4 @@
-// Scripts whose answers depend on the size of C's integers, on the types of RESP3, or on the settings of `cjson`.
+// Lua scripts whose replies depend on C integer sizes, RESP3 types or `cjson` settings.
 
 const NUMBERS =
   '{1700000000000, -1700000000000, 2^31 - 1, 2^31, -2^31, -2^31 - 1, 2^32 - 1, 2^32, 2^53, 2^62, 4e9 + 0.9, 0, 7}'
@@ -8,7 +8,7 @@ const formatted = (numbers: string, conversions: string): string =>
   each(numbers, `string.format('${conversions}'${', n'.repeat(conversions.split('|').length)})`)
 const caught = (...calls: readonly string[]): string =>
   `return {${calls.map((call) => `{pcall(function() return {${call}} end)}`).join(', ')}}`
-/** Redis keeps a setting for later scripts, so each one puts it back. */
+/** Redis keeps `cjson` settings across scripts, so each script restores the default. */
 const withSetting = (name: string, { value, usual }: { value: string; usual: string }, ...calls: readonly string[]) =>
   `local set = {cjson.${name}(${value})} local r = (function() ${caught(...calls)} end)() return {set, r, {cjson.${name}(${usual})}}`
 
@@ -16,7 +16,7 @@ const UNSIGNED = '{1700000000000, 2^31, 2^32 - 1, 2^32, 2^53, 2^63, 2^63 + 2^40,
 
 type Script = readonly [about: string, text: string]
 
-/** C leaves the results of these open, and other processors have others. */
+/** Scripts that rely on undefined behavior in C, so their results differ on processors other than x86-64. */
 export const SCRIPTS_OF_X86: readonly Script[] = [
   ['negative numbers without a sign', formatted('{-1, -1700000000000, -0.5}', '%x|%X|%o|%u|%#020x')],
   ['what fits no integer', formatted('{2^63, 2^64, 1e30, -1e30, 1/0, -1/0}', '%d')],
@@ -24,7 +24,7 @@ export const SCRIPTS_OF_X86: readonly Script[] = [
   ['a key beyond 2^31 in cjson', 'return cjson.encode({[1700000000000] = 1})'],
 ]
 
-/** They run without keys. */
+/** Scripts to compare on every architecture. They take no keys. */
 export const SCRIPTS: readonly Script[] = [
   ['%d and %i beyond 2^31', formatted(NUMBERS, '%d|%i')],
   ['%d with flags', formatted(NUMBERS, '%20d|%-20d|%020d|%+d|% d|%.18d|%022.18d|%+020d|%-+20.15i|%.d|%#d')],

@@ -1,4 +1,4 @@
-// ioredis with one address, and as a client of a Redis Cluster.
+// Trials of ioredis, in standalone and Redis Cluster mode.
 import { randomUUID } from 'node:crypto'
 import { Cluster, type ClusterOptions, Redis } from 'ioredis'
 import { countUnderKills } from '../counting.js'
@@ -9,7 +9,7 @@ import { expectEqual, type Trial } from '../trial.js'
 const library = 'ioredis'
 const version = (): string => packageVersion('ioredis')
 
-/** As docs/answers.md has it. */
+/** The idempotent INCR script from docs/answers.md. */
 const INCR_ONCE = `
 local seen = redis.call('get', KEYS[2])
 if seen then return tonumber(seen) end

@@ -1,4 +1,4 @@
-// Keyv with its store for Redis: a cache with names and ends.
+// Trial of Keyv's Redis store: a cache with namespaces and TTLs.
 import { createKeyv } from '@keyv/redis'
 import { setTimeout as wait } from 'node:timers/promises'
 import { packageVersion } from '../package-version.js'

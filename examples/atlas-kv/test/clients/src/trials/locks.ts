@@ -1,4 +1,4 @@
-// Locks: there is only one holder at a time, even while the cluster's leader dies.
+// Trials of lock libraries: a lock has only one holder at a time, even when the leader is killed.
 import { Redis } from 'ioredis'
 import { Mutex } from 'redis-semaphore'
 import Redlock from 'redlock'
@@ -9,15 +9,15 @@ import type { Trial } from '../trial.js'
 
 const CONTENDERS = 6
 const ROUNDS = 5
-/** Longer than a cluster is without a leader. */
+/** Lock TTL, longer than a leader failover takes. */
 const LOCK_MS = 20_000
 const RETRY_MS = 20
 const HELD_MS = 5
 
-/** Resolves with what gives the lock back. */
+/** Acquires the lock and resolves with a function that releases it. */
 type Acquire = () => Promise<() => Promise<unknown>>
 
-/** Rejects if two are inside at the same time. */
+/** Has the contenders compete for the lock. Rejects if two hold it at the same time. */
 async function contend(contenders: readonly Acquire[]): Promise<void> {
   let inside = 0
   const enter = async (acquire: Acquire): Promise<void> => {
@@ -33,7 +33,10 @@ async function contend(contenders: readonly Acquire[]): Promise<void> {
   await Promise.all(contenders.map(enter))
 }
 
-/** Before the leader dies, and while it is dead. @param of - a contender with a client of its own */
+/**
+ * Checks mutual exclusion before the leader is killed and while it is down.
+ * @param of - creates a contender from its own client
+ */
 async function exclude(cluster: TrialCluster, of: (client: Redis) => Acquire): Promise<string> {
   const port = await cluster.followerPort()
   const clients = Array.from({ length: CONTENDERS }, () => new Redis({ port }))

@@ -1,4 +1,4 @@
-// node-redis with one address, and as a client of a Redis Cluster.
+// Trials of node-redis, in standalone and Redis Cluster mode.
 import { createClient, createCluster, WatchError } from 'redis'
 import { countUnderKills } from '../counting.js'
 import { writeKeys } from '../key-writer.js'

@@ -1,4 +1,4 @@
-// A client with one address, behind the proxy that Atlas KV's deploy folder has a file for.
+// Trial of a single-address client behind HAProxy, using the configuration in Atlas KV's deploy folder.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'

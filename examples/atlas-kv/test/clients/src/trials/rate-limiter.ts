@@ -1,4 +1,4 @@
-// rate-limiter-flexible: points that all servers take from together.
+// Trial of rate-limiter-flexible: all servers consume points from one shared limit.
 import { Redis } from 'ioredis'
 import { RateLimiterRedis, RateLimiterRes } from 'rate-limiter-flexible'
 import { packageVersion } from '../package-version.js'
@@ -31,7 +31,7 @@ export const RATE_LIMITER: readonly Trial[] = [
       const survivor = new Redis({ port: await cluster.followerPort() })
       try {
         await take(clients, 'limit-1')
-        // One of them would lose its node.
+        // Disconnect first, because one of these clients is attached to the leader that is about to be killed.
         for (const client of clients) client.disconnect()
         await cluster.withoutLeader(() => take([survivor], 'limit-2'))
         return `${POINTS} taken, ${ASKED - POINTS} refused, twice`

@@ -1,4 +1,4 @@
-// redis-cli --scan, as people look for keys in a shell.
+// Trial of `redis-cli --scan`, the usual way to list keys from a shell.
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { expectEqual, NotTried, type Trial } from '../trial.js'

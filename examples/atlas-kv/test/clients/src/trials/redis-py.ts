@@ -1,4 +1,4 @@
-// redis-py over RESP2 and RESP3, in a Python of its own: a virtual environment in a temporary directory.
+// Trials of redis-py over RESP2 and RESP3, installed in a temporary virtual environment.
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -15,7 +15,7 @@ const VERSION = '8.2.1'
 const PROGRAM = fileURLToPath(new URL('../../python/redis_trial.py', import.meta.url))
 const run = promisify(execFile)
 
-/** Of the Python that has redis-py. Rejects with NotTried. */
+/** Path of the Python interpreter that has redis-py. Rejects with NotTried if installation fails. */
 let python: Promise<string> | null = null
 
 async function install(): Promise<string> {
@@ -37,7 +37,7 @@ export async function redisPyVersion(): Promise<string> {
   return VERSION
 }
 
-/** Runs to its end; its last line tells what was wrong. */
+/** Runs the Python program to completion. On failure, rejects with the last line of its stderr. */
 async function finish(...args: readonly (string | number)[]): Promise<void> {
   const program = (await python) ?? ''
   await run(program, [PROGRAM, ...args.map(String)]).catch((error: { stderr?: string }) => {
@@ -45,7 +45,7 @@ async function finish(...args: readonly (string | number)[]): Promise<void> {
   })
 }
 
-/** As a client of a Redis Cluster, until it is told to end. */
+/** Writes keys with redis-py in Redis Cluster mode until stopped. */
 export async function writeWithPython(
   protocol: 2 | 3,
   { ports, security }: Pick<TrialCluster, 'ports' | 'security'>,
@@ -64,7 +64,7 @@ export async function writeWithPython(
   return { acknowledged, errors, end }
 }
 
-/** Starts the program, and resolves with what ends it. */
+/** Starts the Python program and resolves with a function that stops it. */
 async function begin(
   args: readonly (string | number)[],
   variables: NodeJS.ProcessEnv,
@@ -72,7 +72,7 @@ async function begin(
 ): Promise<Writing['end']> {
   const child = spawn((await python) ?? '', [PROGRAM, ...args.map(String)], { env: { ...process.env, ...variables } })
   createInterface({ input: child.stdout }).on('line', onLine)
-  // What the library logs while it looks for another node.
+  // Discard the library's log output during failover.
   child.stderr.resume()
   const closed = once(child, 'close')
   return async () => {

@@ -1,4 +1,4 @@
-// Clients of a Redis Cluster that find the other nodes over TLS and with a password.
+// Trials of Redis Cluster clients that discover the other nodes with TLS and a password enabled.
 import { Cluster } from 'ioredis'
 import { createCluster } from 'redis'
 import { writeKeys } from '../key-writer.js'
@@ -21,7 +21,7 @@ interface Login {
 
 const tried = 'cluster over TLS with a password: each node killed in turn'
 
-/** In a cluster of its own. */
+/** Runs a trial against a dedicated secure cluster. */
 async function run(connect: (login: Login) => Promise<Connected>): Promise<string> {
   const cluster = await TrialCluster.start(true)
   const { authority: ca = '', password = '' } = cluster.security ?? {}

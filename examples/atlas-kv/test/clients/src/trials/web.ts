@@ -1,4 +1,4 @@
-// Sessions and limits of web servers. Two servers with a node each share them.
+// Trials of session and rate-limit stores, shared by two web servers that each have their own connection.
 import { RedisStore as SessionStore } from 'connect-redis'
 import { rateLimit } from 'express-rate-limit'
 import session from 'express-session'
