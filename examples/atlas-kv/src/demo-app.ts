@@ -1,10 +1,10 @@
-// One process of the demo's first part: `demo-app.js ID OPTIONS`. An application that embeds the library and has a job that must run in
-// only one of its processes. It uses nothing from Atlas KV.
+// One process in the first part of the demo: `demo-app.js ID OPTIONS`. It embeds the library to run a job in exactly
+// one process, and uses nothing from Atlas KV.
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type ClusterOptions, openCluster } from 'helios-raft/cluster'
 
 const [id, options = '{}'] = process.argv.slice(2)
-// End with the demo, however that ends.
+// Exit when the parent demo process exits, even if it is killed.
 process.on('disconnect', () => process.exit())
 
 const cluster = await openCluster({ id, ...(JSON.parse(options) as ClusterOptions) })

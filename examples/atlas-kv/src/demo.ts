@@ -1,5 +1,6 @@
-// `npm run demo`, in two parts. The embedded library: a job runs in one of three processes, and moves when that one is killed. Atlas KV:
-// a write, a read on each node, the leader killed and restarted, and a check that all agree. It fails loudly and leaves no process behind.
+// `npm run demo`, in two parts. The first shows the embedded library: a job runs in one of three processes and fails
+// over when that process is killed. The second shows Atlas KV: it writes, reads on each node, kills and restarts the
+// leader, and checks that all nodes agree. Any failure is reported, and no process is left running.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,9 +17,9 @@ import { formatTable } from './tools/table.js'
 
 const NAME = 'demo'
 const VALUE = 'Hello from helios-raft'
-/** For the whole demo. */
+/** Timeout for the whole demo. */
 const DEADLINE_MS = 90_000
-/** The number of acknowledged writes before the leader is killed, and again after. */
+/** Number of acknowledged writes before the leader is killed, and again afterwards. */
 const WRITES = 20
 
 async function showLibrary(apps: DemoApps): Promise<void> {
@@ -60,7 +61,7 @@ async function run(cluster: DemoCluster, apps: DemoApps | null): Promise<void> {
   say('All commit indices match - cluster is consistent!')
 }
 
-/** Writes through a survivor, one write at a time, while the leader dies. */
+/** Writes sequentially through a follower while the leader is killed. */
 async function failOver(cluster: DemoCluster, leader: string, survivor: string): Promise<void> {
   let acknowledged = 0
   let unknown = 0
@@ -131,7 +132,7 @@ async function main(): Promise<void> {
     : null
   if (security !== null) say(`TLS on every port by certificates in ${security.certificates}, and a password`)
   const cluster = new DemoCluster({ nodes, directory, store, security })
-  // All flags are about Atlas KV.
+  // All flags apply to Atlas KV, so any flag skips the library part.
   const apps = process.argv.length > 2 ? null : new DemoApps(directory)
   let status = 0
   try {

@@ -1,5 +1,5 @@
-// Flags of a command line, with one dash or two: `-listen :6379`, `--listen=:6379`, and bare booleans (`--raft`,
-// `--raft=false`, `-raft true`). It knows names and kinds only; options.ts knows what the values mean.
+// Parses command-line flags with one or two dashes: `-listen :6379`, `--listen=:6379`, and booleans (`--raft`,
+// `--raft=false`, `-raft true`). Handles only names and kinds; options.ts interprets the values.
 import { nearest } from '../log/nearest.js'
 import { UsageError } from './usage-error.js'
 
@@ -9,11 +9,11 @@ export interface FlagSpec {
   /** Shown by --help, e.g. `HOST:PORT`. */
   readonly placeholder?: string
   readonly help: string
-  /** Its value is never printed. */
+  /** The flag's value is never printed. */
   readonly isSecret?: true
 }
 
-/** A program's subcommand: its --help text and the flags that it takes. */
+/** A subcommand's --help text and the flags that it accepts. */
 export interface CommandUsage {
   readonly usage: string
   readonly flags: readonly FlagSpec[]
@@ -33,10 +33,10 @@ export const HELP_FLAG: FlagSpec = booleanFlag('help', 'print this and exit')
 /** Values by name; booleans as 'true' or 'false'. */
 export type Flags = ReadonlyMap<string, string>
 
-/** Longest value that is quoted in a message. */
+/** Maximum length of a value quoted in a message. */
 const QUOTED = 80
 
-/** Throws UsageError for unknown flags, missing values, repeated flags and words that belong to no flag. */
+/** Parses the flags. Throws UsageError for unknown or repeated flags, missing values and stray arguments. */
 export function parseFlags(argv: readonly string[], specs: readonly FlagSpec[]): Flags {
   const flags = new Map<string, string>()
   let previous: FlagSpec | null = null
@@ -57,19 +57,22 @@ export function parseFlags(argv: readonly string[], specs: readonly FlagSpec[]):
   return flags
 }
 
-/** `ATLAS_DATA_DIR` for `data-dir`. */
+/** Returns the environment variable for a setting, such as `ATLAS_DATA_DIR` for `data-dir`. */
 export function variableOf(name: string): string {
   return `ATLAS_${name.toUpperCase().replaceAll('-', '_')}`
 }
 
-/** A warning for each variable that is named like a setting and is none: a misspelt password protects nothing. */
+/**
+ * Returns a warning for each `ATLAS_` variable that matches no setting. A misspelled password variable would otherwise
+ * leave the server open unnoticed.
+ */
 export function unknownVariables(
   specs: readonly FlagSpec[],
   environment: Readonly<Record<string, string | undefined>>,
 ): readonly string[] {
   const names = specs.map(({ name }) => variableOf(name))
   return Object.keys(environment).flatMap((name) => {
-    // Kubernetes sets ATLAS_PORT and the like for a service that is called atlas.
+    // Kubernetes injects ATLAS_PORT and similar variables for a service named atlas.
     if (!name.startsWith('ATLAS_') || names.includes(name) || /_(PORT|SERVICE)(_|$)/.test(name)) return []
     const meant = nearest(name, names)
     return [
@@ -94,13 +97,17 @@ function checked(spec: FlagSpec, value: string | undefined): string {
   return String(isOn)
 }
 
-/** Accepts the usual spellings; null if it is neither true nor false. */
+/** Parses the common spellings of a boolean. Returns null for any other text. */
 export function parseBoolean(text: string): boolean | null {
   if (/^(true|yes|on|1)$/i.test(text)) return true
   return /^(false|no|off|0)$/i.test(text) ? false : null
 }
 
-/** @param previous - the flag before it, whose value may have had a space */
+/**
+ * Builds the error for a stray argument.
+ * @param previous - the preceding flag; the argument may be part of its unquoted value, which must not be printed if
+ * secret
+ */
 function unexpected(word: string, previous: FlagSpec | null): UsageError {
   if (previous?.isSecret === true)
     return new UsageError(`unexpected argument after --${previous.name}: put a value with spaces in quotes`)
@@ -116,12 +123,12 @@ function unknownFlag(name: string, specs: readonly FlagSpec[]): UsageError {
   return new UsageError(`unknown flag --${name}: ${hint}`)
 }
 
-/** A value in quotes, shortened, for a message of one line. */
+/** Quotes and truncates a value for a one-line message. */
 export function quote(value: string): string {
   return JSON.stringify(value.length > QUOTED ? `${value.slice(0, QUOTED)}…` : value)
 }
 
-/** Whether help was requested, for programs that take hardly any flags. */
+/** Returns whether help was requested. For programs with few or no flags. */
 export function wantsHelp(args: readonly string[]): boolean {
   return args.some((word) => /^--?(help|h)$/.test(word))
 }

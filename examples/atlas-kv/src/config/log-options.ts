@@ -1,22 +1,22 @@
-// The arguments of `atlasctl log`: which directory, and which entries. Validated before anything is opened; no I/O.
+// Parses and validates the arguments of `atlasctl log`: the directory and the range of entries. Does no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { UsageError } from './usage-error.js'
 
 export interface VerifyCommand {
   readonly command: 'log verify'
-  /** The data directory of a node, or the directory of its log. */
+  /** A node's data directory or its log directory. */
   readonly directory: string
 }
 
 export interface DumpCommand {
   readonly command: 'log dump'
   readonly directory: string
-  /** Null: from the first entry. */
+  /** First index to print, or null for the start of the log. */
   readonly from: number | null
-  /** Null: to the last entry. */
+  /** Last index to print, or null for the end of the log. */
   readonly to: number | null
-  /** Print the values, too, and not only their sizes. */
+  /** Whether to print the values in addition to their sizes. */
   readonly values: boolean
 }
 
@@ -31,7 +31,10 @@ export const LOG_COMMAND: CommandUsage = {
 
 const USAGE = 'atlasctl log verify DIR, or atlasctl log dump DIR [--from INDEX] [--to INDEX] [--values]'
 
-/** @param words - the command and its arguments. Throws UsageError. */
+/**
+ * Parses a `log verify` or `log dump` command. Throws UsageError.
+ * @param words - the command and its arguments
+ */
 export function resolveLogCommand(words: readonly string[], flags: Flags): VerifyCommand | DumpCommand {
   const [, action, directory, extra] = words
   if (action !== 'verify' && action !== 'dump') {

@@ -1,5 +1,5 @@
-// What a configuration file's node list says about this node: its addresses, and its position among the nodes on the same machine.
-// Without that, three nodes of one file would want the same ports and directories.
+// Derives this node's addresses, and its position among the nodes on the same host, from a configuration file's node
+// list. Otherwise nodes that share a file would collide on ports and directories.
 import { join } from 'node:path'
 import { nearest } from '../log/nearest.js'
 import type { ConfigFile, NodeTable } from './config-file.js'
@@ -9,10 +9,16 @@ import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, formatAddress, isLoopback, peersOf } from './values.js'
 
-/** Distance between the HTTP ports of nodes on one machine, as in `npm start`: the Raft ports may fall in between. */
+/**
+ * Offset between the HTTP ports of nodes on one host, as in `npm start`. Leaves a gap because the Raft ports may fall
+ * in between.
+ */
 const HTTP_STEP = 100
 
-/** Throws UsageError when the file doesn't tell which of its nodes this one is. */
+/**
+ * Fills in this node's addresses and directories from the node list. Throws UsageError if it cannot tell which listed
+ * node this is.
+ */
 export function placeNode(values: SettingValues, { table }: ConfigFile): void {
   if (!values.isOn('raft')) return
   if (table !== null && table.nodes.length > 0) takeFrom(table, values)
@@ -48,7 +54,7 @@ function takeFrom({ nodes, where }: NodeTable, values: SettingValues): void {
   if (others.length > 0 && !values.has('raft-join')) values.supply('raft-peers', others.join(','), where)
 }
 
-/** How many nodes of the same machine come before this one. */
+/** Returns the number of nodes on the same host that have a lower Raft port. */
 function placeOnMachine(own: Peer, others: readonly Peer[]): number {
   const self = addressOf(own.address, own.id)
   const neighbours = others.map(({ address }) => addressOf(address, own.id)).filter((other) => isSameHost(self, other))

@@ -1,10 +1,11 @@
-// Addresses reachable from other machines: an error for unencrypted Raft, a warning for client ports.
+// Checks for addresses that are exposed to the network. Unencrypted Raft is an error; an unprotected client port is a
+// warning.
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
 import { formatAddress, isLoopback, isWildcard } from './values.js'
 
-/** Throws UsageError for a Raft port that strangers could write to. */
+/** Throws UsageError if the Raft port is exposed to the network and that is not explicitly allowed. */
 export function checkRaftAddress(raft: Address, isAllowed: boolean, where: string): void {
   if (isLoopback(raft) || isAllowed) return
   throw new UsageError(
@@ -13,10 +14,10 @@ export function checkRaftAddress(raft: Address, isAllowed: boolean, where: strin
 }
 
 /**
- * A warning for each address that is open to others.
- * @param addresses - by the name of their setting; null where nothing listens
- * @param isOpen - nobody needs a password there
- * @param secured - settings of the addresses that take TLS
+ * Returns a warning for each address that is exposed without a password or encryption.
+ * @param addresses - addresses by setting name; null if the listener is disabled
+ * @param isOpen - whether the addresses require no password
+ * @param secured - names of the settings whose addresses use TLS
  */
 export function openings(
   values: SettingValues,

@@ -1,5 +1,5 @@
-// The atlasctl commands that manage a running cluster: status, doctor, members, transfer-leader, snapshot. Validated before any request is
-// sent; no I/O.
+// Parses and validates the atlasctl commands that manage a running cluster: status, doctor, members, transfer-leader
+// and snapshot. Does no I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
@@ -9,27 +9,27 @@ import type { Address } from './values.js'
 import { addressOf } from './values.js'
 
 interface Asked {
-  /** HTTP address of the node to ask. */
+  /** HTTP address of the node to contact. */
   readonly node: Address
   readonly login?: Login | undefined
 }
 
 interface StatusCommand extends Asked {
   readonly command: 'status'
-  /** The fallback if nothing listens at `node`. Set only if no address was given. */
+  /** RESP address to fall back to if nothing listens at `node`. Set only if no address was given. */
   readonly resp?: Address
   readonly output: OutputForm
-  /** Repeats it until the process is ended. */
+  /** Whether to refresh the status until the process is stopped. */
   readonly watch: boolean
 }
 
-/** What an operator can ask of a running cluster. */
+/** An admin command for a running cluster. */
 export type OperatorCommand =
   | StatusCommand
   | (Asked & {
       readonly command: 'doctor'
       readonly output: OutputForm
-      /** Nodes that the cluster may not know, or not reach. */
+      /** Additional nodes to check, which the cluster may not know about or be able to reach. */
       readonly others?: readonly Address[]
     })
   | (Asked & { readonly command: 'members list'; readonly output: OutputForm })
@@ -82,7 +82,10 @@ export const OPERATOR_COMMANDS = {
   snapshot: { usage: 'snapshot         takes a snapshot on that node', flags: [ADDR, ...LOGIN_FLAGS] },
 } as const satisfies Record<string, CommandUsage>
 
-/** @param words - the command and its arguments. Throws UsageError. */
+/**
+ * Parses an admin command. Throws UsageError.
+ * @param words - the command and its arguments
+ */
 export function resolveOperatorCommand(
   name: keyof typeof OPERATOR_COMMANDS,
   words: readonly string[],

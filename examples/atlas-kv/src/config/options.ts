@@ -1,5 +1,5 @@
-// The settings of helios-atlasd, from flags, environment, a file and defaults, checked against each other before anything is
-// opened. The first of them that has a value wins. Nothing here touches the disk or the network.
+// Resolves the helios-atlasd settings from flags, the environment, a configuration file and defaults, in that order of
+// precedence, and validates them against each other. Does no disk or network I/O.
 import type { ReadConsistency } from 'helios-raft'
 import type { LogKind } from 'helios-raft/files'
 import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-forms.js'
@@ -32,7 +32,7 @@ import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, countOf, durationOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
 
-/** Settings that imply other nodes. A user who sets one and gets no cluster is warned. */
+/** Settings that imply a multi-node cluster. A warning is logged if one is set but the node runs alone. */
 const OF_CLUSTERS: readonly string[] = [
   'raft',
   'raft-node-id',
@@ -49,7 +49,7 @@ const OF_CLUSTERS: readonly string[] = [
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-/** As in the library; undefined for its default. */
+/** Same meaning as the library's snapshot options; undefined selects the library's default. */
 interface SnapshotOptions {
   readonly everyEntries: number | undefined
   readonly everyMs: number
@@ -59,59 +59,59 @@ interface SnapshotOptions {
 export interface AtlasOptions extends DataLimits {
   readonly dataDirectory: string
   readonly raftDirectory: string
-  /** Null: the store of the log that is there, or the default for a new one. */
+  /** Log store type. Null to use the existing log's store, or the default for a new log. */
   readonly store: LogKind | null
   readonly nodeId: string
-  /** Where RESP listens. */
+  /** RESP listen address. */
   readonly resp: Address
-  /** Where Redis clients reach this node; null for where RESP listens. */
+  /** Address advertised to Redis clients; null to use the RESP listen address. */
   readonly announced: Address | null
-  /** Null: no HTTP. */
+  /** HTTP listen address; null if HTTP is disabled. */
   readonly http: Address | null
   /** The separate metrics address; null if there is none. */
   readonly metrics: Address | null
-  /** If this server is traced: also trace each message between the nodes. */
+  /** Whether to also trace each message between nodes when tracing is enabled. */
   readonly tracesMessages: boolean
-  /** What the other nodes dial. */
+  /** Raft address advertised to the other nodes. */
   readonly raft: Address
-  /** Where Raft listens. */
+  /** Raft listen address. */
   readonly raftListen: Address
-  /** The other nodes; empty for a cluster of one. */
+  /** The other nodes; empty for a single-node cluster. */
   readonly peers: readonly Peer[]
   /** HTTP or RESP addresses of members of the cluster to join; empty to create a cluster or to stay in the current one. */
   readonly join: readonly Address[]
-  /** The given flags and variables that imply other nodes, as they were written. */
+  /** Names of the given flags and variables that imply a multi-node cluster, as the user wrote them. */
   readonly clusterSettings: readonly string[]
   readonly electionTimeoutMs: number
   readonly heartbeatIntervalMs: number
   readonly snapshot: SnapshotOptions
   readonly readConsistency: ReadConsistency
   readonly followerWrites: 'forward' | 'reject' | 'moved'
-  /** False for a node that was told to stay alone. */
+  /** False if the node is configured to run standalone. */
   readonly isRaftEnabled: boolean
   readonly insecure: boolean
-  /** Null: no port takes TLS. */
+  /** TLS options; null if no port uses TLS. */
   readonly tls: TlsOptions | null
   /** The nodes' shared secret; null if there is none. */
   readonly raftSecret: string | { readonly file: string } | null
   readonly logLevel: LogLevel
   readonly logFormat: LogFormat
   readonly passwords: PasswordSources
-  /** By setting name, as text, including secrets; settings left at their default are omitted. */
+  /** Raw values of the explicitly given settings by name, including secrets. */
   readonly given: ReadonlyMap<string, GivenValue>
-  /** To be shown at the start. */
+  /** Warnings to log at startup. */
   readonly warnings: readonly string[]
 }
 
-/** The library refuses an election timeout of fewer heartbeat intervals. */
+/** The library rejects an election timeout shorter than this many heartbeat intervals. */
 const HEARTBEATS_PER_ELECTION = 3
 
 const FOLLOWER_WRITES: readonly AtlasOptions['followerWrites'][] = ['forward', 'reject', 'moved']
 
-/** Can't be set in the file itself. */
+/** The --config flag, which cannot be set from the configuration file. */
 const CONFIG_FLAG: FlagSpec = valueFlag('config', 'FILE', 'settings from a file of YAML or JSON')
 
-/** Flags that print something and set nothing. */
+/** Flags that print information and exit. */
 const QUESTIONS: readonly FlagSpec[] = [
   booleanFlag('check-config', 'say what is wrong with the settings, and exit; opens nothing'),
   booleanFlag('print-config', 'print each setting and where it comes from, and exit'),
@@ -120,7 +120,7 @@ const QUESTIONS: readonly FlagSpec[] = [
 ]
 const ALL_FLAGS: readonly FlagSpec[] = [CONFIG_FLAG, ...SETTINGS, ...QUESTIONS]
 
-/** The text of --help. */
+/** Returns the --help text. */
 export function atlasHelp(): string {
   const lines = ALL_FLAGS.map((flag: Setting) => {
     const { name, placeholder, help, default: usual, defaultNote = usual, otherVariable } = flag
@@ -134,7 +134,10 @@ export function atlasHelp(): string {
   return `usage: helios-atlasd [flags]\n\nA replicated key-value server that Redis clients can talk to.\n\n${lines.join('\n')}\n\nEach of them may be given by the environment, ATLAS_DATA_DIR for --data-dir, and by the file, as\natlas: { data_dir: ./data }. A flag wins over the environment, and that over the file.\n`
 }
 
-/** The file that --config or its variable names; null for none, or when another question is asked. Throws UsageError. */
+/**
+ * Returns the path given by --config or its environment variable. Returns null if there is none, or with --help or
+ * --version. Throws UsageError.
+ */
 export function configPathOf(argv: readonly string[], environment: Environment): string | null {
   const flags = parseFlags(argv, ALL_FLAGS)
   if (flags.get('help') === 'true' || flags.get('version') === 'true') return null
@@ -142,8 +145,9 @@ export function configPathOf(argv: readonly string[], environment: Environment):
 }
 
 /**
- * The settings, or the text that was asked for instead. Throws UsageError with a line for each problem.
- * @param file - what is in the file of `configPathOf`
+ * Returns the resolved settings, or the requested output for an informational flag. Throws UsageError with one line per
+ * problem.
+ * @param file - the parsed file at `configPathOf`
  */
 export function resolveAtlasOptions(
   argv: readonly string[],
@@ -235,7 +239,7 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
 }
 
 interface Protection extends Pick<AtlasOptions, 'tls' | 'raftSecret' | 'insecure'> {
-  /** Settings of the addresses that are encrypted. */
+  /** Names of the settings whose addresses are encrypted. */
   readonly secured: readonly string[]
 }
 
@@ -270,15 +274,15 @@ function timingsOf(values: SettingValues): Pick<AtlasOptions, 'electionTimeoutMs
 }
 
 /**
- * Those of OF_CLUSTERS as they were given: `--raft-addr`, or `ATLAS_RAFT_ADDR`, also when that is empty, as a template leaves it. None
- * for a node that is told to be alone.
+ * Returns the given cluster settings as the user wrote them, such as `--raft-addr` or `ATLAS_RAFT_ADDR`. Includes empty
+ * variables, which a template may leave behind. Returns none for a standalone node.
  */
 function clusterSettings(values: SettingValues): readonly string[] {
   if (!values.isOn('raft')) return []
   return OF_CLUSTERS.flatMap((name) => values.mentions(name))
 }
 
-/** The address that a node announces to clients when they can't use the one it listens on. */
+/** Parses the address advertised to clients that cannot use the listen address. */
 function announcedAddress(text: string, where: string): Address {
   const address = addressOf(text, where)
   if (!isWildcard(address) && address.port > 0) return address

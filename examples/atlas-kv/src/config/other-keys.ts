@@ -1,4 +1,5 @@
-// Configuration keys that don't map to a single setting: what their values mean, and keys that have no effect here.
+// Configuration keys that don't map directly to one setting: keys whose values need translating, and keys that are
+// accepted but ignored.
 import { parseBoolean, quote } from './flags.js'
 import { UsageError } from './usage-error.js'
 import { parseCount } from './values.js'
@@ -8,18 +9,18 @@ interface Meaning {
   readonly text: string
 }
 
-/** A number alone counts entries; with a unit it is time. */
+/** A bare number is an entry count; a number with a unit is a duration. */
 const snapshotInterval = (text: string): Meaning => ({
   setting: parseCount(text) === null ? 'snapshot-interval' : 'snapshot-threshold',
   text,
 })
 
-/** A port alone is open to this machine only. */
+/** A bare port number binds to loopback. */
 const onThisMachine =
   (setting: string) =>
   (text: string): Meaning => ({ setting, text: /^\d+$/.test(text) ? `127.0.0.1:${text}` : text })
 
-/** By key: which setting it means, and how that is written as a flag. */
+/** For each key, a function that translates its value into a setting name and a value in flag syntax. */
 export const OTHER_KEYS: ReadonlyMap<string, (text: string, where: string) => Meaning> = new Map([
   ['api.http_port', onThisMachine('http')],
   ['observability.metrics_port', onThisMachine('metrics')],
@@ -27,7 +28,7 @@ export const OTHER_KEYS: ReadonlyMap<string, (text: string, where: string) => Me
   ['atlas.raft.snapshot_interval', snapshotInterval],
 ])
 
-/** Why a value changes nothing, or null where that is what it asks for. */
+/** Returns why the value is ignored, or null if it matches the server's behaviour anyway. */
 type Idle = (text: string, where: string) => string | null
 
 const IS_SYNCED = 'every write is on disk before it is answered, whatever this says'

@@ -1,4 +1,4 @@
-// How atlasctl prints what is a table by default.
+// The output formats of atlasctl. The default is a table.
 import { type Flags, type FlagSpec, quote, valueFlag } from './flags.js'
 import { UsageError } from './usage-error.js'
 
@@ -8,12 +8,12 @@ export type OutputForm = (typeof FORMS)[number]
 const NAME = 'output'
 export const OUTPUT_FLAG: FlagSpec = valueFlag(NAME, 'FORM', `or -o: ${FORMS.join(', ')} (default table)`)
 
-/** `-o` and `-o=json` as the flag is called. */
+/** Expands `-o` and `-o=json` to the long flag name. */
 export function longName(word: string): string {
   return word.replace(/^-o(?==|$)/, `--${NAME}`)
 }
 
-/** Throws UsageError. */
+/** Returns the output format selected by the flags. Throws UsageError. */
 export function outputFormOf(flags: Flags): OutputForm {
   const text = flags.get(NAME) ?? 'table'
   const form = FORMS.find((each) => each === text)

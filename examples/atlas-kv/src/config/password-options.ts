@@ -1,23 +1,23 @@
-// Where a server's passwords come from, according to flags and environment. It reads no files, and no message here
-// reveals a password.
+// Resolves the sources of a server's passwords from flags and the environment. Reads no files, and never includes a
+// password in a message.
 import { variableOf } from './flags.js'
 import { inSecurity, type Setting, setting } from './setting.js'
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 
-/** All null: everybody may do everything. */
+/** Where passwords come from. If all are null, every client has full access. */
 export interface PasswordSources {
   readonly password: string | null
-  /** One password per line; all are accepted, and the first is this node's own. */
+  /** File with one password per line. All are accepted, and the node uses the first for its own requests. */
   readonly passwordFile: string | null
-  /** Lines of `name right password`. */
+  /** File with one `name right password` line per user. */
   readonly usersFile: string | null
 }
 
 const PASSWORD = 'requirepass'
 const PASSWORD_FILE = 'requirepass-file'
 const USERS_FILE = 'users-file'
-/** For messages. */
+/** Flag names for error messages. */
 export const PASSWORD_FILE_FLAG = `--${PASSWORD_FILE}`
 export const USERS_FILE_FLAG = `--${USERS_FILE}`
 
@@ -29,13 +29,13 @@ export const PASSWORD_SETTINGS: readonly Setting[] = [
   setting(USERS_FILE, 'FILE', 'lines "name right password", right: read, write or admin; read again when it changes'),
 ].map(inSecurity)
 
-/** A longer one would not fit into an inline AUTH. */
+/** A longer password would not fit in an inline AUTH command. */
 const MAX_PASSWORD_BYTES = 2_048
 
-/** Throws UsageError. */
+/** Validates and returns the password sources. Throws UsageError. */
 export function passwordSourcesOf(values: SettingValues): PasswordSources {
   const [password, passwordFile] = [values.text(PASSWORD) ?? null, values.text(PASSWORD_FILE) ?? null]
-  // A template with a secret that is missing must not open the server to everybody.
+  // A deployment template with a missing secret must not leave the server without a password.
   const [mention] = values.mentions(PASSWORD)
   if (password === null && passwordFile === null && mention !== undefined)
     throw new UsageError(`${mention} is set but empty: give it a password, or unset it`)

@@ -1,11 +1,11 @@
-// The other nodes: those that bootstrap a cluster with this one, or members of a cluster that it is to join.
+// Parses the settings that name other nodes: the peers to bootstrap a cluster with, or members of a cluster to join.
 import { quote } from './flags.js'
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 import type { Address, Peer } from './values.js'
 import { addressOf, formatAddress, isWildcard, peersOf } from './values.js'
 
-/** Empty for a node without any. Throws UsageError. */
+/** Returns the peers, excluding this node; empty if there are none. Throws UsageError. */
 export function resolvePeers(values: SettingValues, self: Peer): readonly Peer[] {
   const text = values.text('raft-peers')
   if (text === undefined) return []
@@ -18,7 +18,7 @@ export function resolvePeers(values: SettingValues, self: Peer): readonly Peer[]
   if (!values.has('raft-node-id')) {
     throw new UsageError(`${where} names other nodes, so this one needs a name of its own: add --raft-node-id`)
   }
-  // Many people give all nodes the same list, so this node may be in it, if its address is right.
+  // Users often give every node the same list, so allow this node in it if its address matches.
   const own = listed.find((peer) => peer.id === self.id)
   if (own !== undefined && own.address !== self.address) {
     throw new UsageError(
@@ -33,7 +33,7 @@ export function resolvePeers(values: SettingValues, self: Peer): readonly Peer[]
   )
 }
 
-/** Empty for a node that joins none. Throws UsageError. */
+/** Returns the addresses to join through; empty if the node is not joining a cluster. Throws UsageError. */
 export function resolveJoin(values: SettingValues, raft: Address): readonly Address[] {
   const text = values.text('raft-join')
   if (text === undefined) return []

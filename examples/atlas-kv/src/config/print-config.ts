@@ -1,10 +1,10 @@
-// What `helios-atlasd --print-config` shows: each setting, its value, and where it comes from. Pure.
+// Formats the output of `helios-atlasd --print-config`: each setting with its value and source. Pure.
 import type { SettingValues } from './setting-values.js'
 import type { Setting } from './setting.js'
 
 /**
- * Lines of `name value source`, in columns.
- * @param derived - defaults that follow from other settings
+ * Returns aligned `name value source` lines.
+ * @param derived - defaults that are computed from other settings
  */
 export function configText(
   settings: readonly Setting[],

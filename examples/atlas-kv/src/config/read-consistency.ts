@@ -3,7 +3,7 @@ import type { ReadConsistency } from 'helios-raft'
 
 export const READ_CONSISTENCIES: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']
 
-/** For messages. */
+/** The valid levels, for error messages. */
 export const READ_CONSISTENCY_NAMES = 'linearizable, lease or local'
 
 export function isReadConsistency(text: string): text is ReadConsistency {

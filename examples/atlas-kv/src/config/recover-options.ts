@@ -1,5 +1,5 @@
-// The arguments of `atlasctl recover`: which directories, which survivor, and whether to change anything. Validated
-// before anything is opened; no I/O.
+// Parses and validates the arguments of `atlasctl recover`: the directories, the surviving node and --dry-run. Does no
+// I/O.
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { raftDirectoryIn } from './store.js'
@@ -10,11 +10,11 @@ export interface RecoverCommand {
   readonly command: 'recover'
   readonly dataDirectory: string
   readonly raftDirectory: string
-  /** Id of the survivor. */
+  /** Id of the surviving node. */
   readonly nodeId: string
-  /** `host:port`, where others will reach it. */
+  /** Raft address of the surviving node, as `host:port`. */
   readonly raft: string
-  /** Shows what would be kept, and changes nothing. */
+  /** Whether to only show what would be kept, without changing anything. */
   readonly dryRun: boolean
 }
 
@@ -30,7 +30,10 @@ export const RECOVER_COMMAND: CommandUsage = {
 
 const USAGE = 'atlasctl recover --data-dir DIR --members ID=HOST:PORT [--dry-run]'
 
-/** @param words - the command and its arguments. Throws UsageError. */
+/**
+ * Parses a `recover` command. Throws UsageError.
+ * @param words - the command and its arguments
+ */
 export function resolveRecoverCommand(words: readonly string[], flags: Flags): RecoverCommand {
   const [, extra] = words
   if (extra !== undefined) throw new UsageError(`unexpected argument ${quote(extra)}: ${USAGE}`)
@@ -45,7 +48,7 @@ export function resolveRecoverCommand(words: readonly string[], flags: Flags): R
   }
 }
 
-/** Exactly one: two survivors would not agree on what is kept. */
+/** Parses --members, which must name exactly one node, because the logs of two survivors could differ. */
 function survivorOf(members: string): Pick<RecoverCommand, 'nodeId' | 'raft'> {
   if (members === '') throw new UsageError(`recover needs --members ID=HOST:PORT, the survivor: ${USAGE}`)
   if (members.includes(','))

@@ -1,5 +1,5 @@
-// The value of each setting and its source: a flag, then a variable, then the file, then the default. Values are parsed here, so that each
-// problem names its source and all problems are reported together.
+// Tracks the value and source of each setting. The precedence is flag, environment variable, file, default. Values are
+// parsed here, so that each error names its source and all errors are reported together.
 import { type Flags, parseBoolean, quote, variableOf } from './flags.js'
 import type { Setting } from './setting.js'
 import { UsageError } from './usage-error.js'
@@ -10,7 +10,7 @@ type Source = 'flag' | 'environment' | 'file' | 'default'
 
 export interface GivenValue {
   readonly text: string
-  /** As messages name it: `--listen`, `ATLAS_LISTEN`, `atlas.listen (node1.yaml:3:11)`. */
+  /** The source as shown in messages: `--listen`, `ATLAS_LISTEN` or `atlas.listen (node1.yaml:3:11)`. */
   readonly where: string
   readonly source: Source
 }
@@ -19,7 +19,7 @@ interface SettingSources {
   readonly settings: readonly Setting[]
   readonly flags: Flags
   readonly environment: Environment
-  /** What the configuration file says, by the name of the setting. */
+  /** The configuration file's values by setting name, and its parse errors. */
   readonly file: {
     readonly values: ReadonlyMap<string, { readonly text: string; readonly where: string }>
     readonly problems: readonly string[]
@@ -42,22 +42,22 @@ export class SettingValues {
     }
   }
 
-  /** Whether anything but the default is given. */
+  /** Returns whether the setting was given explicitly. */
   has(name: string): boolean {
     return this.#given.has(name)
   }
 
-  /** As it was given, or the default; undefined for a setting without one. */
+  /** Returns the raw value or the default; undefined if there is neither. */
   text(name: string): string | undefined {
     return this.#given.get(name)?.text ?? this.#setting(name).default
   }
 
-  /** Whether a setting that is true or false is true. */
+  /** Returns whether a boolean setting is true. */
   isOn(name: string): boolean {
     return this.text(name) === 'true'
   }
 
-  /** For messages: where the value was set, or the flag that would set it. */
+  /** Returns the source of the value for use in messages, or the flag name if it is unset. */
   where(name: string): string {
     return this.#given.get(name)?.where ?? `--${name}`
   }
@@ -66,7 +66,7 @@ export class SettingValues {
     return this.#given.get(name)?.source ?? 'default'
   }
 
-  /** Where the setting is mentioned, even without a value, as a template may leave it. */
+  /** Returns the sources that mention the setting, even with an empty value, as a template may leave it. */
   mentions(name: string): readonly string[] {
     const { flags, environment, file } = this.#sources
     if (flags.has(name)) return [`--${name}`]
@@ -75,17 +75,20 @@ export class SettingValues {
     return inFile === undefined ? variables : [...variables, inFile.where]
   }
 
-  /** Whether it is on the command line, which other users can read. */
+  /** Returns whether the setting was given on the command line, where other users can see it. */
   isFlag(name: string): boolean {
     return this.#sources.flags.has(name)
   }
 
-  /** Gives a setting that isn't given a value that follows from another one in the file. */
+  /** Sets a value derived from the configuration file, unless the setting is already given. */
   supply(name: string, text: string, where: string): void {
     if (!this.#given.has(name)) this.#given.set(name, { text, where, source: 'file' })
   }
 
-  /** Changes a default, or a value of the file; what a flag or a variable says stays. @param where - for a default */
+  /**
+   * Transforms a default or a value from the file. Values from flags and environment variables are left unchanged.
+   * @param where - the source to report for an adjusted default
+   */
   adjust(name: string, change: (text: string) => string, where: string = ''): void {
     const given = this.#given.get(name)
     const text = this.text(name)
@@ -94,7 +97,7 @@ export class SettingValues {
     if (next !== text) this.#given.set(name, { text: next, where: given?.where ?? where, source: 'file' })
   }
 
-  /** The value of a setting that has a default, which also takes the place of a wrong value. */
+  /** Parses a setting that has a default. For an invalid value, records the problem and returns the default. */
   read<T>(name: string, parse: (text: string, where: string) => T): T {
     const { default: usual } = this.#setting(name)
     if (usual === undefined) throw new Error(`the setting ${name} has no default`)
@@ -106,7 +109,7 @@ export class SettingValues {
     )
   }
 
-  /** The value of a setting without a default; null when it isn't given, or wrong. */
+  /** Parses a setting that has no default. Returns null if it is unset or invalid. */
   readGiven<T>(name: string, parse: (text: string, where: string) => T): T | null {
     const given = this.#given.get(name)
     if (given === undefined) return null
@@ -116,7 +119,7 @@ export class SettingValues {
     )
   }
 
-  /** The result, or the fallback after recording the UsageError as a problem. */
+  /** Returns the result of `make`. On a UsageError, records the problem and returns the result of `otherwise`. */
   attempt<T>(make: () => T, otherwise: () => T): T {
     try {
       return make()
@@ -132,7 +135,7 @@ export class SettingValues {
     return this.#given
   }
 
-  /** Throws a UsageError with every problem that was found, a line each. */
+  /** Throws a UsageError that lists the recorded problems, one per line, if there are any. */
   throwProblems(): void {
     if (this.#problems.size > 0) throw new UsageError([...this.#problems].join('\n'))
   }

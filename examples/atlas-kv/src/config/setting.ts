@@ -1,25 +1,28 @@
-// What a setting of helios-atlasd is, and how its row is written. settings.ts has the rows.
+// The type of a helios-atlasd setting, and helpers for defining one. The settings table is in settings.ts.
 import type { FlagSpec } from './flags.js'
 
 export interface Setting extends FlagSpec {
-  /** As text. Without one the setting is only there when it is given. */
+  /** Default value as text. Without a default, the setting is unset unless given. */
   readonly default?: string
-  /** Shown to people in place of the default. */
+  /** Description shown to users instead of the default value. */
   readonly defaultNote?: string
-  /** An alternative variable. The setting's own variable takes precedence. */
+  /** An alternative environment variable. The setting's own variable takes precedence. */
   readonly otherVariable?: string
   /**
    * Configuration file keys in addition to `atlas.data_dir` for `--data-dir`. The docs show the first. A key that begins with `raft.` may
    * also appear under `atlas`; each `--raft-…` flag implicitly has one.
    */
   readonly keys?: readonly string[]
-  /** Reloaded on SIGHUP; other settings need a restart. */
+  /** Whether the setting is reloaded on SIGHUP. Other settings need a restart. */
   readonly isLive?: true
-  /** In a file it may be a list, which is joined by commas. */
+  /** Whether a configuration file may give the value as a list, which is joined with commas. */
   readonly isList?: true
 }
 
-/** A row. @param placeholder - what --help shows for the value; null for a setting that is true or false */
+/**
+ * Defines a setting.
+ * @param placeholder - the value placeholder shown by --help; null for a boolean setting
+ */
 export function setting(
   name: string,
   placeholder: string | null,
@@ -31,7 +34,7 @@ export function setting(
     : { name, kind: 'value', placeholder, help, ...more }
 }
 
-/** The same row, with a place in the section `security`, which a file of either shape may have. */
+/** Returns the setting with a key in the `security` section, which both file layouts allow. */
 export function inSecurity(row: Setting): Setting {
   return { ...row, keys: [`security.${row.name.replaceAll('-', '_')}`] }
 }
@@ -41,6 +44,6 @@ export function keysOf({ name, keys = [] }: Setting): readonly string[] {
   const own = name.replaceAll('-', '_')
   const inRaft = name.startsWith('raft-') ? [`raft.${own.slice('raft_'.length)}`] : []
   const all = [...keys, ...inRaft].flatMap((key) => (key.startsWith('raft.') ? [`atlas.${key}`, key] : [key]))
-  // `atlas.raft` is a section.
+  // `atlas.raft` is a section, so it cannot also be the key for --raft.
   return [...new Set(name === 'raft' ? all : [...all, `atlas.${own}`])]
 }

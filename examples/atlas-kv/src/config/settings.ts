@@ -1,5 +1,6 @@
-// Every setting of helios-atlasd, a row each. A row is enough for the flag, its variable (`ATLAS_LISTEN` for `--listen`), its key in
-// configuration files (`atlas.listen`), and its line in --help, --print-config and the docs; options.ts says what the value means.
+// The table of all helios-atlasd settings. One row defines the flag, its environment variable (`ATLAS_LISTEN` for
+// `--listen`), its configuration key (`atlas.listen`), and its line in --help, --print-config and the docs. options.ts
+// interprets the values.
 import { DATA_LIMIT_SETTINGS } from './data-limits.js'
 import { PASSWORD_SETTINGS } from './password-options.js'
 import { READ_CONSISTENCY_NAMES } from './read-consistency.js'

@@ -1,4 +1,4 @@
-// Where a log is kept and in which store, using the names that flags and variables give the library's stores.
+// Resolves the log's directory and store type from flags and environment variables.
 import { join } from 'node:path'
 import type { LogKind } from 'helios-raft/files'
 import { nearest } from '../log/nearest.js'
@@ -7,7 +7,7 @@ import { quote, valueFlag } from './flags.js'
 import { UsageError } from './usage-error.js'
 
 const STORES: readonly LogKind[] = ['wal', 'level']
-/** For a directory that holds no log yet. */
+/** Default store for a directory that has no log yet. */
 export const NEW_STORE: LogKind = 'wal'
 const STORE_VARIABLE = 'ATLAS_STORE'
 
@@ -17,19 +17,25 @@ export const STORE_FLAG: FlagSpec = valueFlag(
   `wal (append-only files) or level (LevelDB), for a new directory (or ${STORE_VARIABLE}; default ${NEW_STORE})`,
 )
 
-/** Where the log is within a data directory, unless a flag says otherwise. */
+/** Returns the default log directory within a data directory. */
 export function raftDirectoryIn(dataDirectory: string): string {
   return join(dataDirectory, 'raft')
 }
 
-/** Null when neither names a store: then the log that is there decides. Throws UsageError. */
+/**
+ * Returns the store named by the flag or the environment, or null if neither is set and the existing log decides.
+ * Throws UsageError.
+ */
 export function storeOf(flags: Flags, environment: Readonly<Record<string, string | undefined>> = {}): LogKind | null {
   const flag = flags.get(STORE_FLAG.name)
   const text = flag ?? environment[STORE_VARIABLE] ?? ''
   return text === '' ? null : storeNamed(text, flag === undefined ? STORE_VARIABLE : `--${STORE_FLAG.name}`)
 }
 
-/** Throws UsageError. @param where - the place of the text, for the message */
+/**
+ * Parses a store name. Throws UsageError.
+ * @param where - the source of the text, for the error message
+ */
 export function storeNamed(text: string, where: string): LogKind {
   const store = STORES.find((candidate) => candidate === text)
   if (store !== undefined) return store

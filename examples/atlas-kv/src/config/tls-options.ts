@@ -1,15 +1,15 @@
-// What protects the ports: the flags of TLS, for which ports it is, and the secret of the nodes. Checked against each other
-// before a file is opened.
+// Transport security settings: the TLS flags, the ports they apply to, and the nodes' shared secret. Validated against
+// each other before any file is opened.
 import { quote, variableOf } from './flags.js'
 import { inSecurity, type Setting, setting } from './setting.js'
 import type { SettingValues } from './setting-values.js'
 import { UsageError } from './usage-error.js'
 
-/** PEM files. They are read again when they change. */
+/** Paths of the PEM files, which are reloaded when they change. */
 export interface CertificateFiles {
   readonly cert: string
   readonly key: string
-  /** Null: the authorities that the system trusts. */
+  /** CA file; null to use the system trust store. */
   readonly ca: string | null
 }
 
@@ -34,7 +34,7 @@ export const TLS_SETTINGS: readonly Setting[] = [
   setting(SECRET_FILE, 'FILE', 'the same from a file; the first line is shown, all are accepted'),
 ].map(inSecurity)
 
-/** Null without certificate. Throws UsageError. */
+/** Returns the TLS options, or null if no certificate is configured. Throws UsageError. */
 export function resolveTls(values: SettingValues): TlsOptions | null {
   const [cert, key, ca = null] = [values.text('tls-cert'), values.text('tls-key'), values.text('tls-ca')]
   if (cert === undefined && key === undefined) {
@@ -57,12 +57,12 @@ export function resolveTls(values: SettingValues): TlsOptions | null {
   return { files: { cert, key, ca }, ports }
 }
 
-/** What TcpTransport takes as `secret`; null without one. Throws UsageError. */
+/** Returns the `secret` option for TcpTransport, or null if there is none. Throws UsageError. */
 export function resolveRaftSecret(values: SettingValues): string | { readonly file: string } | null {
   const [secret, file] = [values.text(SECRET), values.text(SECRET_FILE)]
   if (secret !== undefined && file !== undefined)
     throw new UsageError(`${values.where(SECRET)} and ${values.where(SECRET_FILE)} are both given: drop one of the two`)
-  // A template with a secret that is missing must not leave the nodes without encryption.
+  // A deployment template with a missing secret must not leave Raft traffic unencrypted.
   const [mention] = values.mentions(SECRET)
   if (secret === undefined && file === undefined && mention !== undefined)
     throw new UsageError(`${mention} is set but empty: give it a secret, or unset it`)
@@ -76,7 +76,7 @@ export function secretWarnings(values: SettingValues): readonly string[] {
   ]
 }
 
-/** The flags of the addresses that take TLS only. */
+/** Returns the names of the address flags whose ports require TLS. */
 export function securedFlags(tls: TlsOptions | null): readonly string[] {
   const flags = { raft: ['raft-addr', 'raft-listen'], resp: ['listen'], http: ['http', 'metrics'] } as const
   return [...(tls?.ports ?? [])].flatMap((port) => flags[port])

@@ -1,7 +1,7 @@
-// Errors that end a program with one line.
+// Errors that make a program exit with a one-line message.
 
-/** Wrong use of a flag or an environment variable: exit 2. The message names it, the value seen, and what to do. */
+/** An invalid flag or environment variable (exit code 2). The message gives the name, the value and how to fix it. */
 export class UsageError extends Error {}
 
-/** Right usage, but it can't be done: exit 1. */
+/** A runtime failure despite valid usage (exit code 1). */
 export class StartError extends Error {}

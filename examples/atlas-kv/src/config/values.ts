@@ -1,10 +1,10 @@
-// Durations, addresses and lists of peers as people write them in flags and environment variables. Each parser says
-// what it saw and what it wants; it never guesses.
+// Parsers for durations, addresses and peer lists in flags and environment variables. They never guess: an error states
+// the value received and the format expected.
 import { quote } from './flags.js'
 import { UsageError } from './usage-error.js'
 
 export interface Address {
-  /** Without brackets; empty for all interfaces. */
+  /** Host without IPv6 brackets; empty for all interfaces. */
   readonly host: string
   readonly port: number
 }
@@ -22,7 +22,7 @@ const UNITS: ReadonlyMap<string, number> = new Map([
   ['h', 3_600_000],
   ['d', 86_400_000],
 ])
-/** Other names of the units, as people write them in settings. */
+/** Alternative spellings of the units that settings accept. */
 const UNIT_NAMES: readonly (readonly [RegExp, string])[] = [
   [/(?<=\d)(msecs?|milliseconds?|millis)(?![a-z])/g, 'ms'],
   [/(?<=\d)(secs?|seconds?)(?![a-z])/g, 's'],
@@ -34,7 +34,7 @@ const UNIT_NAMES: readonly (readonly [RegExp, string])[] = [
 export const MAX_DURATION_MS: number = 2 ** 31 - 1
 const NODE_ID = /^[A-Za-z0-9._-]{1,64}$/
 
-/** Milliseconds of `500ms`, `1.5s`, `5m`, `1h30m`; null for any other text. */
+/** Parses a duration such as `500ms`, `1.5s`, `5m` or `1h30m` into milliseconds. Returns null if it is invalid. */
 export function parseDuration(text: string): number | null {
   if (!/^(\d+(\.\d+)?(ms|s|m|h|d))+$/.test(text)) return null
   let total = 0
@@ -44,13 +44,13 @@ export function parseDuration(text: string): number | null {
   return Number.isSafeInteger(Math.round(total)) ? Math.round(total) : null
 }
 
-/** The same as people write it in settings: `5 min`, `1 h 30 m`. */
+/** Like `parseDuration`, but also accepts spaces and longer unit names: `5 min`, `1 h 30 m`. */
 export function parseWrittenDuration(text: string): number | null {
   const close = text.toLowerCase().replace(/(?<=[\da-z])\s+(?=[\da-z])/g, '')
   return parseDuration(UNIT_NAMES.reduce((short, [name, unit]) => short.replace(name, unit), close))
 }
 
-/** A whole number, such as `10000` or `10_000`; null for any other text. */
+/** Parses a whole number such as `10000` or `10_000`. Returns null if it is invalid. */
 export function parseCount(text: string): number | null {
   if (!/^\d+(_\d+)*$/.test(text)) return null
   const count = Number(text.replaceAll('_', ''))
@@ -64,7 +64,7 @@ export function countOf(text: string, where: string): number {
   throw new UsageError(`${where} is ${quote(text)}, but a whole number like 10000 is needed, or off`)
 }
 
-/** A duration of a setting, at least 1 ms. */
+/** Parses a duration setting, which must be at least 1 ms. */
 export function durationOf(text: string, where: string): number {
   const ms = parseWrittenDuration(text)
   if (ms === null || ms < 1 || ms > MAX_DURATION_MS) {
@@ -73,7 +73,7 @@ export function durationOf(text: string, where: string): number {
   return ms
 }
 
-/** The units of redis.conf, in lower case, and those with an i, which mean the same. */
+/** The size units of redis.conf in lower case, plus the equivalent kib, mib and gib. */
 const SIZE_UNITS: ReadonlyMap<string, number> = new Map([
   ['', 1],
   ['b', 1],
@@ -88,7 +88,7 @@ const SIZE_UNITS: ReadonlyMap<string, number> = new Map([
   ['gib', 1024 ** 3],
 ])
 
-/** Bytes of `100mb`, `1.5 GB` or `1048576`, with the units of redis.conf. */
+/** Parses a size such as `100mb`, `1.5 GB` or `1048576` into bytes, using the units of redis.conf. */
 export function sizeOf(text: string, where: string): number {
   const match = /^(\d[\d_]{0,19}(?:\.\d{1,3})?) ?([a-z]{0,3})$/.exec(text.toLowerCase())
   const bytes = Math.round(Number(match?.[1]?.replaceAll('_', '')) * (SIZE_UNITS.get(match?.[2] ?? '') ?? Number.NaN))
@@ -96,7 +96,9 @@ export function sizeOf(text: string, where: string): number {
   throw new UsageError(`${where} is ${quote(text)}, but a size like 512kb, 100mb or 2gb is needed`)
 }
 
-/** `host:port`, `:port` (all interfaces) or `[ipv6]:port`, with `%interface` after a link-local address. */
+/**
+ * Parses `host:port`, `:port` (all interfaces) or `[ipv6]:port`. A link-local address may have a `%interface` suffix.
+ */
 export function addressOf(text: string, where: string): Address {
   const match = /^(?:\[([0-9A-Fa-f:.]+(?:%[\w.-]+)?)\]|([^\s:[\]/]*)):(\d{1,5})$/.exec(text)
   const port = Number(match?.[3])
@@ -106,17 +108,23 @@ export function addressOf(text: string, where: string): Address {
   return { host: match[1] ?? match[2] ?? '', port }
 }
 
-/** `host:port`, with brackets around IPv6. */
+/** Formats an address as `host:port`, with brackets around an IPv6 host. */
 export function formatAddress({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
-/** Without the interface name, which is meaningful only on this machine: for sending to the host, or comparing with its names. */
+/**
+ * Strips the IPv6 zone (`%interface`), which is only meaningful locally. Use it before sending a host name or matching
+ * it against a certificate.
+ */
 export function withoutCard(host: string): string {
   return host.replace(/%.*/, '')
 }
 
-/** As written in a configuration, which needs a host and treats 0.0.0.0 as unknown, whichever address family the node listens on. */
+/**
+ * Formats an address for the Raft configuration, which requires a host. An empty host becomes 0.0.0.0, which means
+ * unknown in any address family.
+ */
 export function memberAddress(address: Address): string {
   return formatAddress(address.host === '' ? { ...address, host: '0.0.0.0' } : address)
 }
@@ -135,7 +143,10 @@ export function nodeIdOf(text: string, where: string): string {
   throw new UsageError(`${where} is ${quote(text)}, but an id of 1 to 64 letters, digits, dots, - and _ is needed`)
 }
 
-/** `node-2:127.0.0.1:7001,node-3:…`: the first colon ends the id, so that IPv6 works. */
+/**
+ * Parses a peer list such as `node-2:127.0.0.1:7001,node-3:…`. Splits each id off at the first colon, so that IPv6
+ * addresses work.
+ */
 export function peersOf(text: string, where: string): readonly Peer[] {
   const peers: Peer[] = []
   for (const part of text.split(',').map((item) => item.trim())) {

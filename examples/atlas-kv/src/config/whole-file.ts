@@ -1,4 +1,4 @@
-// Reads a file whole, up to a limit: somebody may name a disk, or a pipe that never ends.
+// Reads a whole file up to a size limit, because the path could name a device or an endless pipe.
 import { open } from 'node:fs/promises'
 
 const PART_BYTES = 16 * 1024
@@ -6,13 +6,16 @@ const READABLE_BY_ALL = 0o004
 
 export interface WholeFile {
   readonly bytes: Buffer
-  /** Everybody on this machine can read it. */
+  /** Whether the file is world-readable. */
   readonly isPublic: boolean
-  /** False for a pipe, which can be read only once. */
+  /** Whether the file can be read again. False for a pipe. */
   readonly isLasting: boolean
 }
 
-/** Up to a byte more than `maxBytes`. A pipe gives it in parts. */
+/**
+ * Reads up to `maxBytes + 1` bytes, so that the caller can detect an oversized file. Loops because a pipe returns short
+ * reads.
+ */
 export async function readWhole(path: string, maxBytes: number): Promise<WholeFile> {
   const file = await open(path)
   try {

@@ -1,16 +1,16 @@
-// When a node's certificates expire. After that nobody trusts the node, so operators need advance warning.
+// Computes when a node's certificates expire, so that operators can be warned before peers stop trusting the node.
 import { X509Certificate } from 'node:crypto'
 import type { Pems } from './certificates.js'
 
-/** Wall-clock times, ms; null where there is no certificate. */
+/** Expiry times in ms since the epoch; null if there is no such certificate. */
 export interface CertificateEnds {
   /** The earliest expiry in this node's chain: its own certificate and the intermediates. */
   readonly cert: number | null
-  /** The latest expiry among the trusted authorities: the older ones in a file are being phased out. */
+  /** The latest expiry among the trusted CAs. Older CAs in the same file are assumed to be on their way out. */
   readonly ca: number | null
 }
 
-/** A file may contain all of a system's authorities, and this is queried repeatedly. */
+/** Cached because the expiry is queried repeatedly and a CA file may hold the whole system trust store. */
 const known = new WeakMap<Pems, CertificateEnds>()
 
 export function certificateEnds(pems: Pems): CertificateEnds {
@@ -21,7 +21,10 @@ export function certificateEnds(pems: Pems): CertificateEnds {
   return ends
 }
 
-/** Earliest first. Unreadable certificates are skipped: they must not break the node's metrics. */
+/**
+ * Returns the expiry times, earliest first. Skips unparsable certificates, so that they cannot break the node's
+ * metrics.
+ */
 function endsIn(pem: string): readonly number[] {
   const texts = pem.match(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs) ?? []
   const ends = texts.flatMap((text) => {

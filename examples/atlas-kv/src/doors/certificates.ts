@@ -1,5 +1,6 @@
-// The certificate that this node presents to clients. The files are polled, so a new certificate needs no restart. They are written one at
-// a time and in pieces, so a pair is loaded only once it has stopped changing and matches; until then the old one stays in use.
+// The certificate that this node presents to clients. The files are polled, so rotation needs no restart. Files are not
+// updated atomically, so a new certificate and key are loaded only once they have stopped changing and match each
+// other. Until then the old pair stays in use.
 import { readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createSecureContext, type SecureContextOptions } from 'node:tls'
@@ -11,7 +12,7 @@ import { errorText } from '../log/error-text.js'
 /** Polling interval for the files. */
 const LOOK_MS = 1_000
 
-/** PEM texts. */
+/** Contents of the PEM files. */
 export interface Pems {
   readonly cert: string
   readonly key: string
@@ -34,7 +35,7 @@ export class Certificates {
   #judged: string
   #timer: NodeJS.Timeout | null = null
 
-  /** Reads the files. Throws StartError that says which one, and what is wrong. */
+  /** Loads the files. Throws a StartError that names the file and the problem. */
   constructor(options: CertificatesOptions) {
     this.#options = options
     const { cert, key, ca } = options.files
@@ -54,7 +55,7 @@ export class Certificates {
     return this.#current
   }
 
-  /** Calls back with each new certificate. */
+  /** Registers a listener that is called with each new certificate. */
   onChange(listener: (pems: Pems) => void): void {
     this.#listeners.add(listener)
   }
@@ -99,12 +100,12 @@ export class Certificates {
   }
 }
 
-/** For a server or a client. */
+/** Returns the TLS context options, for a server or a client. */
 export function contextOptions({ cert, key, ca }: Pems): SecureContextOptions {
   return { cert, key, minVersion: 'TLSv1.2', ...(ca === undefined ? {} : { ca }) }
 }
 
-/** Null for a certificate and a key that belong together. */
+/** Describes why the PEM files are unusable, or returns null if the certificate and key are valid and match. */
 function problemOf(pems: Pems): string | null {
   try {
     if (pems.ca !== undefined && !pems.ca.includes('-----BEGIN CERTIFICATE-----'))

@@ -1,21 +1,21 @@
-// Challenges for signed requests: random numbers issued by this process, each valid for one request within a minute. They carry their own
-// proof, so strangers who ask for them cost no memory; only used ones are remembered. Only this process measures the time, so clock
-// differences between machines don't matter, and a restart invalidates all earlier challenges.
+// Challenges for signed requests: random values issued by this process, each valid for one request within a minute. A
+// challenge carries its own MAC, so only used ones are stored and unauthenticated clients cost no memory. Only this
+// process's clock is used, so clock skew doesn't matter. A restart invalidates all earlier challenges.
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 
-/** More than a request takes to arrive. */
+/** Lifetime of a challenge; well above the time a request takes to arrive. */
 const LIFE_MS = 60_000
-/** Requests with the right signature within that time. */
+/** Maximum number of correctly signed requests within one challenge lifetime. */
 const MAX_USED = 16_384
 const PART = /^([0-9a-f]{1,12})\.([0-9a-f]{32})\.([0-9a-f]{64})$/
 
 export class Challenges {
   readonly #secret = randomBytes(32)
   readonly #now: () => number
-  /** The expiry of each, oldest first. */
+  /** Expiry time of each used challenge, oldest first. */
   readonly #used = new Map<string, number>()
 
-  /** @param now - ms of a monotonic clock */
+  /** @param now - monotonic clock, in ms */
   constructor(now: () => number = () => performance.now()) {
     this.#now = now
   }
@@ -25,7 +25,7 @@ export class Challenges {
     return `${text}.${this.#macOf(text)}`
   }
 
-  /** Whether it was issued here, hasn't expired, and is unused. */
+  /** Returns whether the challenge was issued by this process, has not expired, and is unused. */
   isGood(challenge: string): boolean {
     const [, time = '', random = '', mac = ''] = PART.exec(challenge) ?? []
     if (mac === '') return false
@@ -33,7 +33,7 @@ export class Challenges {
     return isOurs && this.#now() - Number.parseInt(time, 16) < LIFE_MS && !this.#used.has(challenge)
   }
 
-  /** Marks a valid one as used. False if too many are already used. */
+  /** Marks a valid challenge as used. Returns false if the table of used challenges is full. */
   use(challenge: string): boolean {
     const now = this.#now()
     for (const [used, endsAt] of this.#used) {

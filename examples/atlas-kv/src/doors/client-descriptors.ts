@@ -1,29 +1,29 @@
-// How many descriptors the clients of all ports may use in total. The rest of `ulimit -n` is reserved for the log, snapshots and other
-// members: otherwise idle clients could make the node stop or lose its cluster.
+// Limits the file descriptors used by clients across all ports. The rest of `ulimit -n` is reserved for the log,
+// snapshots and peers. Otherwise idle clients could stop the node or cut it off from its cluster.
 import { readFileSync } from 'node:fs'
 import type { Server, Socket } from 'node:net'
 import type { Logger } from 'helios-raft'
 
-/** The reserve, capped at two thirds of the limit. A node in a cluster of three has about 50 open. */
+/** Number of reserved descriptors, capped at two thirds of the limit. A node in a three-node cluster uses about 50. */
 const KEPT = 128
-/** The share of the rest, and the maximum, used for probes and for telling clients that the server is full. */
+/** Headroom for health probes and "server is full" replies: a share of the unreserved descriptors, up to a maximum. */
 const SLACK = { share: 1 / 3, most: 64 }
-/** Connections that a port still serves when another port's clients have taken all the rest. */
+/** Minimum number of connections that each port serves, even if another port's clients have used up the limit. */
 const LEAST_OF_PORT = 4
-/** Between two warnings, ms. */
+/** Minimum interval between warnings, in ms. */
 const WARNING_MS = 60_000
 
 interface ClientDescriptorsOptions {
   readonly logger: Pick<Logger, 'warn'>
-  /** Ms of a monotonic clock. */
+  /** Monotonic clock, in ms. */
   readonly now: () => number
-  /** Open files that the process may have. @defaultValue as the system says */
+  /** The process's open file limit. @defaultValue the limit reported by the OS */
   readonly limit?: number | undefined
 }
 
-/** Clients of any port that were turned away. */
+/** Statistics on refused clients, across all ports. */
 export interface Refusals {
-  /** Since the start. */
+  /** Total since startup. */
   readonly count: number
   readonly sinceLastMs: number
 }
@@ -47,26 +47,26 @@ export class ClientDescriptors {
     this.#mostServed = this.#mostOpen - Math.min(SLACK.most, Math.floor(this.#mostOpen * SLACK.share))
   }
 
-  /** How many clients are served, on all ports together. Infinity without a limit. */
+  /** Maximum number of clients served across all ports. Infinity if there is no limit. */
   get mostServed(): number {
     return this.#mostServed
   }
 
-  /** Null before the first. */
+  /** Refusal statistics, or null if no client has been refused yet. */
   get refusals(): Refusals | null {
     if (this.#refusedCount === 0) return null
     return { count: this.#refusedCount, sinceLastMs: Math.round(this.#options.now() - this.#refusedAt) }
   }
 
-  /** For a port that turns a client away itself. */
+  /** Counts a refused client. Ports call this when they refuse a client themselves. */
   countRefusal(): void {
     this.#refusedCount += 1
     this.#refusedAt = this.#options.now()
   }
 
   /**
-   * Counts the connections of a server. Call it last, when its listeners and its door are set.
-   * @param onDropped - a connection was closed without a reply, and the server never sees it
+   * Counts and limits a server's connections. Call it last, after the server's listeners and TLS gate are installed.
+   * @param onDropped - called when a connection is closed without a reply, before the server sees it
    */
   guard(server: Server, onDropped?: () => void): void {
     const listeners = server.listeners('connection')
@@ -86,7 +86,7 @@ export class ClientDescriptors {
     })
   }
 
-  /** Whether the connection that has just come is one too many for a port that serves `servedCount` already. */
+  /** Returns whether a port that already serves `servedCount` clients must refuse the newest connection. */
   isShort(servedCount: number): boolean {
     return this.#openCount > this.#mostServed && servedCount >= LEAST_OF_PORT
   }
@@ -102,7 +102,7 @@ export class ClientDescriptors {
   }
 }
 
-/** Infinity where there is none, as on Windows. */
+/** Returns the soft limit on open files, or Infinity if there is none, as on Windows. */
 function openFilesLimit(): number {
   const soft = Number(process.platform === 'linux' ? limitInProc() : limitInReport())
   return Number.isSafeInteger(soft) && soft > 0 ? soft : Number.POSITIVE_INFINITY
@@ -116,7 +116,7 @@ function limitInProc(): string | undefined {
   }
 }
 
-/** Slower, because it gathers much else. */
+/** Reads the limit from the diagnostic report. Slower than /proc, because the report collects much more. */
 function limitInReport(): unknown {
   const report = process.report.getReport() as { userLimits?: { open_files?: { soft?: unknown } } }
   return report.userLimits?.open_files?.soft

@@ -1,8 +1,8 @@
-// Clients that speak the wrong protocol for a port are counted and logged with advice. A health check that runs every second, or a thousand
-// clients with the same mistake, don't get a line each.
+// Counts clients that use the wrong protocol for a port, and logs how to fix it. Logging is rate-limited, so that a
+// frequent health check or many misconfigured clients cannot flood the log.
 import type { Logger } from 'helios-raft'
 
-/** What went wrong, and how to fix it. */
+/** Log message for each fault, with advice on how to fix it. */
 const FAULTS = {
   httpToResp:
     'A client speaks HTTP to the port for Redis clients, and was refused: HTTP has a port of its own, that of --http',
@@ -23,19 +23,19 @@ export type ClientFault = keyof typeof FAULTS
 
 /** Each fault is logged once per address within this period, ms. */
 const PERIOD_MS = 600_000
-/** Most lines within that time. */
+/** Maximum number of log lines per period. */
 const MAX_LINES = 20
 
 interface ClientFaultsOptions {
   readonly logger: Pick<Logger, 'warn'>
-  /** Ms of a monotonic clock. */
+  /** Monotonic clock, in ms. */
   readonly now: () => number
 }
 
 export class ClientFaults {
   readonly #options: ClientFaultsOptions
   readonly #counts = new Map<ClientFault, number>()
-  /** Already logged in this period. */
+  /** (fault, address) pairs already logged in this period. */
   readonly #named = new Set<string>()
   #beganAt = Number.NEGATIVE_INFINITY
   #untold = 0
@@ -44,14 +44,15 @@ export class ClientFaults {
     this.#options = options
   }
 
-  /** How often one of these has happened. */
+  /** Returns the total count of the given faults. */
   count(...faults: readonly ClientFault[]): number {
     return faults.reduce((sum, fault) => sum + (this.#counts.get(fault) ?? 0), 0)
   }
 
   /**
-   * @param address - the client's address without its port, which changes each time
-   * @param reason - what the parser or TLS says, where that tells more
+   * Counts a fault and logs it, subject to the rate limit.
+   * @param address - the client's address without its ephemeral port
+   * @param reason - the parser or TLS error, if it adds information
    */
   add(fault: ClientFault, address: string | undefined, reason?: string): void {
     const { logger, now } = this.#options

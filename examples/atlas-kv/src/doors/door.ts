@@ -1,23 +1,23 @@
-// TLS in front of a server that is unaware of it: the server gets a connection once the handshake is done. Plain connections are refused
-// with an explanation, or accepted too, to allow switching to TLS while clients keep working. The first byte tells them apart. A pending
-// connection holds a slot for a few seconds at most.
+// Terminates TLS in front of a plaintext server, which receives each connection after the handshake. The first byte
+// distinguishes TLS from plaintext. Plaintext connections are either refused with an explanation or accepted, which
+// allows migrating to TLS without downtime. A pending connection holds a slot for a few seconds at most.
 import type { Server, Socket } from 'node:net'
 import { createServer, type Server as TlsServer } from 'node:tls'
 import { type Certificates, contextOptions } from './certificates.js'
 import type { ClientFaults } from './client-faults.js'
 
-/** For the first byte and the handshake together. */
+/** Timeout for the first byte and the handshake together. */
 const HANDSHAKE_MS = 5_000
-/** Maximum pending connections. One more closes the oldest, which has had the most time. */
+/** Maximum number of pending connections. Beyond it, the oldest is closed. */
 const MAX_WAITING = 512
-/** How a TLS connection begins. */
+/** First byte of a TLS connection. */
 const HANDSHAKE_RECORD = 0x16
 
 interface DoorOptions {
   readonly certificates: Certificates
-  /** Takes plain connections too. */
+  /** Whether plaintext connections are accepted too. */
   readonly takesPlain: boolean
-  /** The reply to a plain connection where those aren't accepted. */
+  /** Reply sent to a plaintext connection that is refused. */
   readonly refusal: string
   readonly faults: ClientFaults
   /** @defaultValue 5000 */
@@ -35,16 +35,16 @@ interface Waiting {
 export class Door {
   readonly #options: DoorOptions
   readonly #tls: TlsServer
-  /** By remote address and port, the oldest first. */
+  /** Pending connections by remote address and port, oldest first. */
   readonly #waiting = new Map<string, Waiting>()
   #deliver: (socket: Socket) => void = (socket) => socket.destroy()
-  /** The socket options of the wrapped server. */
+  /** The wrapped server's `allowHalfOpen` option, restored after the handshake. */
   #mayBeHalfOpen = false
 
   constructor(options: DoorOptions) {
     this.#options = options
     const { certificates, handshakeMs = HANDSHAKE_MS } = options
-    // It never listens: connections are handed to it.
+    // This server never listens; connections are passed to it.
     this.#tls = createServer({ ...contextOptions(certificates.current), handshakeTimeout: handshakeMs })
     certificates.onChange((pems) => this.#tls.setSecureContext(contextOptions(pems)))
     this.#tls.on('secureConnection', (socket) => {
@@ -53,14 +53,14 @@ export class Door {
       this.#deliver(socket)
     })
     this.#tls.on('tlsClientError', (error, socket) => {
-      // Port checks, such as those of load balancers, just hang up.
+      // TCP health checks, such as those of load balancers, just disconnect. That is not a fault.
       const hangsUp = 'code' in error && error.code === 'ECONNRESET'
       if (!hangsUp) options.faults.add('badTls', socket.remoteAddress, reasonOf(error))
       socket.destroy()
     })
   }
 
-  /** Puts it in front of a server whose connection listeners are already set. */
+  /** Intercepts the server's connections. Its connection listeners must already be registered. */
   guard(server: Server): void {
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
@@ -81,7 +81,7 @@ export class Door {
     if (this.#waiting.size >= maxWaiting) this.#waiting.values().next().value?.socket.destroy()
     const onFirst = (): void => this.#sort(socket, name)
     const timer = setTimeout(() => {
-      // Clients of TLS speak first and at once; a plain one may keep its connection for later.
+      // TLS clients send their handshake immediately, so a silent client is a plaintext client with an idle connection.
       if (!takesPlain || socket.listenerCount('readable', onFirst) === 0) return socket.destroy()
       socket.off('readable', onFirst)
       this.#pass(socket, name)
@@ -97,7 +97,7 @@ export class Door {
     if (first === null) return void socket.destroy()
     socket.unshift(first)
     if (first[0] === HANDSHAKE_RECORD) {
-      // A client that closes its side during the handshake is gone.
+      // Treat a half-close during the handshake as a disconnect.
       this.#mayBeHalfOpen = socket.allowHalfOpen
       socket.allowHalfOpen = false
       this.#tls.emit('connection', socket)
@@ -108,7 +108,7 @@ export class Door {
     }
   }
 
-  /** Hands over a plain connection. */
+  /** Passes a plaintext connection to the server. */
   #pass(socket: Socket, name: string): void {
     this.#leave(name)
     this.#deliver(socket)
@@ -120,7 +120,7 @@ export class Door {
   }
 }
 
-/** OpenSSL's reason, without the source file names that surround it in the message. */
+/** Returns OpenSSL's reason string, without the source file names in the full message. */
 function reasonOf(error: Error & { readonly reason?: unknown }): string {
   return typeof error.reason === 'string' ? error.reason : error.message
 }

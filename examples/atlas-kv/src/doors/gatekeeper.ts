@@ -1,21 +1,24 @@
-// Verifies signed requests, whichever protocol they arrived by.
+// Verifies signed requests for both HTTP and RESP.
 import type { Access, Refusal, SigningKey } from '../access/access.js'
 import { Challenges } from './challenges.js'
 import { isSignedBy, type Proof, signAnswer, type SignedParts } from './signature.js'
 
-/** Who signed a request, and how the answer is signed. */
+/** The identity that signed a request, and a function to sign the response. */
 export interface Signer extends Pick<SigningKey, 'identity'> {
   sign(status: number, body: Uint8Array): string
 }
 
 interface Letter {
-  /** Of the client, without port. */
+  /** Client IP address, without the port. */
   readonly address: string
   readonly parts: SignedParts
   readonly proof: Proof
 }
 
-/** `stale`: its challenge isn't valid here, or has expired. `astray`: it is meant for another node. */
+/**
+ * Verification result. `stale`: the challenge is invalid or has expired. `astray`: the request is addressed to another
+ * node.
+ */
 export type Judgement = Signer | Refusal | { readonly refused: 'stale' | 'astray' }
 
 export class Gatekeeper {
@@ -23,14 +26,14 @@ export class Gatekeeper {
   readonly #id: () => string
   readonly #challenges: Challenges
 
-  /** @param id - of this node */
+  /** @param id - returns this node's id */
   constructor(access: Access, id: () => string, challenges: Challenges = new Challenges()) {
     this.#access = access
     this.#id = id
     this.#challenges = challenges
   }
 
-  /** Null where no password is needed, so that nothing is signed. */
+  /** Issues a challenge, or returns null if no password is required and requests are unsigned. */
   challenge(): string | null {
     return this.#access.guest === null ? this.#challenges.issue() : null
   }
@@ -43,7 +46,7 @@ export class Gatekeeper {
       isSignedBy(key, parts, proof),
     )
     if ('refused' in found) return found
-    // The same request may have been verified in the meantime.
+    // Check again, because a replay of this request may have been verified during the await.
     if (!this.#challenges.isGood(challenge) || !this.#challenges.use(challenge)) return { refused: 'stale' }
     return { identity: found.identity, sign: (status, body) => signAnswer(found.key, mac, status, body) }
   }

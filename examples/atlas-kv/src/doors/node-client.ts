@@ -1,5 +1,6 @@
-// Sends HTTP requests to nodes: over TLS if the cluster has it, and signed if it has passwords. A node that issues no challenge has no
-// passwords, or runs a version without them: it gets the request unsigned, and never a password.
+// HTTP client for requests to nodes. Uses TLS if the cluster does, and signs requests if the cluster has passwords. If
+// a node issues no challenge, because it has no passwords or runs an older version, the request is sent unsigned. A
+// password is never sent.
 import { randomBytes } from 'node:crypto'
 import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } from 'node:http'
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'
@@ -9,18 +10,18 @@ import { formatAddress, withoutCard } from '../config/values.js'
 import { isPlainServer, type Target, tlsOptions, type Trust } from './outbound.js'
 import { formatProof, isSame, type Proof, signAnswer, signRequest } from './signature.js'
 
-/** The scheme of `Authorization`. */
+/** The `Authorization` scheme for signed requests. */
 export const SIGNED = 'Signed'
-/** On the answer of `/version`. */
+/** Header of the `/version` response that carries a challenge. */
 export const CHALLENGE_HEADER = 'Atlas-Challenge'
-/** On the answer to a signed request. */
+/** Header that carries the signature of the response to a signed request. */
 export const SIGNATURE_HEADER = 'Atlas-Signature'
-/** Size limit for a response that is read whole. */
+/** Size limit for a buffered response. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024
 
 export interface NodeRequest {
   readonly method: string
-  /** With its query. */
+  /** Request path, including the query string. */
   readonly path: string
   /** Sent as JSON. */
   readonly body?: object | undefined
@@ -30,25 +31,25 @@ export interface NodeRequest {
 
 export interface NodeAnswer {
   readonly status: number
-  /** As received; not validated. */
+  /** Raw response body; not validated. */
   readonly text: string
 }
 
 interface NodeClientOptions {
-  /** Null where the cluster has no TLS. */
+  /** Returns the TLS trust settings, or null if the cluster doesn't use TLS. */
   readonly trust: () => Trust | null
-  /** Null without a password. */
+  /** Returns the signing key, or null if there is no password. */
   readonly key: () => Promise<SigningKey | null>
 }
 
-/** What is asked of one node over one connection. */
+/** A series of requests to one node over one connection. */
 interface Conversation {
   readonly target: Target
   readonly trust: Trust | null
   readonly agent: HttpAgent
 }
 
-/** An answer that was not signed with the password. */
+/** Thrown when a response lacks a valid signature. */
 export class UnprovenAnswer extends Error {
   constructor() {
     super('the answer is not signed: its sender does not know the password')
@@ -62,19 +63,22 @@ export class NodeClient {
     this.#options = options
   }
 
-  /** The whole answer. Rejects with the system's error, the signal's reason, or UnprovenAnswer. */
+  /** Sends a request and buffers the response. Rejects with a system error, the signal's reason, or UnprovenAnswer. */
   async ask(target: Target, request: NodeRequest): Promise<NodeAnswer> {
     return this.#converse(target, request, async ({ response, expected }) => {
       const body = await bodyOf(response)
       const status = response.statusCode ?? 0
       const shown = String(response.headers[SIGNATURE_HEADER.toLowerCase()] ?? '')
-      // A refusal made before the signature was checked is unsigned.
+      // Error responses may be unsigned, because the node can reject a request before verifying its signature.
       if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) throw new UnprovenAnswer()
       return { status, text: body.toString() }
     })
   }
 
-  /** The answer as a stream, which only TLS protects. `use` has read it when it resolves. */
+  /**
+   * Sends a request and streams the response, which is unsigned and so protected only by TLS. `use` must consume the
+   * response before it resolves.
+   */
   stream<T>(target: Target, request: NodeRequest, use: (response: IncomingMessage) => Promise<T>): Promise<T> {
     return this.#converse(target, request, ({ response }) => use(response))
   }
@@ -100,7 +104,7 @@ export class NodeClient {
     try {
       return await speak(trust)
     } catch (error) {
-      // The handshake has failed, so nothing was asked yet.
+      // Retrying in plaintext is safe: the handshake failed, so no request was sent.
       if (trust?.takesPlain !== true || !isPlainServer(error)) throw error
       return speak(null)
     }
@@ -125,7 +129,7 @@ export class NodeClient {
   }
 }
 
-/** Null for an answer that is no JSON. */
+/** Parses a response body. Returns null if it is not JSON. */
 export function jsonIn(text: string): unknown {
   try {
     return JSON.parse(text)
@@ -134,10 +138,13 @@ export function jsonIn(text: string): unknown {
   }
 }
 
-/** The signature that an answer has to have. */
+/** Computes the expected signature of a response. */
 type Expected = (status: number, body: Uint8Array) => string
 
-/** @param to - id of the node that is asked; null when only its address is known */
+/**
+ * Signs a request with a fresh nonce.
+ * @param to - id of the target node; null if only its address is known
+ */
 export function prove(
   { identity, key }: SigningKey,
   to: string | null,
@@ -148,7 +155,7 @@ export function prove(
   return signRequest(key, parts, { user: identity.name, to: to ?? '', challenge, nonce })
 }
 
-/** The challenge and the request go over the same connection. */
+/** Creates a single-socket agent, so that the challenge and the request share a connection. */
 function agentFor(trust: Trust | null, target: Target): HttpAgent {
   const options = { keepAlive: true, maxSockets: 1 }
   return trust === null ? new HttpAgent(options) : new HttpsAgent({ ...options, ...tlsOptions(trust, target) })
@@ -160,7 +167,7 @@ function send({ target, trust, agent }: Conversation, request: NodeRequest): Pro
   const body = jsonOf(request)
   return new Promise((resolve, reject) => {
     const type = body === '' ? {} : { 'Content-Type': 'application/json' }
-    // Node would include the interface name, which isn't valid in a URL host.
+    // Node's default Host header would include the IPv6 zone, which is invalid in a URL host.
     const named = { Host: formatAddress({ host: withoutCard(host), port }) }
     const options = { host, port, method, path, agent, signal, headers: { ...named, ...type, ...headers } }
     const call = trust === null ? requestPlain(options, resolve) : requestTls(options, resolve)

@@ -1,5 +1,5 @@
-// Outgoing connections to a node's client port. They use TLS if the cluster does, and then only reach the server named
-// in the certificate. Plain connections are made only where allowed.
+// Outgoing connections to a node's client port. They use TLS if the cluster does, and verify the server's identity
+// against its certificate. Plaintext is used only if allowed.
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { type Address, withoutCard } from '../config/values.js'
@@ -7,24 +7,24 @@ import { identityProblem } from './server-name.js'
 
 const UNTRUSTED = /^(SELF_SIGNED_CERT|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_|CERT_SIGNATURE_FAILURE)/
 
-/** What makes a server trusted. */
+/** Settings for verifying a server. */
 export interface Trust {
-  /** PEM of the trusted authorities; undefined for the system's. */
+  /** Trusted CAs in PEM format; undefined for the system trust store. */
   readonly ca: string | undefined
-  /** Whether certificates name nodes, as those that protect Raft do; others may name hosts only. */
+  /** Whether certificates identify node ids, as those for Raft do. Other certificates may name only hosts. */
   readonly namesNodes: boolean
-  /** Takes a plain connection where the other side has no TLS yet. */
+  /** Whether to fall back to plaintext if the server doesn't support TLS yet. */
   readonly takesPlain: boolean
 }
 
-/** Where a request goes. */
+/** The node that a request is sent to. */
 export interface Target {
   readonly address: Address
-  /** Null when only the address is known. */
+  /** Node id; null if only the address is known. */
   readonly id: string | null
 }
 
-/** For node:tls and node:https. */
+/** Returns the connection options for node:tls and node:https. */
 export function tlsOptions({ ca, namesNodes }: Trust, { address, id }: Target): ConnectionOptions {
   return {
     ...(ca === undefined ? {} : { ca }),
@@ -34,18 +34,18 @@ export function tlsOptions({ ca, namesNodes }: Trust, { address, id }: Target): 
   }
 }
 
-/** Whether a handshake failed because the other side speaks no TLS. */
+/** Returns whether a handshake failed because the server doesn't support TLS. */
 export function isPlainServer(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? String(error.code) : ''
   return /^(ERR_SSL_(WRONG_VERSION_NUMBER|PACKET_LENGTH_TOO_LONG|UNSUPPORTED_PROTOCOL)|EPROTO)$/.test(code)
 }
 
-/** Whether a port refused a plain connection because it has TLS: the whole answer of RESP, or the body of HTTP's. */
+/** Returns whether a RESP reply or an HTTP response body says that the port requires TLS. */
 export function isTlsOnly(answer: string): boolean {
   return /^(ERR )?this port takes TLS only/.test(answer)
 }
 
-/** What went wrong with TLS, and what to do; null for an error of another kind. */
+/** Describes a TLS error and how to fix it. Returns null for other errors. */
 export function tlsReason(error: unknown): string | null {
   if (!(error instanceof Error)) return null
   const code = 'code' in error ? String(error.code) : ''
@@ -58,7 +58,7 @@ export function tlsReason(error: unknown): string | null {
   return /^the certificate of the server/.test(error.message) ? error.message : null
 }
 
-/** A connection that is ready. Rejects with the system's error, or the signal's reason. */
+/** Resolves with a connected socket. Rejects with a system error or the signal's reason. */
 export async function dial(trust: Trust | null, target: Target, signal?: AbortSignal): Promise<Socket> {
   if (trust === null) return open(target, null, signal)
   try {

@@ -1,26 +1,26 @@
-// Which node a certificate names, by the rule that the nodes use among themselves: a URI `raft://CLUSTER_ID/NODE_ID` or, if there is no
-// such URI, a DNS name equal to the id. Unreadable names match nothing.
+// Determines which node a certificate identifies, by the same rule as the Raft transport: a `raft://CLUSTER_ID/NODE_ID`
+// URI or, if there is none, a DNS name equal to the id. Unparsable names never match.
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 
 const RAFT_URI = /^raft:\/\/[A-Za-z0-9._-]+\/([A-Za-z0-9._-]+)$/
-/** One name as Node prints it: ambiguous values are quoted as JSON. */
+/** One subject alternative name in Node's format, where ambiguous values are JSON-quoted. */
 const NAME = /([A-Za-z][A-Za-z0-9 ]*):("(?:[^"\\]|\\.)*"|[^",]*)(?:, |$)/y
 const SHOWN_CHARACTERS = 200
 
 export interface ExpectedServer {
   readonly host: string
-  /** Null when only the address is known, as for `atlasctl --addr`. */
+  /** Expected node id; null if only the address is known, as with `atlasctl --addr`. */
   readonly id: string | null
-  /** Whether certificates name nodes, as those that protect Raft do. Others may name hosts only. */
+  /** Whether certificates identify node ids, as those for Raft do. Other certificates may name only hosts. */
   readonly namesNodes: boolean
 }
 
-/** For `checkServerIdentity` of node:tls: undefined when it is that server. */
+/** Implements `checkServerIdentity` for node:tls. Returns undefined if the certificate matches the expected server. */
 export function identityProblem(expected: ExpectedServer, certificate: PeerCertificate): Error | undefined {
   const { host, id, namesNodes } = expected
   const subject = certificate.subjectaltname ?? 'nobody'
   const { names, isByUri } = nodeIdsOf(subject)
-  // Without an id, any node of the cluster will do.
+  // Without an expected id, accept any node of the cluster.
   if (id === null ? isByUri : names.includes(id)) return undefined
   if (id === null || (!isByUri && !namesNodes)) return checkServerIdentity(host, certificate)
   return new Error(`the certificate of the server at ${host} names ${subject.slice(0, SHOWN_CHARACTERS)} and not ${id}`)

@@ -1,26 +1,26 @@
-// Requests between nodes and from atlasctl are signed instead of carrying a password. An eavesdropper learns no password, can't change the
-// request, and can't replay it, because it includes a single-use challenge from the target node. The answer is signed too. Everything is
-// text, so that HTTP and RESP carry the same data. Pure.
+// Request signing. Nodes and atlasctl sign their requests instead of sending a password. An eavesdropper cannot see the
+// password, modify the request, or replay it, because it includes a single-use challenge from the target node.
+// Responses are signed too. All fields are text, so that HTTP and RESP can carry the same data. Pure.
 import { createHash, createHmac, timingSafeEqual } from 'node:crypto'
 
 /** The signed parts of a request. */
 export interface SignedParts {
   readonly method: string
-  /** With its query. */
+  /** Request path, including the query string. */
   readonly path: string
   readonly body: Uint8Array
 }
 
-/** The proof of its sender that a request carries. */
+/** The authentication fields of a signed request. */
 export interface Proof {
   readonly user: string
-  /** Id of the node that is asked; empty when it isn't known. */
+  /** Id of the target node; empty if unknown. */
   readonly to: string
   /** Issued by the target node. */
   readonly challenge: string
-  /** Chosen by the sender, so that an old answer doesn't match. */
+  /** Chosen by the sender, so that an old response cannot be replayed. */
   readonly nonce: string
-  /** Hexadecimal. */
+  /** The signature, hex-encoded. */
   readonly mac: string
 }
 
@@ -35,7 +35,10 @@ export function isSignedBy(key: Buffer, parts: SignedParts, proof: Proof): boole
   return isSame(proof.mac, macOf(key, requestText(parts, proof)))
 }
 
-/** @param request - the signature of the request that is answered */
+/**
+ * Signs a response.
+ * @param request - the signature of the request being answered
+ */
 export function signAnswer(key: Buffer, request: string, status: number, body: Uint8Array): string {
   return macOf(key, JSON.stringify(['atlas-kv answer 1', request, status, digestOf(body)]))
 }
@@ -45,12 +48,12 @@ export function isSame(mac: string, expected: string): boolean {
   return MAC.test(mac) && timingSafeEqual(Buffer.from(mac), Buffer.from(expected))
 }
 
-/** One word of text. */
+/** Serializes a proof as a single token without spaces. */
 export function formatProof(proof: Proof): string {
   return new URLSearchParams(FIELDS.map((name): [string, string] => [name, proof[name]])).toString()
 }
 
-/** Null if the text isn't one. */
+/** Parses a serialized proof. Returns null if it is malformed. */
 export function parseProof(text: string): Proof | null {
   const fields = new URLSearchParams(text)
   const [user, to, challenge, nonce, mac] = FIELDS.map((name) => fields.get(name))
@@ -58,7 +61,7 @@ export function parseProof(text: string): Proof | null {
   return MAC.test(mac) ? { user, to, challenge, nonce, mac } : null
 }
 
-/** As JSON, so that no two requests have the same text. */
+/** Returns the text to sign. JSON encoding keeps it unambiguous, so different requests never share a text. */
 function requestText({ method, path, body }: SignedParts, { user, to, challenge, nonce }: Omit<Proof, 'mac'>): string {
   return JSON.stringify(['atlas-kv request 1', user, to, method, path, digestOf(body), challenge, nonce])
 }

@@ -1,5 +1,5 @@
-// /admin: the members and what can be done with them, as JSON. Each request works on any node: changes of the
-// membership go through Raft, the rest is passed on to the leader. Owns no state.
+// The /admin routes: JSON endpoints for listing and managing the members. They work on any node: membership changes go
+// through Raft, and the rest is forwarded to the leader. Stateless.
 import type { MemberSpec } from 'helios-raft'
 import type { Context, Hono } from 'hono'
 import type { Administration } from '../admin/administration.js'
@@ -10,10 +10,10 @@ import { badRequest, HttpError } from '../admin/http-error.js'
 import { honours } from './honours.js'
 import { bodyOf } from './request-body.js'
 
-/** Largest body of an administrative request. */
+/** Maximum body size of an admin request. */
 const ADMIN_BODY_BYTES = 4_096
 
-/** Adds the routes. */
+/** Registers the /admin routes. */
 export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
   const { admin, node, version, diskRoom, descriptors } = options
   app.get('/admin/status', honours(), async (c) => {
@@ -60,7 +60,7 @@ export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
   })
 }
 
-/** For the `Allow` header of a request with another method. */
+/** Allowed methods by path, for the `Allow` header of a 405 response. */
 export const ADMIN_METHODS: readonly (readonly [path: string, methods: string])[] = [
   ['/admin/status', 'GET, HEAD'],
   ['/admin/nodes', 'GET, HEAD, POST'],
@@ -96,7 +96,7 @@ function memberOf(text: string): MemberSpec {
   return { id, address, suffrage, metadata }
 }
 
-/** The fields of a JSON object; an empty body has none. */
+/** Parses a JSON object and rejects unknown fields. An empty body counts as an empty object. */
 function fieldsOf<Name extends string>(
   text: string,
   names: readonly Name[],

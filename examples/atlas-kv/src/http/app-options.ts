@@ -13,7 +13,7 @@ import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import type { Tracing } from '../tracing/otlp-tracing.js'
 import type { Page } from './page-route.js'
 
-/** The calls of RaftNode that the routes make. */
+/** The RaftNode methods that the routes use. */
 type HttpNode = Pick<
   RaftNode<KvCommand, KvResult>,
   'openSession' | 'read' | 'status' | 'leader' | 'isLeader' | 'backup'
@@ -26,26 +26,26 @@ export interface HttpAppOptions {
   readonly admin: Administration
   readonly access: Access
   readonly version: string
-  /** Of the whole process, as text for Prometheus. */
+  /** Process-wide metrics in the Prometheus text format. */
   readonly metrics: { readonly contentType: string; metrics(): Promise<string> }
-  /** For a port that serves nothing else. @defaultValue false */
+  /** Whether the port serves only /metrics. @defaultValue false */
   readonly hasOnlyMetrics?: boolean
   /** Free space on the log's disk. @defaultValue not reported */
   readonly diskRoom?: () => Promise<DiskRoom | null>
-  /** Shared with the other ports. @defaultValue no limit */
+  /** File descriptor budget shared with the other ports. @defaultValue no limit */
   readonly descriptors?: ClientDescriptors | undefined
-  /** What browsers see at `/`. @defaultValue nothing */
+  /** Status page served to browsers at `/`. @defaultValue none */
   readonly page?: Page
-  /** Joins the traces of clients. @defaultValue none */
+  /** Propagates the trace context of client requests. @defaultValue none */
   readonly tracing?: Pick<Tracing, 'within'> | null
   readonly readConsistency: ReadConsistency
   /** `moved` applies to RESP only: over HTTP the write is forwarded. @defaultValue forward */
   readonly followerWrites?: AtlasOptions['followerWrites']
-  /** Where the server listens. On loopback it answers to local names only, against DNS rebinding. */
+  /** Listen address. On loopback, only local host names are accepted, to prevent DNS rebinding. */
   readonly address: Address
-  /** Largest command that the log takes, bytes. */
+  /** Maximum size of a log command, in bytes. */
   readonly commandBytes: number
-  /** Awaited before the answer with a value of so many bytes is made. */
+  /** Backpressure hook, awaited before building a response with a value of the given size. */
   readonly makeRoom?: (bytes: number) => Promise<void>
   /** Aborted when the server closes, which must end open-ended responses. */
   readonly closing?: AbortSignal
@@ -53,6 +53,6 @@ export interface HttpAppOptions {
   readonly heartbeatMs?: number
   /** Receives client faults. @defaultValue not reported */
   readonly faults?: ClientFaults
-  /** Takes unexpected errors. Never throws. */
+  /** Reports unexpected errors. Must not throw. */
   readonly report: (error: unknown) => void
 }

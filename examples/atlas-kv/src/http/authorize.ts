@@ -1,5 +1,5 @@
-// Who may send which request: a password by `Authorization: Bearer PASSWORD` or `Basic name:password`, and the right
-// that the route needs. What is not listed here needs all rights.
+// HTTP authentication and authorization: checks the password in `Authorization: Bearer PASSWORD` or
+// `Basic name:password`, and the permission that the route requires. Routes not listed here require `admin`.
 import { getConnInfo } from '@hono/node-server/conninfo'
 import type { Context } from 'hono'
 import type { Access } from '../access/access.js'
@@ -14,12 +14,15 @@ const READABLE = ['/watch', '/admin/status', '/admin/nodes', '/metrics', '/opena
 
 const clients = new WeakMap<Context, Identity>()
 
-/** Who sent that request; null until that is known, and for public routes. */
+/** Returns the identity of the request's client; null before authentication and for public routes. */
 export function clientOf(c: Context): Identity | null {
   return clients.get(c) ?? null
 }
 
-/** Rejects with an HttpError: 401 without the right password, 403 without the right. */
+/**
+ * Authorizes a request. Rejects with an HttpError: 401 for a missing or wrong password, 403 for insufficient
+ * permissions.
+ */
 export async function authorize(c: Context, access: Access): Promise<void> {
   const needed = neededFor(c)
   if (needed === null) return
@@ -33,7 +36,7 @@ export async function authorize(c: Context, access: Access): Promise<void> {
   )
 }
 
-/** Null for public routes. The path is the one that the route is matched by. */
+/** Returns the required permission, or null for a public route. Uses the same path as the router. */
 function neededFor(c: Context): Right | null {
   const { method, path } = c.req
   const isRead = method === 'GET' || method === 'HEAD'
@@ -60,16 +63,16 @@ function challenge(c: Context, message: string): HttpError {
   return new HttpError(401, 'UNAUTHORIZED', message)
 }
 
-/** Null if the header contains no credentials. */
+/** Parses an Authorization header. Returns null if it contains no credentials. */
 function shownBy(header: string): { readonly name: string | null; readonly password: Buffer } | null {
   const [, scheme = '', text = ''] = /^(bearer|basic) +(.+)$/i.exec(header) ?? []
   if (text === '') return null
-  // Node gives each byte of a header as a character.
+  // Node decodes headers as Latin-1, one character per byte.
   if (scheme.toLowerCase() === 'bearer') return { name: null, password: Buffer.from(text, 'latin1') }
   const pair = Buffer.from(text, 'base64')
   const colon = pair.indexOf(':')
   if (colon < 0) return null
-  // `curl -u :password` gives no name.
+  // `curl -u :password` sends an empty user name.
   return { name: colon === 0 ? null : pair.toString('latin1', 0, colon), password: pair.subarray(colon + 1) }
 }
 

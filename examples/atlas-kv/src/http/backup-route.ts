@@ -1,6 +1,6 @@
-// GET /admin/backup: streams the state at a linearizable index, which `atlasctl backup` verifies and writes to a file. A failure before the
-// first byte is an ordinary error. A later one cuts the connection, so that the stream lacks its end. A node serves a few backups at a
-// time; a client that has stopped reading gives way to a new one.
+// GET /admin/backup: streams the state at a linearizable index, for `atlasctl backup` to verify and save. A failure
+// before the first byte is a normal error response. A later failure drops the connection, so that the client sees a
+// truncated stream. A node serves only a few backups concurrently, and evicts a stalled client to admit a new one.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError } from 'helios-raft'
 import type { HttpBindings } from '@hono/node-server'
@@ -8,11 +8,11 @@ import type { Context } from 'hono'
 import type { HttpAppOptions } from './app-options.js'
 import { HttpError } from '../admin/http-error.js'
 
-/** For the first byte, ms: it takes a read and a snapshot of the whole state. */
+/** Timeout for the first byte, in ms. Starting a backup takes a read and a snapshot of the whole state. */
 const BEGIN_MS = 30_000
-/** A client that hasn't read a chunk for this long gives way, ms. */
+/** A client that hasn't read a chunk for this many ms may be evicted. */
 const GIVES_WAY_MS = 2_000
-/** For the node to let go of a backup that was cut. */
+/** Retry count and interval while the node releases an evicted backup. */
 const [RELEASE_ATTEMPTS, RELEASE_MS] = [50, 20]
 
 type Chunk = IteratorResult<Uint8Array, unknown>
@@ -24,7 +24,10 @@ interface Begun {
 
 export class BackupRoute {
   readonly #node: HttpAppOptions['node']
-  /** What cuts each backup that waits for its client, and since when it waits; the longest first. */
+  /**
+   * Backups that are waiting for their client to read, longest wait first. Maps each one's abort function to the time
+   * it began waiting.
+   */
   readonly #waiting = new Map<() => void, number>()
 
   constructor({ node }: Pick<HttpAppOptions, 'node'>) {
@@ -32,9 +35,9 @@ export class BackupRoute {
   }
 
   async answer(c: Context): Promise<Response> {
-    // HEAD is answered like GET without the body, so nobody would read the backup.
+    // HEAD is routed like GET but discards the body, so the backup would never be consumed.
     if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a backup is for GET alone')
-    // There is no connection in a test of the routes alone.
+    // Unit tests of the routes have no connection.
     const { incoming } = (c.env ?? {}) as Partial<HttpBindings>
     const body = this.#bodyOf(await this.#begin(), () => incoming?.socket.destroy())
     return new Response(body, { headers: { 'Content-Type': 'application/octet-stream', 'Cache-Control': 'no-store' } })
@@ -96,7 +99,7 @@ export class BackupRoute {
         },
         cancel: end,
       },
-      // Nothing is read ahead: the client sets the pace.
+      // Disable read-ahead, so that the client applies backpressure.
       { highWaterMark: 0 },
     )
   }

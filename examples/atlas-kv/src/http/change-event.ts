@@ -1,17 +1,18 @@
-// The changes of an entry as one server-sent event, with the index as its id. A client gets all of it or nothing, so it can resume after
-// the last id on any node. The text is generated in pieces, however many keys the entry changed. Pure.
+// Formats the changes of one log entry as a single server-sent event, with the index as its id. A client receives an
+// entry atomically, so it can resume from the last id on any node. The text is generated in chunks, because an entry
+// can change many keys. Pure.
 import type { ByteString } from '../state-machine/byte-string.js'
 import type { Change } from '../state-machine/changes.js'
 import type { ExpiryBranch } from '../state-machine/expiry-tree.js'
 import type { ChangedEntry } from './change-history.js'
 import { keyJson, valueJson } from './kv-answer.js'
 
-/** Approximate size of a piece. */
+/** Approximate size of a chunk. */
 const PIECE_CHARACTERS = 64 * 1024
-/** Keys that are looked at between two pieces, which may be empty. */
+/** Maximum number of keys scanned per chunk. A chunk is empty if none of them match. */
 const PIECE_KEYS = 1_000
 
-/** The lines of the event; none if no key begins with `prefix`. */
+/** Yields the event's text in chunks. The text is empty if no key starts with `prefix`. */
 export function* eventText({ index, changes }: ChangedEntry, prefix: ByteString): Generator<string> {
   let text = ''
   let isBegun = false
@@ -30,7 +31,7 @@ export function* eventText({ index, changes }: ChangedEntry, prefix: ByteString)
   yield isBegun ? `${text}\ndata: ]}\n\n` : text
 }
 
-/** Null for a key that isn't wanted. */
+/** Yields the JSON for each change, or null for a key that doesn't match the prefix. */
 function* changesJson(changes: readonly Change[], prefix: ByteString): Generator<string | null> {
   for (const change of changes) {
     if (change.type === 'flush') yield '{"type":"flush"}'
@@ -41,7 +42,7 @@ function* changesJson(changes: readonly Change[], prefix: ByteString): Generator
   }
 }
 
-/** JSON has no line ends in it, which would end a line of the event. */
+/** JSON.stringify escapes newlines, so the result is safe on one `data:` line. */
 function jsonOf(type: Change['type'], key: ByteString, rest: object = {}): string {
   return JSON.stringify({ type, ...keyJson(key), ...rest })
 }

@@ -1,26 +1,27 @@
-// Recent changes to the data, entry by entry, as this node applied them. A watcher has a position in this history instead of its own queue,
-// so slow watchers cost nothing. When it is full, old entries are dropped and watches can no longer start at them.
+// A bounded history of the data changes that this node has applied, by log entry. Each watcher keeps a cursor into it
+// instead of its own queue, so slow watchers cost no memory. When the history is full, the oldest entries are evicted
+// and watches can no longer start from them.
 import { getHeapStatistics } from 'node:v8'
 import type { LogIndex } from 'helios-raft'
 import type { Change, ChangeFollower } from '../state-machine/changes.js'
 
-/** Of all changes that are kept, at most. */
+/** Maximum total size of the history. */
 const HISTORY_BYTES = 64 * 1024 * 1024
-/** The part of the heap that they may have. Data and snapshots need the rest. */
+/** Maximum share of the heap for the history. The data and snapshots need the rest. */
 const HEAP_SHARE = 1 / 16
-/** The overhead of a change in addition to its bytes. */
+/** Estimated memory overhead per change, in addition to its key and value. */
 const CHANGE_BYTES = 200
-/** Empty slots allowed at the start before the rest is shifted down. */
+/** Number of evicted slots allowed at the front of the array before it is compacted. */
 const EMPTY_PLACES = 4_096
 
-/** What one entry has changed. */
+/** The changes made by one log entry. */
 export interface ChangedEntry {
   readonly index: LogIndex
   readonly changes: readonly Change[]
   readonly bytes: number
 }
 
-/** How much is kept in a process whose heap may have that size, bytes. */
+/** Returns the history's size limit for the given heap limit, in bytes. */
 export function historyBytes(heapBytes: number): number {
   return Math.min(HISTORY_BYTES, HEAP_SHARE * heapBytes)
 }
@@ -28,10 +29,10 @@ export function historyBytes(heapBytes: number): number {
 export class ChangeHistory implements ChangeFollower {
   readonly #maxBytes: number
   #entries: (ChangedEntry | undefined)[] = []
-  /** Place of the oldest. */
+  /** Array position of the oldest retained entry. */
   #first = 0
   #bytes = 0
-  /** Of the entry that is being applied. */
+  /** Changes of the entry that is being applied. */
   #open: Change[] = []
   #openBytes = 0
   #goneIndex: LogIndex = 0
@@ -48,12 +49,12 @@ export class ChangeHistory implements ChangeFollower {
     return this.#goneIndex
   }
 
-  /** Of the last entry that was applied, whether or not it has changed anything. */
+  /** Index of the last applied entry, whether or not it changed anything. */
   get appliedIndex(): LogIndex {
     return this.#appliedIndex
   }
 
-  /** The first entry after that index that changed something; null if there is none yet. */
+  /** Returns the first entry with changes after `index`, or null if there is none yet. */
   behind(index: LogIndex): ChangedEntry | null {
     let [low, high] = [this.#first, this.#entries.length]
     while (low < high) {
@@ -64,7 +65,10 @@ export class ChangeHistory implements ChangeFollower {
     return this.#entries[low] ?? null
   }
 
-  /** Calls back once, soon after the next entry. Returns a function that cancels the callback. */
+  /**
+   * Registers a one-shot callback that runs shortly after the next entry is applied. Returns a function that cancels
+   * it.
+   */
   onNext(wake: () => void): () => void {
     this.#waiting.add(wake)
     return () => this.#waiting.delete(wake)
@@ -72,7 +76,7 @@ export class ChangeHistory implements ChangeFollower {
 
   changed(change: Change): void {
     this.#openBytes += CHANGE_BYTES + bytesOf(change)
-    // An entry that is larger than all that may be kept is not kept; it must not take the memory either.
+    // An entry larger than the whole history will be dropped, so stop buffering its changes now.
     if (this.#openBytes > this.#maxBytes) this.#open = []
     else this.#open.push(change)
   }
@@ -82,7 +86,7 @@ export class ChangeHistory implements ChangeFollower {
   }
 
   takeBack(count: number): void {
-    // Nothing is left of an entry that was too large, so it stays that.
+    // An oversized entry's changes are already discarded, so it stays oversized after a rollback.
     if (this.#openBytes > this.#maxBytes) return
     this.#open.length = count
     this.#openBytes = this.#open.reduce((sum, change) => sum + CHANGE_BYTES + bytesOf(change), 0)
@@ -129,7 +133,7 @@ export class ChangeHistory implements ChangeFollower {
     this.#goneIndex = index
   }
 
-  /** Once a turn, however many entries it has applied. */
+  /** Wakes the waiters at most once per event loop turn, however many entries were applied. */
   #wake(): void {
     if (this.#isWaking || this.#waiting.size === 0) return
     this.#isWaking = true

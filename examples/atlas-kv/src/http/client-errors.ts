@@ -5,12 +5,12 @@ import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
 
 const RESP_REFUSAL = '-ERR this port speaks HTTP, not RESP: Redis clients have a port of their own\r\n'
-/** How a TLS connection begins. */
+/** First byte of a TLS connection. */
 const HANDSHAKE_RECORD = 0x16
-/** `*`, with which commands of Redis clients begin. */
+/** `*`, the first byte of a RESP command. */
 const STAR = 0x2a
 
-/** Of what the parser refuses; everything else is 400. */
+/** Response status by parser error code. Other errors get 400. */
 const STATUSES: ReadonlyMap<string | undefined, number> = new Map([
   ['ERR_HTTP_REQUEST_TIMEOUT', 408],
   ['HPE_CHUNK_EXTENSIONS_OVERFLOW', 413],
@@ -19,7 +19,7 @@ const STATUSES: ReadonlyMap<string | undefined, number> = new Map([
 
 interface ClientError extends Error {
   readonly code?: string
-  /** What the parser was given, and how much of it was good. */
+  /** The parser's input, and how many bytes of it were parsed successfully. */
   readonly rawPacket?: Uint8Array
   readonly bytesParsed?: number
 }
@@ -27,7 +27,7 @@ interface ClientError extends Error {
 export function watchClientErrors(server: Server, faults: ClientFaults): void {
   server.on('clientError', (error: ClientError, socket: Socket) => {
     const { code, rawPacket, bytesParsed } = error
-    // Hanging up or being too slow is not a protocol violation.
+    // A disconnect or a timeout is not a protocol violation.
     const isFault = code?.startsWith('HPE_') === true && code !== 'HPE_INVALID_EOF_STATE'
     const first = isFault && bytesParsed === 0 ? rawPacket?.[0] : undefined
     if (first === STAR) faults.add('respToHttp', socket.remoteAddress)

@@ -5,7 +5,7 @@ import type { LogIndex } from 'helios-raft'
 
 interface EntityTag {
   readonly isWeak: boolean
-  /** Between the quotation marks. */
+  /** The tag without its quotation marks. */
   readonly text: string
 }
 
@@ -15,7 +15,7 @@ export function etagOf(index: LogIndex, isRaw: boolean): string {
   return isRaw ? `"0${index}"` : `"${index}"`
 }
 
-/** The tags in If-Match or If-None-Match; null if that isn't a list of ETags. */
+/** Parses an If-Match or If-None-Match header. Returns null if it is not a list of ETags. */
 export function tagsOf(header: string): '*' | readonly EntityTag[] | null {
   if (header.trim() === '*') return '*'
   const tags: EntityTag[] = []
@@ -26,13 +26,16 @@ export function tagsOf(header: string): '*' | readonly EntityTag[] | null {
   return tags.length === 0 ? null : tags
 }
 
-/** The indexes that the tags name by strong comparison: a weak tag, or one that no node gave, names none. */
+/**
+ * Returns the log indexes that the tags refer to, using strong comparison. Ignores weak tags and tags not in this
+ * server's format.
+ */
 export function indexesOf(tags: readonly EntityTag[]): readonly LogIndex[] {
   const strong = tags.filter(({ isWeak, text }) => !isWeak && /^\d{1,16}$/.test(text))
   return [...new Set(strong.map(({ text }) => Number(text)))].filter(Number.isSafeInteger)
 }
 
-/** Whether If-None-Match names that tag, by weak comparison. */
+/** Returns whether an If-None-Match header matches the ETag, using weak comparison. */
 export function names(header: string, etag: string): boolean {
   const tags = tagsOf(header)
   return tags === '*' || tags?.some(({ text }) => `"${text}"` === etag) === true

@@ -1,5 +1,5 @@
-// Checks a request's parameters and conditions. Any that the route doesn't honour are refused: the client would read too much into the
-// answer, and a write that ignores its condition may overwrite someone else's change.
+// Rejects query parameters and conditional headers that a route doesn't support. Silently ignoring them would mislead
+// the client, and a write that ignores its condition could overwrite another client's change.
 import type { Context, Env, Next } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 
@@ -8,11 +8,14 @@ interface Honoured {
   readonly conditions?: readonly string[]
 }
 
-/** Other conditions of a read only save an answer, so the whole answer is right, too. */
+/**
+ * Headers that a read must not ignore. Other read conditions are only caching hints, so a full response is still
+ * correct.
+ */
 const OF_READS = ['If-Match', 'If-Unmodified-Since']
 const OF_WRITES = [...OF_READS, 'If-None-Match', 'Idempotency-Key', 'Content-Range']
 
-/** Middleware for one route. */
+/** Returns middleware that allows only the given query parameters and conditional headers on a route. */
 export function honours<Path extends string>({
   parameters = [],
   conditions = [],

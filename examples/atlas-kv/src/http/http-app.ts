@@ -1,5 +1,5 @@
-// The routes of HTTP: the data, status, probes. It knows the node only through RaftNode's public calls, shows no
-// stack traces, and never uses a key as a path of a file.
+// The HTTP routes: data, status and health probes. They use only RaftNode's public methods, never expose stack traces,
+// and never use a key as a file path.
 import type { Context } from 'hono'
 import { Hono } from 'hono'
 import { formatAddress, isLoopback } from '../config/values.js'
@@ -25,7 +25,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   app.onError((error, c) => answerError(c, error, options))
   app.notFound((c) => answerError(c, new HttpError(404, 'NOT_FOUND', `there is nothing at ${c.req.path}`), options))
   app.use((c, next) => {
-    // Caches must revalidate every time, even where they would otherwise keep a response for a while.
+    // Make caches revalidate every time, instead of caching heuristically.
     c.header('Cache-Control', 'no-cache')
     return next()
   })
@@ -48,9 +48,10 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   app.get('/admin/backup', honours(), (c) => backups.answer(c))
   const watches = new WatchRoute(options)
   app.get('/watch', honours({ parameters: WATCH_PARAMETERS }), (c) => watches.answer(c))
-  // Probes take any parameter: a monitor that adds one to get past caches must not call the node dead.
+  // Probes accept any query parameter, so that a monitor that adds a cache buster doesn't mark the node as down.
   app.get('/healthz', (c) => {
-    // A node that is restoring its state hasn't started yet: restarting it for that reason would keep it from ever finishing.
+    // A node that is still restoring its state counts as alive. Otherwise a liveness probe would keep restarting it
+    // before it finishes.
     const alive = node.status().role !== 'failed'
     return c.json({ status: alive ? 'ok' : 'failed' }, alive ? 200 : 503)
   })
@@ -91,7 +92,7 @@ function readiness(c: Context, { node }: HttpAppOptions): Response {
 function answerError(c: Context, thrown: unknown, options: HttpAppOptions): Response {
   const error = httpErrorOf(thrown)
   if (error.code === 'INTERNAL') options.report(thrown)
-  // A stranger isn't told who the members are.
+  // Don't reveal the leader to an unauthenticated client.
   const leader = error.status === 401 ? null : options.node.leader
   const { http } = addressesOf(leader)
   const body: HttpErrorBody = {
@@ -108,11 +109,11 @@ function answerError(c: Context, thrown: unknown, options: HttpAppOptions): Resp
 }
 
 /**
- * A web page must neither reach a local server under another name nor write to it from another origin. Where passwords
- * are needed, another name gets it nothing, because a browser keeps passwords for the name that they were given to.
+ * Blocks DNS rebinding against a loopback server, and cross-origin requests from web pages. The Host check is skipped
+ * if a password is required, because a browser sends credentials only to the host they were entered for.
  */
 function checkOrigin(c: Context, { address, access }: HttpAppOptions): void {
-  // A browser always sends it; HTTP/1.0 knows no such header.
+  // Browsers always send Host, but HTTP/1.0 clients may omit it.
   const host = c.req.header('Host')
   if (host !== undefined && access.guest !== null && isLoopback(address) && !LOCAL_HOST.test(host)) {
     throw new HttpError(

@@ -15,7 +15,7 @@ import { Places } from './places.js'
 const HEADERS_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
 const KEEP_ALIVE_MS = 5_000
-/** For a client that stops within its request, or doesn't take its answer. */
+/** Socket timeout for a client that stalls mid-request or stops reading its response. */
 const STALLED_MS = 10_000
 /** Interval between checks for timed-out requests. Node's default of 30 s would double the timeouts. */
 const CHECK_MS = 1_000
@@ -23,9 +23,9 @@ const MAX_HEADERS = 64
 const TOO_MANY_HEADERS = `the request has more than ${MAX_HEADERS} headers, so nothing was done: send fewer`
 const CROWDED = 'this server is busy with as many clients as it can take: try again'
 const MAX_CONNECTIONS = 1_000
-/** Responses too small to justify checking the memory of all connections. */
+/** Responses up to this size skip the memory check across all connections. */
 const SMALL_BYTES = 64 * 1024
-/** Longest time for which a large answer lets new connections go first. */
+/** Maximum time that a large response yields to new connections. */
 const NEWCOMERS_MS = 5_000
 /** The health probes. */
 const PROBES = new Set(['/healthz', '/readyz', '/version'])
@@ -35,7 +35,7 @@ export class HttpServer {
   readonly #address: Address
   readonly #closing = new AbortController()
 
-  /** @param door - TLS in front of it */
+  /** @param door - terminates TLS in front of the server; null for plaintext */
   constructor(options: HttpAppOptions, door: Door | null = null, maxConnections: number = MAX_CONNECTIONS) {
     this.#address = options.address
     const places = new Places(maxConnections, options.descriptors)
@@ -61,7 +61,7 @@ export class HttpServer {
         options.descriptors?.countRefusal()
         return refusal(503, 'CROWDED', CROWDED)
       },
-      // For HTTP/1.0, which has no header for it.
+      // Default host for HTTP/1.0 requests without a Host header.
       hostname: 'localhost',
       overrideGlobalObjects: false,
       createServer,
@@ -72,7 +72,8 @@ export class HttpServer {
         connectionsCheckingInterval: CHECK_MS,
       },
     }) as Server
-    // Node drops the headers beyond that, and a condition may be among them. One more shows that there were too many.
+    // Node silently drops headers beyond this count, possibly including a condition. Allow one extra to detect the
+    // overflow.
     this.#server.maxHeadersCount = MAX_HEADERS + 1
     this.#server.timeout = STALLED_MS
     places.watch(this.#server)
@@ -81,7 +82,7 @@ export class HttpServer {
     options.descriptors?.guard(this.#server)
   }
 
-  /** Rejects with the system's error. */
+  /** Starts listening. Rejects with the system error on failure. */
   listen(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -89,7 +90,7 @@ export class HttpServer {
       this.#server.listen({ port, backlog: BACKLOG, exclusive: true, ...(host === '' ? {} : { host }) }, () => {
         this.#server.off('error', reject)
         this.#server.on('error', () => {
-          // A connection could not be accepted; its client sees that.
+          // Ignore accept errors. The affected client sees the failure.
         })
         resolve()
       })
@@ -100,7 +101,7 @@ export class HttpServer {
     return (this.#server.address() as AddressInfo | null)?.port ?? 0
   }
 
-  /** Stops listening and lets running requests end. Idempotent. */
+  /** Stops listening and waits for in-flight requests to finish. Idempotent. */
   close(): Promise<void> {
     this.#closing.abort()
     return new Promise((resolve) => {
@@ -109,7 +110,7 @@ export class HttpServer {
     })
   }
 
-  /** Ends what `close` still waits for. */
+  /** Force-closes the connections that `close` is still waiting for. */
   destroy(): void {
     this.#server.closeAllConnections()
   }

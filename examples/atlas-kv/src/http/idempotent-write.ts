@@ -1,6 +1,6 @@
-// A write that a client may send again, to any node, until it is answered. Each Idempotency-Key has a session, in which
-// the write is number 1. The first answer stays in the session, so no table is needed here, and it survives a restart
-// of all nodes.
+// Idempotent writes, which a client can safely retry on any node. Each Idempotency-Key gets its own session, in which
+// the write has sequence number 1. The session caches the first result, so no separate table is needed and the result
+// survives a full cluster restart.
 import { createHash } from 'node:crypto'
 import type { LogIndex } from 'helios-raft'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
@@ -8,13 +8,13 @@ import { isOnceResult, type DeleteCommand, type KvResult, type SetCommand } from
 import type { HttpAppOptions } from './app-options.js'
 import { badRequest, HttpError } from '../admin/http-error.js'
 
-/** Prefix of these sessions, so that a key never names a session that something else opened. */
+/** Session id prefix, so that an Idempotency-Key cannot collide with other sessions. */
 const SESSION_PREFIX = 'http:'
-/** How long a key is remembered after it was last used. */
+/** How long an Idempotency-Key is retained after its last use. */
 const KEY_TTL_MS = 24 * 60 * 60 * 1_000
-/** Longest key; with the prefix it fits into the id of a session. */
+/** Maximum key length, chosen so that the prefixed key fits in a session id. */
 const MAX_KEY_BYTES = 100
-/** No spaces and commas: HTTP joins two headers by them, and the result must not pass for one key. */
+/** Excludes spaces and commas: HTTP joins repeated headers with them, and the result must not parse as one key. */
 const KEY = /^[\x21-\x2b\x2d-\x7e]+$/
 
 /** @throws HttpError 400 */
@@ -25,14 +25,18 @@ export function idempotencyKeyOf(header: string | undefined): string | undefined
   )
 }
 
-/** With a key it runs once, and a repeated request gets the first answer. @throws HttpError 422, RaftError */
+/**
+ * Performs a write. With an idempotency key it is applied once, and a retry gets the original result.
+ * @throws HttpError 422, RaftError
+ */
 export async function write(
   { node, writer }: Pick<HttpAppOptions, 'node' | 'writer'>,
   command: SetCommand | DeleteCommand,
   key: string | undefined,
 ): Promise<{ readonly index: LogIndex; readonly result: KvResult }> {
   if (key === undefined) return writtenAlone(await writer.write([command]))
-  // The digest is of the command, not of its spelling: the same JSON with other spaces is the same request.
+  // Hash the encoded command rather than the body, so that JSON whitespace doesn't make a retry look like a new
+  // request.
   const digest = createHash('sha256').update(kvCommandCodec.encode(command)).digest()
   const { index, result } = await writer.admit([command], async () => {
     const session = await node.openSession({ id: SESSION_PREFIX + key, ttlMs: KEY_TTL_MS })

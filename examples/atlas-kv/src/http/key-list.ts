@@ -1,5 +1,5 @@
-// GET /kv: the keys in byte order, a page at a time. The data is unordered, so each page scans all keys. It scans frozen maps in pieces,
-// and the node keeps working in between.
+// GET /kv: lists the keys in byte order, with pagination. The data is unordered, so each page scans all keys. The scan
+// runs in chunks over frozen maps, so the node keeps serving in between.
 import type { Context } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 import type { ByteString } from '../state-machine/byte-string.js'
@@ -13,9 +13,9 @@ export const LIST_PARAMETERS: readonly string[] = ['prefix', 'after', 'limit']
 
 const DEFAULT_KEYS = 100
 const MAX_KEYS = 1_000
-/** Of keys and values; the last key of a page may go beyond it. */
+/** Soft limit on the keys and values in a page. The last item may exceed it. */
 const PAGE_BYTES = 1024 * 1024
-/** Between two looks at whether others wait. */
+/** Number of keys scanned before offering to yield to other work. */
 const PIECE_KEYS = 1_000
 
 type Item = readonly [key: ByteString, entry: KvEntry]
@@ -55,7 +55,10 @@ export async function listKeys(c: Context, options: HttpAppOptions): Promise<Res
   })
 }
 
-/** A few more than the limit, if there are so many. @param pause - awaited between pieces of work */
+/**
+ * Returns the first matching keys in order, with more than `limit` if further keys exist.
+ * @param pause - awaited between chunks of work
+ */
 async function firstKeys({ parts, now }: Keys, wanted: Wanted, pause: () => Promise<void>): Promise<readonly Item[]> {
   const { prefix, after, limit } = wanted
   let found: Item[] = []
@@ -109,12 +112,12 @@ function wantedOf(search: string): Wanted {
   }
 }
 
-/** The parameter `prefix`, which may be any bytes. */
+/** Returns the `prefix` query parameter, which may contain arbitrary bytes. */
 export function prefixIn(search: string): ByteString {
   return keyBytes(piecesOf(search).find(({ name }) => name === 'prefix')?.value ?? '')
 }
 
-/** The same list, starting after that key. */
+/** Returns the path of the next page: the same query, starting after `key`. */
 function pathBehind(key: ByteString, search: string): string {
   const others = piecesOf(search).flatMap(({ name, value }) => (name === 'after' ? [] : [`${name}=${value}`]))
   const encoded = key.replace(
@@ -124,7 +127,7 @@ function pathBehind(key: ByteString, search: string): string {
   return `/kv?${[...others, `after=${encoded}`].join('&')}`
 }
 
-/** The parameters, with values that are still encoded. */
+/** Splits a query string into parameters, leaving the values percent-encoded. */
 function piecesOf(search: string): readonly { readonly name: string; readonly value: string }[] {
   return Array.from(search.slice(1).matchAll(/([^&=]+)=?([^&]*)/g), ([, name = '', value = '']) => ({
     name: keyBytes(name),
@@ -132,7 +135,10 @@ function piecesOf(search: string): readonly { readonly name: string; readonly va
   }))
 }
 
-/** Any bytes: URLSearchParams would lose those that aren't UTF-8. Everything beyond ASCII is percent-encoded in an URL. */
+/**
+ * Percent-decodes to raw bytes, because URLSearchParams would mangle invalid UTF-8. The input is ASCII, since a URL
+ * encodes everything else.
+ */
 function keyBytes(encoded: string): ByteString {
   return encoded
     .replaceAll('+', ' ')

@@ -1,4 +1,5 @@
-// Keys and values as JSON. Text is as it is; bytes that aren't UTF-8 are base64, with a field that says so.
+// Encodes keys and values as JSON. Valid UTF-8 is sent as text; other bytes are sent as base64, with a field that names
+// the encoding.
 import { bytesOf } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
 import { type KvEntry, NEVER, valueBytes } from '../state-machine/stored-value.js'

@@ -11,14 +11,17 @@ import { indexesOf, tagsOf } from './etag.js'
 
 export const READ_PARAMETERS: readonly string[] = ['consistency', 'min_index', 'max_staleness']
 
-/** Lists, objects and commas in the JSON of a PUT, which needs two. Parsing millions would stop the node for seconds. */
+/**
+ * Limit on the arrays, objects and commas in a PUT's JSON body; a valid body needs two. Parsing millions would block
+ * the node for seconds.
+ */
 const MAX_JSON_PARTS = 1_000
 const [QUOTE, BACKSLASH, COMMA, BRACKET, BRACE] = Buffer.from('"\\,[{')
 
-/** When a write takes effect; the key must have one of the modification indexes. */
+/** Precondition of a write. With `indexes`, the key's modification index must be one of them. */
 export type WriteCondition = 'always' | 'absent' | 'present' | { readonly indexes: readonly LogIndex[] }
 
-/** The percent-encoded key after `/kv/`, as UTF-8 bytes. */
+/** Decodes the percent-encoded key after `/kv/` into UTF-8 bytes. */
 export function keyOf(path: string): { readonly key: ByteString; readonly text: string } {
   const encoded = path.slice('/kv/'.length)
   let text: string
@@ -31,14 +34,15 @@ export function keyOf(path: string): { readonly key: ByteString; readonly text: 
   return { key: Buffer.from(text).toString('latin1'), text }
 }
 
-/** Whether a body of that Content-Type is the value itself. */
+/** Returns whether the Content-Type means that the body is the raw value. */
 export function isRawType(contentType: string): boolean {
   return /^application\/octet-stream\b/i.test(contentType)
 }
 
 /**
- * The body of a PUT: raw bytes if the type is application/octet-stream, else JSON, so that plain `curl -d` works.
- * @param ttl - from the URL, which is where raw writes give it
+ * Parses the body of a PUT: raw bytes for application/octet-stream, and JSON for any other type, so that plain
+ * `curl -d` works.
+ * @param ttl - the `ttl` query parameter, which raw writes use
  */
 export function valueOf(
   contentType: string,
@@ -65,7 +69,7 @@ function expiryOf(ttl: unknown): ExpiryTime {
   throw badRequest(`"ttl" is ${JSON.stringify(ttl)}, but a duration like "500ms" or "5m" is needed`)
 }
 
-/** If-Match and If-None-Match of a write. */
+/** Converts the If-Match and If-None-Match headers to a write condition. */
 export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | undefined): WriteCondition {
   if (ifMatch !== undefined && ifNoneMatch !== undefined) {
     throw badRequest('If-Match and If-None-Match exclude each other: send one of them')
@@ -80,7 +84,7 @@ export function conditionOf(ifMatch: string | undefined, ifNoneMatch: string | u
   return tags === '*' ? 'present' : { indexes: indexesOf(tags) }
 }
 
-/** `?consistency=linearizable|lease|local&min_index=N&max_staleness=1s`. */
+/** Parses `?consistency=linearizable|lease|local&min_index=N&max_staleness=1s`. */
 export function readOptionsOf(query: URLSearchParams, fallback: ReadConsistency): ReadOptions {
   const consistency = query.get('consistency') ?? fallback
   if (!isReadConsistency(consistency)) {
