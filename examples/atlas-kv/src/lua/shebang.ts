@@ -10,12 +10,12 @@ const FLAGS: ReadonlySet<string> = new Set([
 const LINE_FEED = 10
 
 interface Shebang {
-  /** Without the words of the first line. The line stays, so that errors name the right one. */
+  /** The script with the shebang text removed. Its newline is kept, so that line numbers in errors stay correct. */
   readonly code: Uint8Array
   readonly isReadOnly: boolean
 }
 
-/** Returns Redis's text for what is wrong with it. */
+/** Parses the shebang line, if there is one. Returns Redis's error text if it is invalid. */
 export function readShebang(text: Uint8Array): Shebang | string {
   if (text[0] !== 0x23 || text[1] !== 0x21) return { code: text, isReadOnly: false }
   const end = text.indexOf(LINE_FEED)

@@ -19,7 +19,7 @@ export class WasmReader {
     return value
   }
 
-  /** Unsigned, up to 32 bits. */
+  /** Reads an unsigned LEB128 integer of up to 32 bits. */
   number(): number {
     let value = 0
     for (let scale = 1; ; scale *= 128) {
@@ -29,12 +29,12 @@ export class WasmReader {
     }
   }
 
-  /** Of any length and either sign. */
+  /** Skips a signed or unsigned LEB128 integer of any length. */
   skipNumber(): void {
     while (this.byte() >= 128);
   }
 
-  /** With its length before it. */
+  /** Reads a length-prefixed byte sequence. */
   bytes(): Uint8Array {
     const length = this.number()
     this.at += length
@@ -71,7 +71,10 @@ export class WasmWriter {
     this.put(rest)
   }
 
-  /** An instruction's constant, which is signed. @param value - not negative */
+  /**
+   * Writes an instruction's constant operand as signed LEB128.
+   * @param value - must not be negative
+   */
   constant(value: number): void {
     let rest = value
     for (; rest >= 64; rest = Math.floor(rest / 128)) this.put((rest % 128) + 128)

@@ -1,4 +1,4 @@
-// The types of WebAssembly as far as they are used: TypeScript has them only together with those of a browser.
+// The WebAssembly types used here. TypeScript only declares them as part of its browser libraries.
 
 export interface WasmGlobal {
   value: number
@@ -26,7 +26,7 @@ interface WasmApi {
     module: WasmModule,
     imports: Readonly<Record<string, WasmImports>>,
   ) => { readonly exports: Readonly<Record<string, unknown>> }
-  /** A trap. */
+  /** Thrown when the module traps. */
   readonly RuntimeError: new (
     message: string,
   ) => Error

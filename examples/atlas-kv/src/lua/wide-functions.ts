@@ -1,30 +1,33 @@
-// The functions of Lua's library that take or give a `long` or a `ptrdiff_t` of C. Those have 32 bits in WebAssembly and 64 in Redis, so
-// a time in ms would be a wrong number. Each gets a wrapper that calls the original within the same call of Lua: errors name the
-// same function and line as without it.
+// 64-bit wrappers for the Lua library functions that take or return a C `long` or `ptrdiff_t`. Those types are 32-bit
+// in WebAssembly but 64-bit in Redis, so a millisecond timestamp would overflow. Each wrapper calls the original within
+// the same Lua call, so errors report the same function and line as without the wrapper.
 import { type Conversion, longOf, needsLong, printLong, readLong } from './long-integers.js'
 import { addFunction, GLOBALS, type LuaExports, UPVALUE } from './lua-module.js'
 import type { LuaValues } from './lua-values.js'
 
-/** Beyond the end of every string, and far enough from 2^31 that sums with it fit. */
+/**
+ * Limit to which string positions are clamped: beyond the end of any string, yet far enough below 2^31 that sums don't
+ * overflow.
+ */
 const FAR = 2 ** 30
-/** For each byte of a format. */
+/** Steps charged per byte of a format string. */
 const FORMAT_STEPS = 1
-/** For a number of 64 bits that is printed, and for one that is read. */
+/** Steps charged for formatting and for parsing a 64-bit integer. */
 const [PRINT_STEPS, READ_STEPS] = [100, 500]
-/** Lua refuses more. */
+/** Lua rejects a conversion with more flags than this. */
 const MOST_FLAGS = 5
 const CONVERSION = /%(?:%|([-+ #0]*)(\d{0,2})(?:\.(\d{0,2}))?(.?))/gs
 
-/** Returns how many results it has pushed. */
+/** A wrapper function. Returns the number of results it pushed. */
 type Wrapper = (state: number) => number
 
 export class WideFunctions {
   readonly #lua: LuaExports
   readonly #values: LuaValues
-  /** The library, or null for a global; the name; and where the wrapper is in the table of the module. */
+  /** For each wrapper: its library (null for a global), its name, and its index in the module's function table. */
   readonly #wrappers: readonly (readonly [library: string | null, name: string, pointer: number])[]
 
-  /** Changes nothing in the memory of Lua. */
+  /** Registers the wrappers without modifying Lua's memory. */
   constructor(lua: LuaExports, values: LuaValues) {
     this.#lua = lua
     this.#values = values
@@ -41,7 +44,7 @@ export class WideFunctions {
     ]
   }
 
-  /** Puts the wrappers in the places of the originals. */
+  /** Replaces the original functions with the wrappers. */
   install(state: number): void {
     const lua = this.#lua
     for (const [library, name, pointer] of this.#wrappers) {
@@ -64,7 +67,10 @@ export class WideFunctions {
     return lua.__indirect_function_table.get(lua.lua_tocfunction(state, UPVALUE))(state)
   }
 
-  /** @param places - which arguments are places in a string */
+  /**
+   * Clamps string positions, then calls the original function.
+   * @param places - indexes of the arguments that are string positions
+   */
   #withPlaces(state: number, places: readonly number[]): number {
     const lua = this.#lua
     for (const at of places) {
@@ -76,7 +82,10 @@ export class WideFunctions {
     return this.#original(state)
   }
 
-  /** Large integers are printed here, and the original gets them as strings. What is wrong with a format is left for it to say. */
+  /**
+   * Formats large integers here and passes them to the original as strings. Reporting an invalid format is left to the
+   * original.
+   */
   #format(state: number): number {
     const lua = this.#lua
     const format = this.#values.text(state, 1)?.toString('latin1') ?? ''
@@ -107,7 +116,7 @@ export class WideFunctions {
     const count = this.#original(state)
     if (base === 0 || base === 10 || lua.lua_toboolean(state, -1) === 0) return count
     const text = this.#values.text(state, 1)?.toString('latin1') ?? ''
-    // So few digits fit 32 bits in every base.
+    // A non-negative number this short fits in 32 bits in any base.
     if (text.length <= 6 && !text.includes('-')) return count
     lua.steps_left.value -= READ_STEPS + FORMAT_STEPS * text.length
     lua.lua_pushnumber(state, readLong(text, base))

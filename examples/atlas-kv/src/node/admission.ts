@@ -1,32 +1,36 @@
-// Decides which client writes are proposed now, and which wait or are refused. A log accepts more writes than it can commit before they
-// time out, and then all of them end as "outcome unknown". So writes in flight are limited to the number recently answered within
-// WINDOW_MS. The others wait here, where they can still be refused. A client's next writes queue after everyone else's, so each client gets
-// the same share. A write that has waited too long is refused, and was certainly not applied.
+// Admission control: decides which client writes are proposed now, and which wait or are rejected. The log accepts more
+// writes than it can commit before they time out, and then all of them fail with "outcome unknown". So in-flight writes
+// are limited to as many as recently completed within WINDOW_MS. The rest wait here, where they can still be rejected.
+// A client's next writes queue after everyone else's, so all clients get an equal share. A write that waits too long is
+// rejected, and is guaranteed not to have been applied.
 import { RaftError } from 'helios-raft'
 
-/** How long the writes that are under way may take to be answered, together. */
+/** Target time for completing all in-flight writes. */
 const WINDOW_MS = 500
-/** Maximum age at which a write is still proposed while others wait. Its client then has an answer within 5 seconds in total. */
+/**
+ * Maximum age at which a write is still proposed while others are waiting. Its client then gets a reply within 5
+ * seconds in total.
+ */
 export const PATIENCE_MS = 3_000
-/** Between two measurements. */
+/** Interval between throughput measurements. */
 const MEASURE_MS = 250
 /** Interval between checks for writes that have waited too long. */
 const LOOK_MS = 100
-/** The overhead of a write in addition to its size, bytes. */
+/** Fixed cost of a write in addition to its size, in bytes. */
 const COMMAND_COST = 512
-/** What may always be under way: 1,024 short writes. */
+/** Minimum window: 1,024 short writes may always be in flight. */
 const LEAST_COST: number = 1_024 * COMMAND_COST
-/** Before anything was measured. */
+/** Initial window, used until throughput has been measured. */
 const FIRST_COST: number = 4 * LEAST_COST
-/** Commands of one client in one append, however many clients wait. */
+/** Minimum number of commands that a client may have in one append, however many clients are waiting. */
 const LEAST_SHARE = 16
 
 interface AdmissionOptions {
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
 }
 
-/** Writes of one client. */
+/** A batch of writes from one client. */
 interface Work {
   readonly count: number
   readonly sizeBytes: number
@@ -34,7 +38,7 @@ interface Work {
 
 interface Waiting {
   readonly cost: number
-  /** When it is refused. */
+  /** Deadline at which the write is rejected. */
   readonly endsAt: number
   readonly begin: () => void
   readonly refuse: (error: RaftError) => void
@@ -42,14 +46,14 @@ interface Waiting {
 
 export class Admission {
   readonly #now: () => number
-  /** In the order of their calls. */
+  /** Waiting writes, in arrival order. */
   #waiting: Waiting[] = []
-  /** Cost that may be under way. */
+  /** Maximum total cost of in-flight writes. */
   #window = FIRST_COST
   #underWayCost = 0
   #underWayCount = 0
   #timer: NodeJS.Timeout | undefined
-  /** Since when answers are measured, and their cost since then. */
+  /** Start of the current measurement, and the cost of the writes completed since then. */
   #measuredSince = 0
   #answeredCost = 0
 
@@ -57,7 +61,7 @@ export class Admission {
     this.#now = now
   }
 
-  /** How many commands a client may have in one append, so that others aren't kept waiting. */
+  /** Maximum number of commands that a client may have in one append, so that it doesn't starve the others. */
   get share(): number {
     if (this.#waiting.length === 0) return Number.POSITIVE_INFINITY
     const clients = this.#waiting.length + this.#underWayCount
@@ -65,9 +69,9 @@ export class Admission {
   }
 
   /**
-   * Begins the call, which proposes writes, when it is their turn.
-   * @param sizeBytes - of all commands
-   * @param ageMs - how long the oldest of them has waited before
+   * Waits until the writes are admitted, then runs `call`, which proposes them.
+   * @param sizeBytes - total size of the commands
+   * @param ageMs - how long the oldest command has already waited
    * @throws RaftError RAFT_OVERLOADED, `rejected`
    */
   async run<T>(work: Work & { readonly ageMs: number }, call: () => Promise<T>): Promise<T> {
@@ -82,7 +86,9 @@ export class Admission {
     }
   }
 
-  /** Whether the work may begin at once. It does then, and ends with `leave`. */
+  /**
+   * Admits the work if it can start immediately, and returns whether it did. Admitted work must be ended with `leave`.
+   */
   enter(work: Work): boolean {
     const cost = costOf(work)
     if (this.#waiting.length > 0 || !this.#hasRoomFor(cost)) return false
@@ -96,7 +102,7 @@ export class Admission {
     this.#leave(cost)
   }
 
-  /** A single write is admitted however large it is. */
+  /** Returns whether the cost fits in the window. With nothing in flight, a write of any size is admitted. */
   #hasRoomFor(cost: number): boolean {
     return this.#underWayCount === 0 || this.#underWayCost + cost <= this.#window
   }
@@ -131,7 +137,10 @@ export class Admission {
     this.#stopIfIdle()
   }
 
-  /** Only while writes are waiting: otherwise the answers measure demand, not capacity. */
+  /**
+   * Resizes the window from the measured throughput. Called only while writes are waiting, because otherwise throughput
+   * reflects demand, not capacity.
+   */
   #measure(): void {
     const now = this.#now()
     const spentMs = now - this.#measuredSince
@@ -162,7 +171,7 @@ function costOf({ count, sizeBytes }: Work): number {
   return count * COMMAND_COST + sizeBytes
 }
 
-/** For a write that has waited for too long. */
+/** Creates the error for a write that has waited too long. */
 export function overloaded(): RaftError {
   return new RaftError(
     'RAFT_OVERLOADED',

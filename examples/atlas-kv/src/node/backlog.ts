@@ -1,5 +1,6 @@
 /**
- * Connections that the system queues while this process is busy. It drops any more, and a client retries after 1, 3, 7 and 15 seconds, so
- * Node's default of 511 makes a probe wait for seconds during a rush. By default Linux allows at most 4,096.
+ * Listen backlog: the number of connections that the OS queues while this process is busy. Further attempts are
+ * dropped, and clients retry after 1, 3, 7 and 15 seconds, so with Node's default of 511 a probe can stall for seconds
+ * during a burst. By default Linux allows at most 4,096.
  */
 export const BACKLOG = 4_096

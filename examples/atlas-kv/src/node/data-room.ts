@@ -1,31 +1,38 @@
-// How much data the cluster accepts, so that it refuses writes before it runs out of memory. All members hold all the data, so the one with
-// the least room decides. Each announces its limits in its metadata, so every node knows them even while that member is down. Only writes
-// that haven't been proposed yet are refused: whatever is in the log is applied everywhere.
+// Limits how much data the cluster accepts, so that it rejects writes before it runs out of memory. Every member holds
+// all the data, so the lowest limit applies. Each member publishes its limits in its metadata, so every node knows them
+// even while that member is down. Only writes that haven't been proposed yet are rejected: entries already in the log
+// are applied everywhere.
 import { totalmem } from 'node:os'
 import { getHeapStatistics } from 'node:v8'
 import type { Configuration, Member } from 'helios-raft'
 import type { KvState } from '../state-machine/kv-state.js'
 
-/** Bytes; Infinity for no limit. */
+/** Memory limits for the data, in bytes. Infinity means no limit. */
 export interface DataLimits {
-  /** For all data. */
+  /** Limit for all data. */
   readonly allBytes: number
-  /** For the part in the heap: keys, and values that are short. */
+  /** Limit for the data on the JavaScript heap: keys and short values. */
   readonly heapBytes: number
 }
 
 const MIB = 1024 * 1024
-/** `heap_size_limit` counts the space for new objects, too, where data doesn't stay. */
+/** Size of V8's new space, which `heap_size_limit` includes but which can't hold long-lived data. */
 const NEW_SPACE_BYTES: number = 48 * MIB
-/** What the program needs of the heap without any data. */
+/** Heap used by the program itself, without any data. */
 const PROGRAM_BYTES: number = 24 * MIB
-/** The share of the rest that data may use. A snapshot from the leader is loaded while the state it replaces is still in memory. */
+/**
+ * Fraction of the remaining heap that data may use. A snapshot from the leader is loaded while the state it replaces is
+ * still in memory.
+ */
 const DATA_SHARE = 0.4
 /** The share of the machine's memory used for data by default. */
 const MACHINE_SHARE = 0.5
 const LEAST_BYTES: number = MIB
 
-/** @param wantedBytes - of --maxmemory: 0 for no limit, null for what there is room for */
+/**
+ * Computes the memory limits of this process.
+ * @param wantedBytes - the value of --maxmemory: 0 for no limit, null to derive it from the available memory
+ */
 export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   if (wantedBytes === 0) return NO_LIMITS
   const limit = getHeapStatistics().heap_size_limit
@@ -35,7 +42,7 @@ export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes), heapBytes: inMegabytes(heapBytes) }
 }
 
-/** Rounded, so that a restarted node announces the same. */
+/** Rounds down to whole MiB, so that a restarted node publishes the same limits. */
 function inMegabytes(bytes: number): number {
   return MIB * Math.floor(bytes / MIB)
 }
@@ -45,12 +52,14 @@ export const NO_LIMITS: DataLimits = Object.freeze({
   heapBytes: Number.POSITIVE_INFINITY,
 })
 
-/** For the metadata of a member. */
+/** Serializes limits for a member's metadata. */
 export function limitsText({ allBytes, heapBytes }: DataLimits): string {
   return [allBytes, heapBytes].map((bytes) => (Number.isFinite(bytes) ? bytes : 'none')).join(' ')
 }
 
-/** The limits that a member has announced; none for an older release, which announces nothing. */
+/**
+ * Returns the limits that a member has published. A member on an older release publishes none and counts as unlimited.
+ */
 function limitsOf({ metadata }: Member): DataLimits {
   const [allBytes = Number.NaN, heapBytes = Number.NaN] = (metadata?.maxmemory ?? '').split(' ').map(Number)
   return { allBytes: orInfinity(allBytes), heapBytes: orInfinity(heapBytes) }
@@ -63,9 +72,9 @@ function orInfinity(bytes: number): number {
 export class DataRoom {
   #own: DataLimits
   readonly #state: () => Pick<KvState, 'bytes' | 'heapBytes'>
-  /** The smallest of all members. */
+  /** The lowest limits among all members. */
   #limits: DataLimits
-  /** What writes that are under way may add. */
+  /** Bytes reserved for in-flight writes. */
   #expectedBytes = 0
 
   constructor(own: DataLimits, state: () => Pick<KvState, 'bytes' | 'heapBytes'>) {
@@ -75,7 +84,8 @@ export class DataRoom {
   }
 
   /**
-   * Sets new limits for this node. They apply together with those in the configuration, which keeps the old ones until these are announced.
+   * Sets new limits for this node. They are combined with those in the configuration, which holds the old limits until
+   * the new ones are published.
    */
   change(own: DataLimits, configuration: Configuration): void {
     this.#own = own
@@ -91,26 +101,26 @@ export class DataRoom {
     }
   }
 
-  /** What the data take now. */
+  /** Current size of the data. */
   get usedBytes(): number {
     return this.#state().bytes
   }
 
-  /** How large the data may grow if additions go on the heap; 0 for no limit, as in Redis. */
+  /** Size that the data may reach, assuming that all additions go on the heap. 0 means no limit, as in Redis. */
   get maxBytes(): number {
     const { bytes, heapBytes } = this.#state()
     const most = Math.min(this.#limits.allBytes, this.#limits.heapBytes + bytes - heapBytes)
     return Number.isFinite(most) ? most : 0
   }
 
-  /** Whether nothing may be added. */
+  /** Whether a limit has been reached, so that no data may be added. */
   get isFull(): boolean {
     const { bytes, heapBytes } = this.#state()
     const { allBytes, heapBytes: mostInHeap } = this.#limits
     return bytes + this.#expectedBytes >= allBytes || heapBytes + this.#expectedBytes >= mostInHeap
   }
 
-  /** Counts what a write may add until `call` settles. */
+  /** Reserves the bytes that a write may add, until `call` settles. */
   async during<T>(addedBytes: number, call: () => Promise<T>): Promise<T> {
     this.expect(addedBytes)
     try {
@@ -120,7 +130,7 @@ export class DataRoom {
     }
   }
 
-  /** Reserves what a write may add, until it is called again with the negative amount. */
+  /** Reserves the bytes that a write may add. Call again with the negated amount to release them. */
   expect(addedBytes: number): void {
     this.#expectedBytes += addedBytes
   }

@@ -1,19 +1,19 @@
-// Free space on the log's disk. A hung disk is queried only once, and nobody waits for it.
+// Reports free space on the log's disk. If the disk hangs, only one query stays outstanding and callers time out.
 import { statfs } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 
 const PATIENCE_MS = 250
 
 export interface DiskRoom {
-  /** What a program without special rights can still write. */
+  /** Bytes available to an unprivileged process. */
   readonly freeBytes: number
   readonly sizeBytes: number
-  /** How many more files it takes, and how many in all; both 0 where the file system has no such limit. */
+  /** Number of free inodes, and of all inodes. Both are 0 if the file system has no such limit. */
   readonly freeInodes: number
   readonly inodes: number
 }
 
-/** The result is null if the system doesn't report it, or not in time. */
+/** Returns a function that queries the disk's free space. It resolves to null if the query fails or times out. */
 export function diskRoomOf(directory: string): () => Promise<DiskRoom | null> {
   let asked: Promise<DiskRoom | null> | null = null
   return async () => {

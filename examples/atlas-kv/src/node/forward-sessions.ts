@@ -1,27 +1,30 @@
-// The sessions in which this node forwards writes to the leader. If the leader changes meanwhile, the session resends
-// the write, and it runs only once. Concurrent client writes go through one session, which combines them into one
-// proposal and gives each its own outcome. A session has one proposal in flight at a time, so later writes use another
-// session if one is free. All connections share a few sessions, because each costs a log entry and a record on every
-// node.
+// Sessions through which this node forwards writes to the leader. If the leader changes, the session resends the write,
+// which is still applied only once. Concurrent client writes share one session, which batches them into one proposal
+// and reports each outcome separately. A session has one proposal in flight at a time, so later writes use another
+// session if one is free. All connections share a small pool of sessions, because each session costs a log entry and a
+// record on every node.
 import { isRaftError, type Proposed, RaftError, type RaftNode, type Session } from 'helios-raft'
 import { answersWithValue, bytesIn } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 
-/** Sessions of this node. When all of them are in use, writes share them. */
+/** Maximum number of sessions per node. When all are in use, writes share them. */
 export const MAX_FORWARD_SESSIONS = 64
-/** Log time after which the cluster forgets an unused session: its node is gone, or has nothing to pass on. */
+/** Log time after which the cluster expires an idle session, whose node is gone or has nothing to forward. */
 const SESSION_TTL_MS = 10 * 60 * 1_000
-/** Bytes of values in answers that an unused session may keep. With more it is closed. */
+/** Maximum bytes of values that an idle session may retain in cached results. A session that exceeds it is closed. */
 export const MAX_KEPT_BYTES: number = 64 * 1024
-/** For closing a session. When that fails, it expires by itself. */
+/** Timeout for closing a session. If closing fails, the session expires on its own. */
 const CLOSE_MS = 5_000
-/** Most commands and bytes that begin in one session in the same turn: a session has no more in one proposal. */
+/**
+ * Maximum commands and bytes assigned to one session in one event loop turn. A session sends no more than this in one
+ * proposal.
+ */
 export const TURN_COMMANDS = 256
 export const TURN_BYTES: number = 256 * 1024
 
 type SessionNode = Pick<RaftNode<KvCommand, KvResult>, 'openSession'>
 
-/** What one client writes. */
+/** A batch of writes from one client. */
 interface ForwardedWrite {
   readonly commands: readonly KvCommand[]
   readonly sizeBytes: number
@@ -40,9 +43,9 @@ interface Turn {
 
 export class ForwardSessions {
   readonly #node: SessionNode
-  /** Those that take writes. One that was removed is closed when its last write has ended. */
+  /** Sessions that accept writes. A removed session is closed once its last write has finished. */
   readonly #lanes = new Set<Lane>()
-  /** Where writes begin in this turn, and what has begun there. */
+  /** The session that takes this turn's writes, and how much has been assigned to it. */
   #current: Turn | null = null
 
   constructor(node: SessionNode) {
@@ -50,8 +53,8 @@ export class ForwardSessions {
   }
 
   /**
-   * Makes one append; results are in order. Tries again by itself until the time is up.
-   * @param timeLeftMs - for the whole call, read before each part of it
+   * Proposes the commands as one append and returns their results in order. Retries until the timeout expires.
+   * @param timeLeftMs - returns the time left for the whole call; checked before each step
    * @throws RaftError; `rejected` when none of the commands was or will be applied
    */
   async propose(write: ForwardedWrite, timeLeftMs: () => number): Promise<readonly Proposed<KvResult>[]> {
@@ -61,7 +64,7 @@ export class ForwardSessions {
       } catch (error) {
         const isForgotten = isRaftError(error, 'RAFT_SESSION_EXPIRED') && error.outcome === 'rejected'
         if (!isForgotten || timeLeftMs() === 0) throw error
-        // Unused sessions are at least as old, so they have expired, too.
+        // Idle sessions are at least as old, so they have expired too.
         for (const lane of this.#lanes) if (lane.users === 0) this.#lanes.delete(lane)
       }
     }
@@ -79,7 +82,7 @@ export class ForwardSessions {
       if (proposed.reduce((sum, { result }) => sum + bytesIn(result), 0) > MAX_KEPT_BYTES) this.#lanes.delete(lane)
       return proposed
     } catch (error) {
-      // An answer that never arrived may be larger than MAX_KEPT_BYTES, too.
+      // The session may have cached a result that never arrived here and that exceeds MAX_KEPT_BYTES.
       const mayKeepValue = isRaftError(error) && error.outcome === 'unknown' && commands.some(answersWithValue)
       if (mayKeepValue || isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#lanes.delete(lane)
       throw error
@@ -89,9 +92,10 @@ export class ForwardSessions {
     }
   }
 
-  /** The session that this turn has begun with, or another one when that has enough to send. */
+  /** Returns the session already in use in this turn, or another one if that session's batch is full. */
   #laneOf({ commands, sizeBytes }: ForwardedWrite, timeLeftMs: number): Lane {
-    // A session keeps the answers of a proposal until the next one, so it has at most one that may be as large as a value.
+    // A session caches a proposal's results until the next proposal, so allow at most one result that may be as large
+    // as a value.
     if (commands.some(answersWithValue)) return this.#take(timeLeftMs)
     if (this.#current === null) queueMicrotask(() => (this.#current = null))
     let current = this.#current
@@ -107,7 +111,7 @@ export class ForwardSessions {
     return current.lane
   }
 
-  /** An unused session, a new one, or the session with the fewest writes. */
+  /** Returns an idle session, else a new one, else the session with the fewest writes. */
   #take(timeLeftMs: number): Lane {
     let best: Lane | null = null
     for (const lane of this.#lanes) {
@@ -129,12 +133,15 @@ export class ForwardSessions {
   }
 }
 
-/** Runs in the background: nobody waits for it. */
+/** Closes a session in the background, ignoring errors. */
 function close({ session }: Lane): void {
   session.then((opened) => opened.close({ timeoutMs: CLOSE_MS })).catch(() => {})
 }
 
-/** Whether the session was opened may be unknown, but no write was sent in it. */
+/**
+ * Converts a failure to open a session into a `rejected` error: the session may or may not exist, but no write was sent
+ * through it.
+ */
 function unsent(error: unknown): unknown {
   if (!isRaftError(error) || error.outcome === 'rejected') return error
   return new RaftError(error.code, `no session could be opened: ${error.message}`, { cause: error })

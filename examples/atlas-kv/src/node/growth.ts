@@ -1,11 +1,11 @@
-// How much a command may add to the data, without looking at the data. Only commands that can add are refused when memory is full:
-// deleting, expiring and reading keys still work.
+// Estimates how much a command may grow the data, without inspecting the data. Only commands that can add data are
+// rejected when memory is full: deleting, expiring and reading keys still work.
 import type { KvCommand } from '../state-machine/command.js'
 
 /** The approximate overhead of a key in addition to its bytes. */
 const KEY_BYTES = 250
 
-/** Bytes that the data may grow by; 0 if they can't. */
+/** Returns the number of bytes by which the command may grow the data, or 0 if it can't add any. */
 export function growthOf(command: KvCommand): number {
   switch (command.type) {
     case 'set':

@@ -1,10 +1,11 @@
-// Combines the requests that many clients start in the same turn into one call (see shared-turns.ts). The library would share the
-// underlying work anyway, but a separate call costs a client more than its command does.
+// Combines the requests that many clients start in the same event loop turn into one call (see shared-turns.ts). The
+// library would batch the underlying work anyway, but the overhead of a separate call exceeds the cost of the command
+// itself.
 import type { SharedTurns } from './shared-turns.js'
 
 interface SharedCallsOptions<Request, Answer> {
   readonly turns: SharedTurns
-  /** Answers in order. When it rejects, all requests do. */
+  /** Resolves to one response per request, in order. If it rejects, all of the requests reject. */
   readonly call: (requests: readonly Request[]) => Promise<readonly (Answer | Promise<Answer>)[]>
 }
 
@@ -16,7 +17,7 @@ interface Asked<Request, Answer> {
 
 export class SharedCalls<Request, Answer> {
   readonly #options: SharedCallsOptions<Request, Answer>
-  /** In their order. Those that begin are the first of them. */
+  /** Queued requests, in arrival order. The first `#begunCount` of them go into the next call. */
   #asked: Asked<Request, Answer>[] = []
   #begunCount = 0
 
@@ -31,7 +32,7 @@ export class SharedCalls<Request, Answer> {
     })
   }
 
-  /** Others may begin in the same moment, so the call waits for its end. */
+  /** Defers the call to a microtask, so that requests released at the same moment are included. */
   readonly #onBegun = (): void => {
     this.#begunCount += 1
     if (this.#begunCount === 1) queueMicrotask(() => void this.#call())

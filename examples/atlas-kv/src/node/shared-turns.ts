@@ -1,30 +1,30 @@
-// Lets the calls of many clients begin in the same turn of the event loop, because the library makes one append of all
-// writes of a turn, and one round of all reads. Clients that were answered together ask again one after the other, over
-// many turns; an append for each turn would cost all nodes several times as much. So while several clients ask, a call
-// waits as long as each turn brings more calls, for GATHER_MS at most. A single client never waits. Calls are only
-// delayed: each keeps its own result and its own failure.
+// Aligns the calls of many clients to the same event loop turn, because the library batches all writes of a turn into
+// one append, and all reads into one round. Clients that got their replies together send their next requests spread
+// over many turns, and one append per turn would multiply the load on every node. So while several clients are active,
+// a call waits as long as each turn brings more calls, up to GATHER_MS. A single client never waits. Calls are only
+// delayed: each keeps its own result or failure.
 
-/** Longest wait for others, ms. */
+/** Maximum time to wait for more calls, in ms. */
 export const GATHER_MS = 1
 
 interface SharedTurnsOptions {
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
-  /** Runs `look` after what arrives in this turn of the event loop. @defaultValue setImmediate */
+  /** Schedules a callback to run after the I/O of the current event loop turn. @defaultValue setImmediate */
   readonly nextTurn?: (look: () => void) => void
 }
 
 export class SharedTurns {
   readonly #options: SharedTurnsOptions
   readonly #nextTurn: (look: () => void) => void
-  /** Begin the calls that wait. */
+  /** Callbacks that start the waiting calls. */
   #waiting: (() => void)[] = []
   #beganAt = 0
-  /** Calls at the last look. */
+  /** Number of waiting calls at the previous check. */
   #seenCount = 0
-  /** Calls that are under way. */
+  /** Number of calls in flight. */
   #openCount = 0
-  /** Whether several clients ask at the same time. */
+  /** Whether several clients are making calls concurrently. */
   #hasCompany = false
 
   constructor(options: SharedTurnsOptions) {
@@ -32,7 +32,7 @@ export class SharedTurns {
     this.#nextTurn = options.nextTurn ?? ((look) => void setImmediate(look))
   }
 
-  /** Begins the call, now or soon; settles as it does. */
+  /** Starts the call, immediately or after a short delay, and settles with its outcome. */
   async run<T>(call: () => Promise<T>): Promise<T> {
     await new Promise<void>((begin) => this.begin(begin))
     try {
@@ -42,7 +42,7 @@ export class SharedTurns {
     }
   }
 
-  /** The same for callers that report completion themselves. Calls start in arrival order. */
+  /** Like `run`, for callers that report completion themselves with `end`. Calls start in arrival order. */
   begin(call: () => void): void {
     this.#hasCompany ||= this.#openCount > 0
     if (this.#hasCompany) {
@@ -53,7 +53,7 @@ export class SharedTurns {
     call()
   }
 
-  /** That many calls have finished. */
+  /** Records that `count` calls have finished. */
   end(count: number): void {
     this.#openCount -= count
   }

@@ -1,4 +1,4 @@
-// Why a server could not start, in one line: what, where, what to do.
+// Builds one-line startup errors that state what failed, where, and how to fix it.
 import { isRaftError } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import type { Address } from '../config/values.js'
@@ -24,22 +24,28 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['ECONNRESET', 'the connection was closed without an answer; is it the HTTP port of a node?'],
 ])
 
-/** @param flag - the flag that named the address */
+/**
+ * Creates the error for a failure to listen on an address.
+ * @param flag - the flag that specified the address
+ */
 export function listenError(error: unknown, what: string, address: Address, flag: string): StartError {
   return new StartError(`cannot listen for ${what} on ${formatAddress(address)} (${flag}): ${reasonOf(error)}`, {
     cause: error,
   })
 }
 
-/** @param flag - the flag that named the directory */
+/**
+ * Creates the error for a directory that can't be used.
+ * @param flag - the flag that specified the directory
+ */
 export function directoryError(error: unknown, directory: string, flag: string): StartError {
-  // All parents were made, so the system itself refuses.
+  // All parent directories exist by now, so ENOENT means that the file system doesn't allow directories there.
   const isRefused = error instanceof Error && 'code' in error && error.code === 'ENOENT'
   const reason = isRefused ? 'the system makes no directories there; choose another place (ENOENT)' : reasonOf(error)
   return new StartError(`cannot use directory ${JSON.stringify(directory)} (${flag}): ${reason}`, { cause: error })
 }
 
-/** What RaftNode.start rejected with. The library's messages say what happened and what to do. */
+/** Wraps an error from RaftNode.start. The library's messages already explain what happened and what to do. */
 export function nodeError(error: unknown, directory: string): StartError {
   if (isRaftError(error, 'RAFT_STORAGE', 'RAFT_LOCKED', 'RAFT_CORRUPTION', 'RAFT_IDENTITY', 'RAFT_VERSION')) {
     return new StartError(`cannot start on ${JSON.stringify(directory)} (--raft-data-dir): ${error.message}`, {
@@ -49,7 +55,7 @@ export function nodeError(error: unknown, directory: string): StartError {
   return new StartError(`cannot start: ${errorText(error)}`, { cause: error })
 }
 
-/** The system's reason, in our words where that helps. Looks through wrapped errors. */
+/** Describes a system error, with advice if its code is a known one. Follows the `cause` chain. */
 export function reasonOf(error: unknown): string {
   for (let at: unknown = error; at instanceof Error; at = at.cause) {
     // A DOMException's code is a number.

@@ -1,5 +1,5 @@
-// A node's storage in a directory. A log stays in the store it was created in; only a new log has a choice. The library
-// also refuses two logs in one directory.
+// Sets up a node's storage in a directory. An existing log stays in the store that it was created with; the store can
+// only be chosen for a new log. The library also rejects two logs in one directory.
 import { mkdir, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import type { RaftStorage } from 'helios-raft'
@@ -14,7 +14,7 @@ import { directoryError, reasonOf } from './start-error.js'
 
 export interface NodeStorage extends RaftStorage {
   readonly store: LogKind
-  /** Whether a log was there already. */
+  /** Whether the directory already contained a log. */
   readonly isFound: boolean
 }
 
@@ -25,16 +25,16 @@ const STORAGES: Readonly<Record<LogKind, (directory: string) => RaftStorage>> = 
   wal: (directory) => walStorage({ directory }),
 }
 
-/** Makes the missing directories of a server, and opens nothing. Throws StartError. */
+/** Creates a server's directories if they are missing and returns its storage, unopened. Throws StartError. */
 export async function serverStorage({ dataDirectory, raftDirectory, store }: AtlasOptions): Promise<NodeStorage> {
   await makeDataDirectory(dataDirectory, '--data-dir')
   return await storageFor(raftDirectory, store, '--raft-data-dir')
 }
 
 /**
- * Makes the directory if it is missing, and opens nothing. Throws StartError.
- * @param wanted - null: the store of the log that is there, or the default
- * @param flag - the flag that named the directory
+ * Creates the directory if it is missing and returns its storage, unopened. Throws StartError.
+ * @param wanted - the requested store, or null for the existing log's store or else the default
+ * @param flag - the flag that specified the directory
  */
 export async function storageFor(directory: string, wanted: LogKind | null, flag: string): Promise<NodeStorage> {
   await makeDataDirectory(directory, flag)
@@ -47,7 +47,7 @@ export async function storageFor(directory: string, wanted: LogKind | null, flag
   return storageOf(directory, found ?? wanted ?? NEW_STORE, found !== null)
 }
 
-/** The same for a log that must exist: makes nothing. Throws StartError. */
+/** Like `storageFor`, but requires an existing log and creates nothing. Throws StartError. */
 export async function storageIn(directory: string, flag: string): Promise<NodeStorage> {
   const cannot = `cannot read ${JSON.stringify(directory)} (${flag})`
   await stat(directory).catch((error: unknown) => {
@@ -65,8 +65,9 @@ async function makeDataDirectory(directory: string, flag: string): Promise<void>
 }
 
 /**
- * With its parents, one by one, because Node's recursive mkdir never ends where a file system answers ENOENT to mkdir, as /proc does.
- * Rejects with the system's error: EEXIST when a file is in its place. Several may make the same directories at once.
+ * Creates a directory and its parents one by one, because Node's recursive mkdir loops forever on a file system where
+ * mkdir fails with ENOENT, such as /proc. Rejects with the system error, which is EEXIST if the path is a file. Safe to
+ * call concurrently for the same directories.
  */
 async function makeDirectory(path: string): Promise<void> {
   if (await isMade(path)) return
@@ -74,7 +75,7 @@ async function makeDirectory(path: string): Promise<void> {
   if (!(await isMade(path))) throw Object.assign(new Error(`cannot make ${path}`), { code: 'ENOENT' })
 }
 
-/** False when its parent is missing. */
+/** Creates the directory unless it exists. Returns false if its parent is missing. */
 async function isMade(path: string): Promise<boolean> {
   try {
     await mkdir(path, { mode: OWNER_ONLY })

@@ -1,27 +1,29 @@
-// Shares each event loop turn between the clients and the node. The node's heartbeats, votes and appends run in the same loop, so all
-// clients together get a few milliseconds per turn, however much they ask for. Clients that find the budget spent continue in a later turn,
-// in arrival order: a client that always has more work must not take every turn from the others.
+// Divides each event loop turn between the clients and the node. The node's heartbeats, votes and appends run on the
+// same loop, so all clients together get only a few milliseconds per turn, whatever the load. Clients that find the
+// budget spent continue in a later turn, in arrival order, so that a constantly busy client can't starve the others.
 
-/** What clients may take of one turn, ms. A single command may take longer, because it runs as a whole. */
+/**
+ * Time budget for all clients in one turn, in ms. A single command may exceed it, because commands are not interrupted.
+ */
 const TURN_MS = 5
 
 interface TurnBudgetOptions {
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
 }
 
 export class TurnBudget {
   readonly #now: () => number
-  /** When clients began to work in this turn; null before. */
+  /** Time at which client work began in this turn, or null if it hasn't yet. */
   #beganAt: number | null = null
-  /** Wait for a later turn. */
+  /** Clients waiting for a later turn. */
   readonly #waiting: (() => void)[] = []
 
   constructor({ now }: TurnBudgetOptions) {
     this.#now = now
   }
 
-  /** Asked before each piece of work. */
+  /** Whether this turn's budget is used up. Check it before each unit of work. */
   get isSpent(): boolean {
     const now = this.#now()
     if (this.#beganAt !== null) return now - this.#beganAt >= TURN_MS
@@ -32,7 +34,7 @@ export class TurnBudget {
     return false
   }
 
-  /** Resolves in a later turn in which there is time left. */
+  /** Resolves in a later turn that has budget left. */
   next(): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting.push(resolve)
@@ -40,7 +42,10 @@ export class TurnBudget {
     })
   }
 
-  /** Called once for each that waits. What one of them does happens before the next call. */
+  /**
+   * Resumes the oldest waiter. Scheduled once per waiter, so each waiter's work runs before the budget is checked for
+   * the next.
+   */
   #letOneGo(): void {
     if (this.isSpent) setImmediate(() => this.#letOneGo())
     else this.#waiting.shift()?.()

@@ -1,6 +1,6 @@
-// How client writes get into the log, from both RESP and HTTP. A leader proposes them directly. Any other node forwards
-// them in a session, so that it can resend them after a leader change without applying anything twice. A leader avoids
-// that cost: if it loses leadership but stays up, it learns the outcome of its writes.
+// Gets client writes, from both RESP and HTTP, into the log. A leader proposes them directly. Any other node forwards
+// them through a session, so that it can resend them after a leader change without applying anything twice. A leader
+// doesn't need that overhead: if it loses leadership but stays up, it still learns the outcome of its writes.
 import { isRaftError, type Proposed, RaftError, type RaftNode } from 'helios-raft'
 import { answersWithValue } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
@@ -11,34 +11,34 @@ import { ForwardSessions } from './forward-sessions.js'
 import { growthOf } from './growth.js'
 import { SharedTurns } from './shared-turns.js'
 
-/** For a write with all its attempts, ms. */
+/** Timeout for a write, including all retries, in ms. */
 export const WRITE_MS = 5_000
 
 type WriterNode = Pick<RaftNode<KvCommand, KvResult>, 'isLeader' | 'proposeMany' | 'openSession'>
 
 interface WriterOptions {
   readonly node: WriterNode
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
-  /** @defaultValue without limits */
+  /** Tracks the memory limits for data. @defaultValue no limits */
   readonly room?: DataRoom
-  /** Whether writes belong to the traces of their callers, which costs each some more. @defaultValue false */
+  /** Whether writes join their callers' traces, which adds overhead to each write. @defaultValue false */
   readonly isTraced?: boolean
 }
 
 type Results = readonly Proposed<KvResult>[]
 
-/** Writes of one client, which go into one append. */
+/** A batch of writes from one client, proposed as one append. */
 interface Write {
   readonly commands: readonly KvCommand[]
   readonly count: number
   readonly sizeBytes: number
-  /** What they may add to the data. */
+  /** Estimated number of bytes that the writes may add to the data. */
   readonly addedBytes: number
 }
 
 export class Writer {
-  /** The room left for data. Callers check it before a write that adds data. */
+  /** The remaining capacity for data. Callers check it before a write that adds data. */
   readonly room: DataRoom
   readonly #options: WriterOptions
   readonly #sessions: ForwardSessions
@@ -54,16 +54,16 @@ export class Writer {
   }
 
   /**
-   * Whether nothing may follow in the same append. A session keeps the answers of an append until the next one, so only
-   * one of them may be as large as a value.
+   * Returns whether the command must be the last in its append. A session caches the results of an append until the
+   * next one, so only one of them may be as large as a value.
    */
   endsAppend(command: KvCommand): boolean {
     return answersWithValue(command) && !this.#options.node.isLeader
   }
 
   /**
-   * Makes one append; results are in order. @throws RaftError; when the outcome is unknown, some of the first commands
-   * may be applied
+   * Proposes the commands as one append and returns their results in order.
+   * @throws RaftError; if the outcome is unknown, a prefix of the commands may be applied
    */
   write(commands: readonly KvCommand[], ageMs = 0): Promise<Results> {
     const write = writeOf(commands)
@@ -72,15 +72,15 @@ export class Writer {
   }
 
   /**
-   * Begins the call, which proposes the commands, when it is their turn.
-   * @param ageMs - how long the oldest of them has waited before
-   * @throws RaftError RAFT_OVERLOADED, `rejected`, when that takes too long
+   * Waits until the commands are admitted, then runs `call`, which proposes them.
+   * @param ageMs - how long the oldest command has already waited
+   * @throws RaftError RAFT_OVERLOADED, `rejected`, if the wait takes too long
    */
   admit<T>(commands: readonly KvCommand[], call: () => Promise<T>, ageMs = 0): Promise<T> {
     return this.#admit(writeOf(commands), call, ageMs)
   }
 
-  /** How many commands a client may have in one append now, so that the others have their share. */
+  /** Current limit on a client's commands in one append, so that other clients get their share. */
   get share(): number {
     return this.#admission.share
   }
@@ -94,7 +94,7 @@ export class Writer {
     return !isTraced && node.isLeader && isForSession(commands)
   }
 
-  /** The same as `#write` on a leader, with fewer promises: they cost more than most commands. */
+  /** Fast path of `#write` on a leader. It uses fewer promises, because they cost more than most commands do. */
   #writeAtOnce(write: Write): Promise<Results> {
     const { commands, addedBytes } = write
     const timeLeftMs = this.#deadline()
@@ -138,7 +138,7 @@ export class Writer {
     return this.#passOn(write, timeLeftMs)
   }
 
-  /** Sends it to the leader. Writes that begin in the same turn go there together. */
+  /** Forwards a write to the leader. Writes that start in the same turn are sent together. */
   #passOn(write: Write, timeLeftMs: () => number): Promise<Results> {
     return this.#turns.run(() => this.#proposeElsewhere(write, timeLeftMs))
   }
@@ -147,8 +147,8 @@ export class Writer {
     try {
       return await this.#sessions.propose(write, timeLeftMs)
     } catch (error) {
-      // The cluster has no room for another session. Without one the write is sent once, and a change of leader leaves
-      // its outcome unknown.
+      // The cluster's session limit is reached. Without a session the write is sent only once, and a leader change
+      // leaves its outcome unknown.
       if (!isRaftError(error, 'RAFT_OVERLOADED') || error.outcome !== 'rejected') throw error
       return this.#options.node.proposeMany(write.commands, { timeoutMs: timeLeftMs() })
     }
@@ -172,7 +172,10 @@ function writeOf(commands: readonly KvCommand[]): Write {
   return { commands, count: commands.length, sizeBytes, addedBytes }
 }
 
-/** A session keeps the answers of an append, so only the last one may be as large as a value. */
+/**
+ * Returns whether the commands may go through a session. A session caches the results of an append, so only the last
+ * one may be as large as a value.
+ */
 function isForSession(commands: readonly KvCommand[]): boolean {
   for (let at = commands.length - 2; at >= 0; at--) {
     const command = commands[at]
@@ -181,7 +184,7 @@ function isForSession(commands: readonly KvCommand[]): boolean {
   return true
 }
 
-/** This node has stopped leading, and appended nothing. */
+/** Returns whether the error means that this node is no longer the leader and the write was not applied. */
 function isLost(error: unknown): boolean {
   return isRaftError(error, 'RAFT_LEADERSHIP_LOST', 'RAFT_NOT_LEADER') && error.outcome === 'rejected'
 }

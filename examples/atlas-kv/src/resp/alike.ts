@@ -1,22 +1,24 @@
-// Skips commands that are refused for the same reason as the previous one. At ten times the server's capacity there are ten refusals per
-// answer, so a refusal must cost a fraction of a write: no allocations, and each byte is read at most once. It handles only complete
-// commands in their simplest form. At any other it stops and lets the parser read it.
+// Skips commands that are rejected for the same reason as the previous one. At ten times the server's capacity there
+// are ten rejections per served command, so a rejection must cost a fraction of a write: nothing is allocated, and each
+// byte is read at most once. Handles only complete commands in their simplest form, and leaves anything else to the
+// parser.
 
 import { INLINE_BYTES } from './limits.js'
 
 const [LF, CR, SPACE, STAR, DOLLAR, ZERO, NINE] = [10, 13, 32, 42, 36, 48, 57]
-/** Digits of a length. */
+/** Maximum number of digits in a length. */
 const MOST_DIGITS = 9
 
 export interface Alike {
   readonly count: number
-  /** Where the next command begins. */
+  /** Offset of the first command that was not skipped. */
   readonly end: number
 }
 
 /**
- * Counts the commands from `at` on that have as many arguments and the same name as the one at `first`, in the same letters.
- * @param last - where the last of them may begin
+ * Counts the consecutive commands, starting at `at`, that have the same argument count and the same name
+ * (case-sensitive) as the command at `first`.
+ * @param last - the highest offset at which a counted command may begin
  */
 export function commandsAlike(input: Buffer, { first, at, last }: { first: number; at: number; last: number }): Alike {
   const isArray = input[first] === STAR
@@ -48,7 +50,7 @@ function endOfArray(input: Buffer, at: number): number {
   return end
 }
 
-/** -1 if the bulk string isn't whole and plain. */
+/** Returns the offset after a bulk string, or -1 if it is incomplete or not in canonical form. */
 function endOfBulk(input: Buffer, at: number): number {
   if (input[at] !== DOLLAR) return -1
   const [length, start] = [lengthAt(input, at), endOfLine(input, at)]
@@ -57,7 +59,7 @@ function endOfBulk(input: Buffer, at: number): number {
   return input[end] === CR && input[end + 1] === LF ? end + 2 : -1
 }
 
-/** The number after the type byte; -1 if it isn't plain. */
+/** Parses the length after the type byte. Returns -1 if it is not in canonical form. */
 function lengthAt(input: Buffer, at: number): number {
   let length = 0
   let digit = at + 1
@@ -66,7 +68,7 @@ function lengthAt(input: Buffer, at: number): number {
   return digits === 0 || digits > MOST_DIGITS || (digits > 1 && input[at + 1] === ZERO) ? -1 : length
 }
 
-/** The position after the number and its line ending; -1 if there is anything else. */
+/** Returns the offset after a number and its CRLF, or -1 if the line contains anything else. */
 function endOfLine(input: Buffer, at: number): number {
   let end = at + 1
   while (isDigit(input[end])) end += 1

@@ -1,4 +1,5 @@
-// Reads the arguments of commands that concern the connection or the server. Those of the data are read where scripts can use it, too.
+// Argument parsing for connection and server commands. Arguments of data commands are parsed in the state machine, so
+// that scripts can use the same code.
 import { argument, type Arguments, CommandError } from '../state-machine/redis/arguments.js'
 
 export {
@@ -13,7 +14,7 @@ export {
   wrongArity,
 } from '../state-machine/redis/arguments.js'
 
-/** A name as CLIENT SETNAME takes it. Throws CommandError. */
+/** Validates a client name by the rules of CLIENT SETNAME. Throws CommandError. */
 export function checkedName(name: Buffer): string {
   const text = name.toString('latin1')
   if (!/^[!-~]{0,512}$/.test(text)) {
@@ -22,7 +23,10 @@ export function checkedName(name: Buffer): string {
   return text
 }
 
-/** Redis's text for an unknown subcommand. @param name - of the command, upper case */
+/**
+ * Creates Redis's error for an unknown subcommand.
+ * @param name - the command name, in upper case
+ */
 export function unknownSubcommand(args: Arguments, name: string): CommandError {
   const asked = argument(args, 1).toString('latin1', 0, 128)
   return new CommandError(`ERR unknown subcommand '${asked}'. Try ${name} HELP.`)

@@ -1,27 +1,30 @@
-// How long a connection's commands have waited since their bytes arrived. Commands that are too old are refused, so that the client gets a
-// timely answer and later commands still have a chance. This applies only to a client that keeps sending. One that sent a long pipeline at
-// once is loading data: it mostly waits for its own commands and wants all of them run. The same goes when there are only a few clients.
+// Tracks how long a connection's commands have waited since their bytes arrived. Commands that are too old are
+// rejected, so that the client gets a timely reply and later commands can still succeed. This applies only to a client
+// that keeps sending. A client that sent a long pipeline in one burst is bulk loading: it mostly waits on its own
+// commands and wants all of them run. Nothing is rejected either when there are only a few clients.
 import { PATIENCE_MS } from '../node/admission.js'
 
-/** What comes within that time counts as one arrival, ms. */
+/** Bytes received within this interval count as one arrival, in ms. */
 const GRAIN_MS = 100
-/** Commands of a batch came within that time, about. */
+/** Approximate maximum spread of arrival times within one batch. */
 const SAME_AGE_MS = 1_000
-/** A pipeline that is sent at once comes within that time. */
+/** Bytes that arrive within this interval count as one burst, such as a pipeline sent in one go. */
 const BURST_MS = 1_000
-/** Up to this many clients may send as far ahead as they like. */
+/** With at most this many clients, pipelines may be arbitrarily deep. */
 const FEW_CLIENTS = 8
-/** How long old commands are still run, so that everything catches up after a period without a leader. */
+/**
+ * Grace period during which old commands still run, so that the server can catch up after a period without a leader.
+ */
 const CATCH_UP_MS = 1_000
-/** The overload is over once nothing has been too old for this long. */
+/** The overload ends once no batch has been too old for this long. */
 const OVER_MS = 5_000
 
-/** Whether the commands of all clients are too old. */
+/** Detects sustained overload: commands that keep being too old, across all clients. */
 export class Lateness {
   #since = 0
   #lastAt = Number.NEGATIVE_INFINITY
 
-  /** Called for each batch that is too old. Returns whether that has been so for long enough. */
+  /** Records a batch that is too old. Returns whether the overload has outlasted the grace period. */
   lasts(now: number): boolean {
     if (now - this.#lastAt > OVER_MS) this.#since = now
     this.#lastAt = now
@@ -31,16 +34,16 @@ export class Lateness {
 
 interface Arrival {
   readonly at: number
-  /** Bytes of the connection up to its end. */
+  /** Offset in the connection's byte stream at which this arrival ends. */
   end: number
 }
 
 interface BacklogOptions {
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
-  /** How many clients are served at the moment. */
+  /** Returns the number of clients currently being served. */
   readonly clients: () => number
-  /** Of all connections. */
+  /** Overload detector shared by all connections. */
   readonly lateness: Lateness
 }
 
@@ -49,11 +52,11 @@ export class Backlog {
   readonly #arrivals: Arrival[] = []
   #lastAt = 0
   #totalBytes = 0
-  /** When the commands of the batch came. */
+  /** Arrival time of the current batch's commands. */
   #batchAt = 0
-  /** What comes next was sent earlier, and not taken. */
+  /** Whether the next bytes were sent earlier, but held up while the socket was paused. */
   #isHeldUp = false
-  /** Whether the batch is refused. */
+  /** Whether the current batch is rejected. */
   #isRefused = false
 
   constructor(options: BacklogOptions) {
@@ -69,14 +72,15 @@ export class Backlog {
     this.#isHeldUp = false
   }
 
-  /** The socket takes bytes again, after a pause. */
+  /** Records that the socket has resumed after a pause. */
   resume(): void {
     this.#isHeldUp = true
   }
 
   /**
-   * A batch starts with the first of the last `waitingBytes`. Returns whether it is too late. If so, everything that arrived more than a
-   * second before the client's last bytes is refused: the rest has enough time to be answered, and isn't parsed for nothing.
+   * Starts a batch at the first of the `waitingBytes` unparsed bytes, and returns whether it is too late. If so,
+   * everything that arrived more than a second before the client's latest bytes is rejected, so that the rest can be
+   * served in time and isn't parsed in vain.
    */
   beginBatch(waitingBytes: number): boolean {
     this.#batchAt = this.#arrivalOf(waitingBytes)
@@ -84,25 +88,28 @@ export class Backlog {
     return this.#isRefused
   }
 
-  /** How many of the last `waitingBytes` are refused with a batch that comes too late. */
+  /** Returns how many of the `waitingBytes` unparsed bytes are rejected along with a late batch. */
   lateBytes(waitingBytes: number): number {
     const read = this.#totalBytes - waitingBytes
     const firstKept = this.#arrivals.findIndex(({ at }) => this.#lastAt - at < BURST_MS)
     return Math.max(0, (this.#arrivals[firstKept - 1]?.end ?? read) - read)
   }
 
-  /** Whether the first of the last `waitingBytes` came so much later that they may be in time when the batch is not. */
+  /**
+   * Returns whether the next unparsed bytes arrived so long after the batch that they may be on time even if the batch
+   * is late.
+   */
   isLater(waitingBytes: number): boolean {
     return this.#arrivalOf(waitingBytes) - this.#batchAt > SAME_AGE_MS
   }
 
-  /** How long the batch has waited, ms; 0 for a client that loads data. */
+  /** How long the batch has waited, in ms. 0 for a client that is bulk loading. */
   get ageMs(): number {
     const { now, clients } = this.#options
     return this.#lastAt - this.#batchAt < BURST_MS || clients() <= FEW_CLIENTS ? 0 : now() - this.#batchAt
   }
 
-  /** Whether the batch comes too late, as others did before it. */
+  /** Whether the batch is too old and the overload has outlasted the grace period. */
   get isTooLate(): boolean {
     const { lateness, now } = this.#options
     return this.ageMs > PATIENCE_MS && lateness.lasts(now())

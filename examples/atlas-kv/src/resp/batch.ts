@@ -1,6 +1,6 @@
-// One round of a connection: it takes the commands waiting in the inbox, runs adjacent writes as one append and adjacent reads as one node
-// read, and puts the replies in the outbox in command order. It runs nothing new while the client isn't reading (H93), and answers a
-// command only once the node has.
+// One processing round of a connection. Takes the commands waiting in the inbox, runs adjacent writes as one append and
+// adjacent reads as one node read, and writes the replies to the outbox in command order. Starts nothing new while the
+// client isn't reading (H93), and replies to a command only after the node has completed it.
 import type { Socket } from 'node:net'
 import type { Proposed, RaftNode } from 'helios-raft'
 import { endpointOf } from '../node/addresses.js'
@@ -22,10 +22,10 @@ import type { Reader } from './reader.js'
 import type { RespHost, Session } from './session.js'
 import { answerBytes, type CallStep, type ReadStep, type ReadValue, type Step, type WriteStep } from './step.js'
 
-/** Redis's text. */
+/** Same error text as Redis. */
 const ABORTED_BY_MEMORY = `EXECABORT Transaction discarded because of: ${NO_MEMORY}`
 
-/** What runs the commands of all clients. */
+/** The shared components that execute the commands of all clients. */
 export interface Backend {
   readonly node: Pick<RaftNode, 'isLeader' | 'leader'>
   readonly writer: Pick<Writer, 'write' | 'endsAppend' | 'room' | 'share'>
@@ -33,14 +33,14 @@ export interface Backend {
   readonly turns: TurnBudget
 }
 
-/** The parts of a connection, which outlast its batches. */
+/** Per-connection state that outlives individual batches. */
 export interface Client {
   readonly socket: Socket
   readonly session: Session
   readonly backlog: Backlog
   readonly inbox: Inbox
   readonly outbox: Outbox
-  /** The batch holds more memory than before. */
+  /** Called when the batch's memory use has grown. */
   readonly onGrown: () => void
 }
 
@@ -48,12 +48,12 @@ type Outcome =
   | { readonly ok: true; readonly value: KvResult | ReadValue }
   | { readonly ok: false; readonly line: string }
 
-/** Neighbouring steps that run together: reads or writes, with the answers between them. */
+/** Adjacent steps that execute together: either reads or writes, plus any `answer` steps between them. */
 interface Run {
   readonly steps: readonly Step[]
-  /** Undefined for answers. */
+  /** The outcome of each step. Undefined for `answer` steps. */
   readonly outcomes: (Outcome | undefined)[]
-  /** Of the reads or writes that are run. */
+  /** Indexes in `steps` of the reads or writes that are executed. */
   readonly positions: readonly number[]
   readonly reads: readonly ReadStep[]
   readonly writes: readonly KvCommand[]
@@ -63,7 +63,7 @@ export class Batch {
   readonly #client: Client
   readonly #backend: Backend
   readonly #takenUp: TakenUp
-  /** Of the answers that are not written yet. */
+  /** Size of the results that have not been written to the outbox yet. */
   #answersBytes = 0
 
   constructor(client: Client, backend: Backend) {
@@ -72,12 +72,15 @@ export class Batch {
     this.#takenUp = client.inbox.takeUp(backend.writer.share)
   }
 
-  /** Approximate memory used by its commands and answers. */
+  /** Approximate memory used by the batch's commands and results. */
   get heldBytes(): number {
     return this.#takenUp.bytes + this.#answersBytes
   }
 
-  /** Resolves when all replies are in the outbox. Rejects if the stream is broken, after running the commands before the fault. */
+  /**
+   * Resolves when all replies are in the outbox. If the input stream is malformed, runs the commands before the error
+   * and then rejects.
+   */
   async run(): Promise<void> {
     const { session, outbox } = this.#client
     const { reader, turns } = this.#backend
@@ -130,7 +133,7 @@ export class Batch {
     else reply(outbox.writer)
   }
 
-  /** Where the steps end that can run together from `from` on. Writes end early when their answers are large. */
+  /** Returns the end of the run of steps that starts at `from`. A run of writes ends early if its replies are large. */
   #endOfRun(from: number): number {
     const { steps } = this.#takenUp
     const { writer } = this.#backend
@@ -141,18 +144,18 @@ export class Batch {
       if (step === undefined || step.kind === 'answer') continue
       if (step.kind === 'call' || (kind !== 'answer' && step.kind !== kind)) return at
       kind = step.kind
-      // Nothing follows the last one.
+      // The last step ends the run anyway, so it needs no checks.
       if (step.kind !== 'write' || at === steps.length - 1) continue
       bytes += expectedBytes(step.command, this.#client.session.host)
       writesLeft -= 1
-      // When the memory is full, a write may make room for the next one.
+      // When memory is full, run writes one at a time, because a write may free memory for the next.
       if (writesLeft <= 0 || bytes > ANSWERS_BYTES || writer.room.isFull || writer.endsAppend(step.command))
         return at + 1
     }
     return steps.length
   }
 
-  /** Sorts the steps of a run. Those that can't be run now have their outcome already. */
+  /** Groups the steps of a run into reads and writes. Steps that can't run now get their error outcome immediately. */
   #runOf(steps: readonly Step[]): Run {
     const outcomes: (Outcome | undefined)[] = []
     const positions: number[] = []
@@ -173,7 +176,7 @@ export class Batch {
     return { steps, outcomes, positions, reads, writes }
   }
 
-  /** The error line if that step can't be run on this node now; null if it can. */
+  /** Returns the error line if the step can't run on this node now, or null if it can. */
   #refusalOf(step: ReadStep | WriteStep): string | null {
     const { host } = this.#client.session
     const { node } = this.#backend
@@ -201,7 +204,10 @@ export class Batch {
     return proposed.map(({ result }) => result)
   }
 
-  /** The values are those of its first reads or writes. What comes after them is left for the next run. */
+  /**
+   * Stores the results of the run's first reads or writes. Those without a result, and the steps after them, are left
+   * for the next run.
+   */
   #fill({ outcomes, positions }: Run, values: readonly (KvResult | ReadValue)[]): void {
     for (let i = 0; i < values.length; i++) outcomes[positions[i] ?? 0] = this.#outcome(values[i] ?? null)
     if (this.#answersBytes > ACCOUNTED_BYTES) this.#client.onGrown()
@@ -215,7 +221,7 @@ export class Batch {
     for (const at of positions) outcomes[at] = { ok: false, line }
   }
 
-  /** Counts the answer before it is made. */
+  /** Accounts for a reply's size, and checks it against the limit, before the reply is encoded. */
   #outcome(value: KvResult | ReadValue): Outcome {
     const bytes = answerBytes(value)
     if (bytes > REPLY_BYTES)
@@ -224,7 +230,7 @@ export class Batch {
     return { ok: true, value }
   }
 
-  /** A promise if the next reply must wait. */
+  /** Writes one reply. Returns a promise if the next reply must wait. */
   #reply(step: Step | undefined, outcome: Outcome | undefined): Promise<void> | undefined {
     const { outbox } = this.#client
     const { writer } = outbox
@@ -247,7 +253,7 @@ export class Batch {
     }
   }
 
-  /** Lets the client read what is there, and gives others a turn. */
+  /** Waits for the client to read the buffered replies, and yields to other clients. */
   async #pause(): Promise<void> {
     const { outbox } = this.#client
     const { turns } = this.#backend
@@ -256,24 +262,29 @@ export class Batch {
   }
 }
 
-/** Estimated size of a write's reply, bytes, based on the current state. */
+/** Estimates the size of a write's reply, in bytes, from the current state. */
 function expectedBytes(command: KvCommand, host: RespHost): number {
   if (!answersWithValue(command)) return 0
   const bytesAt = (key: string): number => host.machine.state.get(key)?.value.length ?? 0
-  // Most scripts answer with a number, or with a value of one of their keys.
+  // Most scripts return a number or the value of one of their keys.
   if (command.type === 'script') return command.keys.reduce((sum, key) => sum + bytesAt(key), ANSWERS_BYTES / 1024)
-  // Transactions are not looked into: a few of them may have large answers.
+  // Transactions are not inspected. The fixed estimate allows only a few per run, as their replies may be large.
   return 'key' in command ? bytesAt(command.key) : ANSWERS_BYTES / 16
 }
 
-/** A command that the log would refuse must not fail the others of its batch. */
+/**
+ * Returns the error line for a write that exceeds the memory or size limit, or null. Checked up front, so that a
+ * command that the log would reject doesn't fail the rest of its batch.
+ */
 function tooMuch(command: KvCommand, { room, settings: { commandBytes } }: RespHost): string | null {
   if (room.isFull && growthOf(command) > 0) return command.type === 'transaction' ? ABORTED_BY_MEMORY : NO_MEMORY
   const size = commandSize(command)
   return size > commandBytes ? `ERR command of ${size} bytes is larger than the limit of ${commandBytes}` : null
 }
 
-/** A client of a cluster is sent to the slot of this key. Empty if the command has none. */
+/**
+ * Returns the key whose hash slot is used to redirect a cluster client, or an empty string if the command has no key.
+ */
 function firstKey(command: KvCommand): string {
   if (command.type === 'within') return firstKey(command.command)
   if (command.type === 'transaction') return command.commands.map(firstKey).find((key) => key !== '') ?? ''

@@ -1,5 +1,6 @@
-// Bytes that come in pieces, as one buffer. Its memory grows with what came, never with what was announced (H91), and at
-// least doubles each time: however small the pieces are, a byte is copied a few times at most and costs no object.
+// Accumulates chunks into one buffer. Memory grows with the bytes received, never with the declared length (H91), and
+// at least doubles each time, so however small the chunks are, each byte is copied only a few times and needs no object
+// of its own.
 
 const LEAST_BYTES = 64
 
@@ -8,18 +9,18 @@ export class ByteGatherer {
   #memory: Buffer
   #length = 0
 
-  /** @param maxBytes - it never takes more memory than that, nor more bytes */
+  /** @param maxBytes - upper limit on both the allocated memory and the bytes added */
   constructor(firstBytes: number, maxBytes: number = Number.POSITIVE_INFINITY) {
     this.#maxBytes = maxBytes
     this.#memory = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(firstBytes, LEAST_BYTES)))
   }
 
-  /** A view. What is added later doesn't change it. */
+  /** A view of the bytes added so far. Later additions don't change it. */
   get bytes(): Buffer {
     return this.#memory.subarray(0, this.#length)
   }
 
-  /** Whether so many bytes can be added without a copy of the others. */
+  /** Returns whether this many bytes can be added without reallocating. */
   hasRoom(bytes: number): boolean {
     return this.#length + bytes <= this.#memory.length
   }

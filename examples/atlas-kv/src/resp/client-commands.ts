@@ -78,7 +78,7 @@ function clientLine(session: Session): string {
     `laddr=${session.localAddress}`,
     `name=${session.name}`,
     `age=${age}`,
-    // Redis marks clients that have sent READONLY in this way.
+    // Redis uses the `r` flag for clients that have sent READONLY.
     `flags=${session.readConsistency === 'local' ? 'r' : 'N'}`,
     `db=${session.database}`,
     `tot-mem=${session.heldBytes}`,

@@ -1,16 +1,17 @@
-// The memory held by all connections: waiting or partial commands, and replies that clients haven't read. Above the limit, one connection
-// is closed so that the server survives: the largest of those waiting for their client or, if there is none, the largest overall.
+// Tracks the memory held by all connections: queued or partial commands, and replies that clients haven't read. Above
+// the limit, a connection is closed to protect the server: the largest of those blocked on their client or, if there is
+// none, the largest overall.
 import { CLIENTS_BYTES } from './limits.js'
 
-/** How much a connection's usage may change before it is reported: most commands and replies are short. */
+/** Minimum change in a connection's memory use that is reported. Most commands and replies are smaller. */
 export const ACCOUNTED_BYTES = 1_024
-/** Slower clients are closed first, ms. */
+/** Clients that have kept their connection waiting this long are evicted first, in ms. */
 const SLOW_MS = 1_000
 
 export interface MemoryHolder {
-  /** For how long it has waited for its client, ms; 0 if it doesn't. */
+  /** How long the connection has been waiting for its client, in ms. 0 if it isn't waiting. */
   readonly waitingMs: number
-  /** Closes it at once. */
+  /** Closes the connection immediately. */
   evict(): void
 }
 
@@ -27,7 +28,7 @@ export class ClientMemory {
     return this.#totalBytes
   }
 
-  /** The connection holds that much from now on. */
+  /** Records a connection's current memory use, and evicts connections while the total exceeds the limit. */
   hold(holder: MemoryHolder, bytes: number): void {
     this.#totalBytes += bytes - (this.#held.get(holder) ?? 0)
     if (bytes === 0) this.#held.delete(holder)

@@ -1,5 +1,5 @@
-// CLUSTER and ASKING, as far as clients need them to find another node when theirs is gone. The whole cluster is one shard: its
-// leader has all slots, and the other members are replicas that take writes, too.
+// CLUSTER and ASKING, to the extent that clients need them to fail over to another node. The whole cluster is one
+// shard: the leader owns all slots, and the other members are replicas that also accept writes.
 import { setTimeout as wait } from 'node:timers/promises'
 import { type ClusterView, clusterView } from '../admin/node-view.js'
 import type { Database } from '../state-machine/database.js'
@@ -23,7 +23,7 @@ import type { Session } from './session.js'
 import { type ReadStep, writeValue } from './step.js'
 import { answering, commandOf, type Subcommand } from './subcommands.js'
 
-/** Clients give up after a second. */
+/** Maximum wait for members to announce their addresses. Clients time out after a second. */
 const ANNOUNCEMENT_MS = 600
 const LOOK_MS = 20
 
@@ -77,12 +77,12 @@ export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
     keys: [0, 0, 0],
     flags: ['fast'],
     needs: 'read',
-    // No slot is ever between two nodes.
+    // A no-op, because slots never migrate between nodes.
     step: () => ({ kind: 'answer', reply: (writer) => writer.simple('OK') }),
   },
 ]
 
-/** A subcommand that shows the members. */
+/** Creates a subcommand that lists the members. */
 function map(
   name: string,
   text: string,
@@ -103,7 +103,7 @@ function map(
     ...{ name, arity: 2, help: ['', text, ...more] },
     step(_args, session) {
       const status = session.host.status()
-      // The leader knows all of it.
+      // A leader that knows every member's address can reply immediately.
       if (status.role !== 'leader' || !haveAnnounced(status)) return { kind: 'call', run: () => run(session) }
       return { kind: 'answer', reply: reply(session, clusterView(status)) }
     },
@@ -127,7 +127,7 @@ function writeSlots(writer: ReplyWriter, { owner, others }: ClusterNodes): void 
     writer.string(host)
     writer.integer(port)
     writer.string(name)
-    // Other names of the node.
+    // Additional endpoints of the node: none.
     writer.map(0)
   }
 }

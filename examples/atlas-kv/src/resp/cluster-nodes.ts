@@ -1,6 +1,6 @@
-// The members as clients of a Redis Cluster want to know them: where each is reached, and which of them has all slots. That is the
-// leader. While there is none, or its address isn't known, the node that was asked answers for it, because every node takes every
-// command. Members without a known address are left out.
+// The members as Redis Cluster clients expect to see them: each member's address, and which one owns all slots. The
+// owner is the leader. While there is no leader or its address is unknown, the queried node reports itself as the
+// owner, because every node accepts every command. Members without a known address are omitted.
 import { createHash } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Member, RaftStatus } from 'helios-raft'
@@ -10,44 +10,44 @@ import type { RespHost, Session } from './session.js'
 
 /** A member that the leader hasn't heard from for this long counts as down. */
 const SILENT_MS = 3_000
-/** For the leader's answer. Clients wait for a second. */
+/** Timeout for the leader's response. Clients time out after a second. */
 const VIEW_MS = 250
 
 export interface ClusterNode extends Endpoint {
-  /** 40 hexadecimal digits, the same on every node. */
+  /** Redis Cluster node ID: 40 hex digits, the same on every node. */
   readonly name: string
-  /** The last part of the address that the members dial. */
+  /** Port of the address that other members connect to. */
   readonly raftPort: number
   readonly isSelf: boolean
   readonly isUp: boolean
-  /** Index up to which it has the log; 0 where that isn't known. */
+  /** Index up to which the node has the log, or 0 if unknown. */
   readonly offset: number
 }
 
 export interface ClusterNodes {
-  /** Has all slots. */
+  /** The node that owns all slots. */
   readonly owner: ClusterNode
   readonly others: readonly ClusterNode[]
 }
 
 /**
- * Whether each member has announced its address, or that it has none. In a new cluster they do so one at a time, and a client that knew
- * only the first could not fail over.
+ * Returns whether every member has announced its RESP address, or that it has none. In a new cluster members announce
+ * one at a time, and a client that learned only the first address could not fail over.
  */
 export function haveAnnounced({ configuration }: RaftStatus): boolean {
   return configuration.members.every(({ metadata }) => metadata?.resp !== undefined)
 }
 
 /**
- * The members as the leader sees them, because only it knows who is up: a client that is sent to a dead node may wait for it. If the
- * leader doesn't tell in time: as this node sees them.
+ * Returns the leader's view of the members, because only the leader knows which are up, and a client that is sent to a
+ * dead node may hang. Falls back to this node's view if the leader doesn't respond in time.
  */
 export async function membersNow(host: RespHost): Promise<ClusterView> {
   const late = wait(VIEW_MS, null, { ref: false })
   return (await Promise.race([host.admin.members(), late])) ?? clusterView(host.status())
 }
 
-/** Null for a node that is in no cluster. */
+/** Returns the members in Redis Cluster terms, or null if this node is not in a cluster. */
 export function clusterNodes(session: Session, view: ClusterView): ClusterNodes | null {
   const status = session.host.status()
   const nodes = status.configuration.members.flatMap((member) => {
@@ -61,7 +61,7 @@ export function clusterNodes(session: Session, view: ClusterView): ClusterNodes 
   return { owner, others: nodes.filter((node) => node !== owner) }
 }
 
-/** What CLUSTER MYID answers. */
+/** Returns this node's ID, as reported by CLUSTER MYID. */
 export function ownName(status: RaftStatus): string {
   return nameOf(status.id, status)
 }
@@ -88,7 +88,7 @@ function clusterNode(
   }
 }
 
-/** The address that this client connected to, for a node that knows no better one. */
+/** Returns the address that this client connected to, as a fallback for a node that has announced none. */
 function ownEndpoint({ localAddress }: Session): Endpoint {
   return endpointIn(localAddress)
 }

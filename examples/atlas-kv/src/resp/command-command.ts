@@ -1,4 +1,4 @@
-// COMMAND: what clients may ask about the other commands. The answers have the shape of Redis 7: ten fields for each.
+// COMMAND, which lets clients introspect the other commands. Replies use the Redis 7 format: ten fields per command.
 import { globPattern } from '../state-machine/glob.js'
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, SYNTAX_ERROR, wordAt } from './arguments.js'
@@ -9,7 +9,10 @@ import type { CommandSpec } from './command-spec.js'
 import type { ReplyWriter } from './reply-writer.js'
 import { answering, commandOf, type Subcommand } from './subcommands.js'
 
-/** @param specs - all commands, this one included */
+/**
+ * Creates the spec of COMMAND.
+ * @param specs - returns all commands, including this one
+ */
 export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec {
   const find = (name: string): Described | undefined =>
     withSubcommands(specs()).find((spec) => spec.name === name.toLowerCase())
@@ -36,7 +39,7 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
         { name: 'info', arity: -2, help: ['[<command-name> ...]', 'Return details about commands, or about all.'] },
         (args) => (args.length === 2 ? all : (writer) => writeSpecs(writer, names(args).map(find))),
       ),
-      // Terminals use the texts for completion, and do without them.
+      // Interactive clients use the docs for completion, but work without them.
       answering(
         { name: 'docs', arity: -2, help: ['[<command-name> ...]', 'Nothing: the documentation is that of Redis.'] },
         () => (writer) => writer.map(0),
@@ -53,7 +56,7 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
   }
 }
 
-/** GETKEYS and GETKEYSANDFLAGS. */
+/** Returns the GETKEYS and GETKEYSANDFLAGS subcommands. */
 function keyQuestions(find: (name: string) => Described | undefined): readonly Subcommand[] {
   const keysIn = (args: Arguments): ReturnType<typeof keysOf> =>
     keysOf(args.slice(2), find(argument(args, 2).toString('latin1')))

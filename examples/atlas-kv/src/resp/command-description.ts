@@ -1,4 +1,4 @@
-// How COMMAND describes a command: ten fields, as Redis 7 has them.
+// Writes the description of a command for COMMAND: ten fields, as in Redis 7.
 import { categoriesOf, tipsOf } from './command-facts.js'
 import { type KeySpec, keySpecsOf } from './command-keys.js'
 import type { CommandSpec } from './command-spec.js'
@@ -6,7 +6,7 @@ import type { ReplyWriter } from './reply-writer.js'
 
 export type Described = Pick<CommandSpec, 'name' | 'arity' | 'flags' | 'keys' | 'subcommands'>
 
-/** Null for an unknown one. */
+/** Writes an array of command descriptions, with null for each unknown command. */
 export function writeSpecs(writer: ReplyWriter, specs: readonly (Described | undefined)[]): void {
   writer.array(specs.length)
   for (const spec of specs) {
@@ -65,7 +65,7 @@ export function writeWords(writer: ReplyWriter, words: readonly string[]): void 
   for (const word of words) writer.simple(word)
 }
 
-/** With the name that it has among all commands. */
+/** Describes a subcommand under its full name, `command|subcommand`. */
 export function subcommandOf(name: string, one: NonNullable<CommandSpec['subcommands']>[number]): Described {
   return { ...one, name: `${name}|${one.name}`, keys: [0, 0, 0] }
 }

@@ -1,7 +1,7 @@
-// What Redis 7 reports about its commands besides names and numbers: their ACL categories, how they use their keys, and tips for cluster
-// clients. Looked up by name, `client|id` for a subcommand.
+// Command metadata that Redis 7 reports in addition to names and numbers: ACL categories, key usage flags, and tips for
+// cluster clients. Keyed by command name, such as `client|id` for a subcommand.
 
-/** Categories that don't follow from the flags. */
+/** ACL categories that can't be derived from a command's flags. */
 const CATEGORIES = index({
   string:
     'get set mget mset msetnx setnx setex psetex getset getdel getex append strlen incr decr incrby decrby incrbyfloat',
@@ -16,7 +16,10 @@ const CATEGORIES = index({
   scripting: 'eval evalsha eval_ro evalsha_ro script|load script|exists script|flush script|kill script|help',
 })
 
-/** How a command uses its keys: all of them, or the first and the second. */
+/**
+ * Key usage flags. A command that is listed once uses all its keys that way; if it is listed twice, the entries are for
+ * its first and second key.
+ */
 const KEY_USES = index({
   'RO access': 'get mget ttl pttl expiretime pexpiretime copy eval_ro evalsha_ro',
   RO: 'exists strlen touch type watch',
@@ -37,7 +40,7 @@ const NOTES = index({
   'We cannot tell how the keys will be used so we assume the worst, RO and ACCESS': 'eval_ro',
 })
 
-/** In the order in which a command has them. */
+/** Command tips, in the order in which they are reported. */
 const TIPS = index({
   nondeterministic_output: `ttl pttl scan info lastsave time client|info client|list cluster|nodes cluster|shards cluster|info
     cluster|slots cluster|getkeysinslot`,
@@ -54,10 +57,13 @@ const TIPS = index({
   'response_policy:special': 'info',
 })
 
-/** As Redis sorts them. */
+/** The order in which Redis lists ACL categories. */
 const ORDER = 'keyspace read write string admin fast slow dangerous connection transaction scripting'.split(' ')
 
-/** With an @ each. @param flags - of the command */
+/**
+ * Returns a command's ACL categories, each prefixed with @.
+ * @param flags - the command's flags
+ */
 export function categoriesOf(name: string, flags: readonly string[]): readonly string[] {
   const found = new Set(CATEGORIES.get(name))
   if (flags.includes('readonly') && !found.has('scripting')) found.add('read')
@@ -76,13 +82,16 @@ interface KeyUse {
   readonly flags: readonly string[]
 }
 
-/** How it uses its keys, or the first key and the second. @param flags - of the command */
+/**
+ * Returns how a command uses its keys: one entry for all keys, or one each for the first and second key.
+ * @param flags - the command's flags
+ */
 export function keyUsesOf(name: string, flags: readonly string[]): readonly KeyUse[] {
   const uses = KEY_USES.get(name) ?? [flags.includes('readonly') ? 'RO access' : 'RW access update']
   return uses.map((use) => ({ note: NOTES.get(name)?.[0] ?? null, flags: use.split(' ') }))
 }
 
-/** From names by their texts to texts by their name. */
+/** Inverts a table of text to command names into a map of command name to texts. */
 function index(texts: Readonly<Record<string, string>>): ReadonlyMap<string, readonly string[]> {
   const found = new Map<string, string[]>()
   for (const [text, names] of Object.entries(texts))

@@ -1,4 +1,4 @@
-// Where a command has its keys: as COMMAND describes it, and in a command that a client shows.
+// Key positions of commands: the key specs that COMMAND reports, and extraction of the keys from a full command.
 import type { Arguments } from './arguments.js'
 import { argument, CommandError } from './arguments.js'
 import { keyUsesOf } from './command-facts.js'
@@ -9,9 +9,12 @@ type Places = Pick<CommandSpec, 'name' | 'arity' | 'flags' | 'keys'>
 export interface KeySpec {
   readonly note: string | null
   readonly flags: readonly string[]
-  /** Position of the first key, or of the number of keys. */
+  /** Position of the first key, or of the argument that gives the key count. */
   readonly begin: number
-  /** Offset from there to the last key, or -1 for the end; null if an argument gives the number of keys, which then follow. */
+  /**
+   * Offset from `begin` to the last key, or -1 for the last argument. Null if an argument gives the key count and the
+   * keys follow it.
+   */
   readonly last: number | null
   readonly step: number
 }
@@ -22,13 +25,16 @@ export function keySpecsOf({ name, flags, keys: [first, last, step] }: Places): 
   const uses = keyUsesOf(name, flags)
   return uses.map((use, i) => {
     if (isCounted) return { ...use, begin: 2, last: null, step: 1 }
-    // Each use has a key of its own.
+    // Each usage entry applies to one key.
     if (uses.length > 1) return { ...use, begin: first + i, last: 0, step: 1 }
     return { ...use, begin: first, last: last < 0 ? last : last - first, step }
   })
 }
 
-/** @param spec - of the command; undefined for an unknown one. Throws CommandError. */
+/**
+ * Extracts the keys of a full command, with their usage flags. Throws CommandError.
+ * @param spec - the command's spec, or undefined for an unknown command
+ */
 export function keysOf(
   args: Arguments,
   spec: Places | undefined,

@@ -4,21 +4,21 @@ import type { Arguments } from './arguments.js'
 import type { Session } from './session.js'
 import type { Step } from './step.js'
 
-/** `nothing`: also a client that has shown no password yet. */
+/** The permission that a command requires. `nothing` also allows clients that haven't authenticated yet. */
 export type Needs = Right | 'nothing'
 
 export interface CommandSpec {
-  /** Lower case. */
+  /** Command name, in lower case. */
   readonly name: string
-  /** Number of arguments with the name; if negative, at least so many. */
+  /** Number of arguments, including the command name. A negative arity -n means at least n. */
   readonly arity: number
-  /** Positions of its keys, as COMMAND shows them. */
+  /** Key positions, as reported by COMMAND. */
   readonly keys: readonly [first: number, last: number, step: number]
   readonly flags: readonly string[]
-  /** Who may call it; for a command with subcommands by their name, in upper case. */
+  /** Required permission. For a command with subcommands, a function of the upper-case subcommand name. */
   readonly needs: Needs | ((subcommand: string) => Needs)
-  /** As COMMAND shows them. */
+  /** Subcommands, as reported by COMMAND. */
   readonly subcommands?: readonly Pick<CommandSpec, 'name' | 'arity' | 'flags'>[]
-  /** Throws CommandError. */
+  /** Parses the arguments into a step. Throws CommandError. */
   step(args: Arguments, session: Session): Step
 }

@@ -39,15 +39,18 @@ const SHORT: ReadonlyMap<number, CommandSpec> = new Map(SPECS.map((spec) => [let
 
 const LONGEST_NAME = 32
 
-/** Redis's text for a client that hasn't authenticated yet. */
+/** Redis's error text for a client that hasn't authenticated yet. */
 export const NOT_LOGGED_IN = 'NOAUTH Authentication required.'
-/** Bytes of arguments that are quoted in the error for an unknown command. */
+/** Maximum bytes of arguments quoted in the error for an unknown command. */
 const QUOTED_BYTES = 128
 
-/** Run at once, also between MULTI and EXEC. */
+/** Commands that run immediately, even between MULTI and EXEC. */
 const NOT_QUEUED: ReadonlySet<string> = new Set(['multi', 'exec', 'discard', 'watch', 'quit', 'reset'])
 
-/** As COMMAND shows them: `write`, and `denyoom` for what Redis refuses when the memory is full. Empty for an unknown command. */
+/**
+ * Returns a command's flags as COMMAND reports them, such as `write`, or `denyoom` if Redis rejects it when memory is
+ * full. Empty for an unknown command.
+ */
 export function flagsOf(name: Buffer): readonly string[] {
   return specOf(name)?.flags ?? []
 }
@@ -57,7 +60,7 @@ function specOf(name: Buffer): CommandSpec | undefined {
   return letters > 0 ? SHORT.get(letters) : TABLE.get(name.toString('latin1', 0, LONGEST_NAME + 1).toLowerCase())
 }
 
-/** A name of one to five letters as a number, in upper or lower case alike; 0 for any other. */
+/** Packs a name of one to five letters into a number, ignoring case. Returns 0 for any other name. */
 function lettersOf(name: Uint8Array): number {
   if (name.length > 5) return 0
   let letters = 0
@@ -69,11 +72,11 @@ function lettersOf(name: Uint8Array): number {
   return letters
 }
 
-/** The step of a command; an unknown or malformed one becomes a step that answers with the error. */
+/** Parses a command into a step. An unknown or malformed command becomes a step that replies with the error. */
 export function commandStep(args: Arguments, session: Session): Step {
   const { transaction } = session
   const spec = specOf(argument(args, 0))
-  // Not what was sent: it may be a password without AUTH before it.
+  // Never record the raw name: it may be a password that was sent without AUTH.
   session.lastCommand = spec?.name ?? ''
   const refusal =
     spec === undefined ? unknownCommand(args, session) : (formError(spec, args) ?? refusalOf(spec, args, session))
@@ -94,13 +97,16 @@ export function commandStep(args: Arguments, session: Session): Step {
     }
     if (!(error instanceof CommandError)) throw error
     const step = errorStep(error.message)
-    // Others are errors of that command alone when EXEC runs it.
+    // Only a version error aborts the transaction. Any other error is queued, and fails just this command at EXEC.
     if (error instanceof TooOld) transaction.spoil()
     return isQueued && !(error instanceof TooOld) ? transaction.add(step) : step
   }
 }
 
-/** Redis's text for a wrong number of arguments or an unknown subcommand; null without such a fault. */
+/**
+ * Returns Redis's error text for a wrong number of arguments or an unknown subcommand, or null if the command is
+ * well-formed.
+ */
 function formError({ name, arity, subcommands }: CommandSpec, args: Arguments): string | null {
   if (!fits(arity, args)) return wrongArity(name).message
   if (subcommands === undefined || args.length === 1) return null
@@ -114,7 +120,7 @@ function fits(arity: number, { length }: Arguments): boolean {
   return arity > 0 ? length === arity : length >= -arity
 }
 
-/** Redis's texts for a client that may not do this; null if it may. */
+/** Returns Redis's error text if the client is not authorized to run the command, or null if it is. */
 function refusalOf({ name, needs }: CommandSpec, args: Arguments, { identity }: Session): string | null {
   const subcommand = typeof needs === 'function' ? wordAt(args, 1) : null
   const needed = typeof needs === 'function' ? needs(subcommand ?? '') : needs
@@ -127,7 +133,7 @@ function refusalOf({ name, needs }: CommandSpec, args: Arguments, { identity }: 
 
 function unknownCommand(args: Arguments, { identity }: Session): string {
   const name = printed(argument(args, 0), QUOTED_BYTES)
-  // A mistyped AUTH is followed by a password.
+  // Don't echo the arguments of what may be a mistyped AUTH: they would include the password.
   const isSecret = identity === null || nearest(name.toUpperCase(), ['AUTH', 'HELLO']) !== null
   let quoted = ''
   for (const arg of isSecret ? [] : args.slice(1)) {
@@ -137,7 +143,7 @@ function unknownCommand(args: Arguments, { identity }: Session): string {
   return `ERR unknown command '${name}', with args beginning with: ${quoted}`
 }
 
-/** Up to a NUL, as C prints a string. */
+/** Decodes up to the first NUL byte, as C does when it prints a string. */
 function printed(bytes: Buffer, maxBytes: number): string {
   return bytes.toString('latin1', 0, maxBytes).split('\0', 1)[0] ?? ''
 }

@@ -1,4 +1,4 @@
-// The commands about the connection and the server: they answer at once and touch no key.
+// Connection and server commands. They reply immediately and access no keys.
 import { globPattern } from '../state-machine/glob.js'
 import { DATABASES } from '../state-machine/kv-state.js'
 import type { Arguments } from './arguments.js'
@@ -37,7 +37,8 @@ export const CONNECTION_COMMANDS: readonly CommandSpec[] = [
   }),
   answer('echo', 2, ['loading', 'stale', 'fast'], (args) => (writer) => writer.bulk(argument(args, 1))),
   answer('select', 2, ['loading', 'stale', 'fast'], (args, session) => {
-    // Chosen even if it is refused: what follows is meant for that database, and must not change another.
+    // Select the database even if the command is rejected: later commands are meant for it, and must not modify another
+    // one.
     session.database = databaseAt(args, 1)
     if (session.database > 0) requireVersion(2, session.host)
     return (writer) => writer.simple('OK')
@@ -87,7 +88,10 @@ function config(args: Arguments, { host }: Session): Reply {
   }
 }
 
-/** Those of Redis that clients and redis-benchmark ask for, with the values that are true here. They can't be changed. */
+/**
+ * Returns the Redis settings that clients and redis-benchmark query, with the values that apply to this server. They
+ * are read-only.
+ */
 function settingsOf(host: RespHost): readonly (readonly [string, string])[] {
   return [
     ['appendfsync', 'always'],

@@ -1,7 +1,9 @@
-// One client, from its first byte to the end of its socket. It runs one batch after the other, each when the one before it is
-// answered, so that reads see the connection's own writes. What it holds is counted with that of the others.
+// One client connection, from its first byte until the socket closes. Runs batches sequentially, each after the
+// previous one has completed, so that reads see the connection's own writes. Its memory counts towards the limit shared
+// by all connections.
 //
-//   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
+//   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to
+//   bytes)
 import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
 import { endpointIn } from '../node/addresses.js'
@@ -17,10 +19,10 @@ import { countError, type Session } from './session.js'
 /** TCP keep-alive: checks that a silent client is still there. */
 const KEEP_ALIVE_MS = 60_000
 
-/** What all connections of a server share. */
+/** State shared by all connections of a server. */
 export interface Shared extends Backend {
   readonly memory: ClientMemory
-  /** Connections whose commands are being run, or wait for that. */
+  /** Connections whose commands are running or waiting to run. */
   readonly atWork: Set<MemoryHolder>
   readonly lateness: Lateness
   readonly faults: ClientFaults | undefined
@@ -34,9 +36,9 @@ export class RespConnection implements MemoryHolder {
   #running: Promise<void> = Promise.resolve()
   #isRunning = false
   #stopping = false
-  /** Its memory use when last reported. */
+  /** The connection's memory use when it was last reported. */
   #toldBytes = 0
-  /** When the client was last heard. */
+  /** Time at which bytes were last received from the client. */
   #heardAt: number
   #silenceMs = IDLE_MS
 
@@ -66,7 +68,7 @@ export class RespConnection implements MemoryHolder {
     socket.on('close', account)
   }
 
-  /** Stops reading, answers every command that has fully arrived, then closes. */
+  /** Stops reading, replies to every command that has fully arrived, then closes. */
   async drain(): Promise<void> {
     this.#stopping = true
     this.#client.socket.pause()
@@ -74,7 +76,7 @@ export class RespConnection implements MemoryHolder {
     this.#client.outbox.close()
   }
 
-  /** Closes at once. */
+  /** Closes the connection immediately. */
   destroy(): void {
     this.#client.socket.destroy()
   }
@@ -106,8 +108,8 @@ export class RespConnection implements MemoryHolder {
   }
 
   /**
-   * Runs until no whole command is left. Never rejects. Nothing can arrive between its last look and its end, because
-   * there is no `await`.
+   * Runs batches until no complete command is left. Never rejects. There is no `await` between the final check for
+   * input and the return, so no input can be missed.
    */
   async #run(): Promise<void> {
     const { socket, session, inbox, outbox } = this.#client
@@ -147,14 +149,14 @@ export class RespConnection implements MemoryHolder {
     this.#shared.memory.hold(this, heldBytes)
   }
 
-  /** The idle timeout. */
+  /** Sets the socket's idle timeout. */
   #limitSilence(ms: number): void {
     if (ms === this.#silenceMs) return
     this.#silenceMs = ms
     this.#client.socket.setTimeout(ms)
   }
 
-  /** The stream is broken: tells the client why, if possible, and closes. */
+  /** Handles a fatal error on the connection: reports it to the client if possible, then closes. */
   #fail(error: unknown): void {
     const { session, outbox } = this.#client
     session.isClosing = true

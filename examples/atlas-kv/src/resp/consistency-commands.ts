@@ -1,5 +1,5 @@
-// How fresh the reads of this connection are: READONLY and READWRITE, as clients of a Redis Cluster send them to
-// replicas. They apply to the commands after them, also within a pipeline.
+// READONLY and READWRITE, which Redis Cluster clients send to replicas. They set the connection's read consistency for
+// all later commands, including those in the same pipeline.
 import type { CommandSpec } from './command-spec.js'
 import type { Session } from './session.js'
 import type { CallStep } from './step.js'
@@ -16,7 +16,10 @@ export const CONSISTENCY_COMMANDS: readonly CommandSpec[] = [
   }),
 ]
 
-/** Runs alone, because neighbouring reads run together and their level must not change in between. */
+/**
+ * Creates a step that runs on its own, because adjacent reads run together and their consistency level must not change
+ * midway.
+ */
 export function changeStep(reply: (writer: ReplyWriter) => void): CallStep {
   return { kind: 'call', run: () => Promise.resolve(reply) }
 }

@@ -1,5 +1,4 @@
-// The commands that read or write the data, as clients of this server see them, and their steps in the database that the connection has
-// selected.
+// Specs of the commands that read or write data, and their conversion to steps in the connection's selected database.
 import { isQuery, type KvCommand, type SimpleCommand, versionOf } from '../state-machine/command.js'
 import type { KvQuery } from '../state-machine/queries.js'
 import { answer } from '../state-machine/query.js'
@@ -54,7 +53,7 @@ export function writeStep(command: SimpleCommand, session: Session, reply: Write
   return { kind: 'write', command: inPlace, reply }
 }
 
-/** For the log. */
+/** Returns the command as it is written to the log: wrapped with its database number, unless that is 0. */
 export function placed(command: SimpleCommand, database: number): Exclude<KvCommand, { type: 'once' | 'transaction' }> {
   return database === 0 ? command : { type: 'within', database, command }
 }

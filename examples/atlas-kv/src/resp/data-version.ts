@@ -1,12 +1,13 @@
-// Whether commands that need a newer data version may be proposed. A node that has just started, or a new cluster, is briefly at the old
-// version, so the first command that needs the new one waits. If the wait times out, a member runs an older release, and later commands are
-// refused at once. A node that has no leader, or hasn't applied the log yet, can't draw that conclusion.
+// Decides whether commands that need a newer data version may be proposed. A node that has just started, or a new
+// cluster, is briefly at the old version, so the first command that needs the new one waits. If the wait times out,
+// some member must be running an older release, and later commands are rejected immediately. A node that has no leader,
+// or hasn't applied the log yet, can't draw that conclusion.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import { CommandError } from './arguments.js'
 import { LOADING, NO_LEADER } from './raft-errors.js'
 
-/** Longest wait, ms. */
+/** Maximum wait for a version upgrade, in ms. */
 export const RISE_MS = 3_000
 const LOOK_MS = 20
 
@@ -15,27 +16,30 @@ export const TOO_OLD =
 
 export interface DataVersion {
   readonly inForce: number
-  /** Whether it is worth waiting for the next one. */
+  /** Whether it is worth waiting for a newer version. */
   readonly mayRise: boolean
-  /** The error for the client when it isn't. */
+  /** The error to send to the client when waiting is pointless. */
   readonly refusal: string
-  /** Resolves when a command should be tried again. Never rejects. */
+  /** Resolves when the command should be retried. Never rejects. */
   rise(): Promise<void>
 }
 
-/** The cluster may come to the version that the command needs within a moment. `Again` in step.ts tells what follows. */
+/**
+ * Thrown when the cluster may reach the required version shortly. See `Again` in step.ts for how the command is
+ * retried.
+ */
 export class NotYet extends Error {}
 
-/** A member can't run the command, or this node can't tell. */
+/** Thrown when a member can't run the command, or this node can't determine whether all members can. */
 export class TooOld extends CommandError {}
 
-/** Throws NotYet or TooOld unless commands of that version may enter the log. */
+/** Throws NotYet or TooOld unless commands of the given version may be appended to the log. */
 export function requireVersion(version: number, { dataVersion }: { readonly dataVersion: DataVersion }): void {
   if (version <= dataVersion.inForce) return
   throw dataVersion.mayRise ? new NotYet() : new TooOld(dataVersion.refusal)
 }
 
-/** How much of the log a node knows: all that is committed, a part of it, or nothing certain. */
+/** How up to date a node is: it has applied all committed entries, only some, or has no leader and can't be sure. */
 type Standing = 'current' | 'behind' | 'leaderless'
 
 interface StandingStatus {
@@ -49,7 +53,7 @@ export class VersionOfMachine implements DataVersion {
   readonly #status: () => StandingStatus
   readonly #riseMs: number
   #rising: Promise<void> | null = null
-  /** By all commands so far, in each standing. */
+  /** Total time that commands have waited so far, for each sync state. */
   readonly #waitedMs: Record<Standing, number> = { current: 0, behind: 0, leaderless: 0 }
 
   constructor(
@@ -65,7 +69,7 @@ export class VersionOfMachine implements DataVersion {
     return this.#machine.versionInForce
   }
 
-  /** At least once for each standing: the entry that raises it may be under way. */
+  /** Allows at least one wait in each sync state, because the entry that raises the version may be in flight. */
   get mayRise(): boolean {
     const standing = this.#standing
     return standing !== 'leaderless' && this.#waitedMs[standing] <= this.#riseMs && this.inForce < this.#machine.version
@@ -87,7 +91,7 @@ export class VersionOfMachine implements DataVersion {
     return leader === null ? 'leaderless' : lastApplied < commitIndex ? 'behind' : 'current'
   }
 
-  /** Until a newer version is in force, which may be all that the command needs, or it isn't worth it any more. */
+  /** Waits until any newer version is in effect, which may be enough for the command, or until waiting is pointless. */
   async #wait(): Promise<void> {
     const { inForce } = this
     while (this.mayRise && this.inForce === inForce) {

@@ -1,15 +1,19 @@
-// The hash slot of a key as Redis Cluster computes it (CRC-16/XMODEM of the key or of its {tag}), for MOVED answers and CLUSTER.
+// Computes a key's hash slot as Redis Cluster does (CRC-16/XMODEM of the key or of its {tag}), for MOVED replies and
+// CLUSTER.
 
 export const SLOTS = 16_384
 
-/** What a byte does to the checksum. */
+/** CRC lookup table, indexed by byte. */
 const STEPS = Uint16Array.from({ length: 256 }, (_, byte) => {
   let crc = byte << 8
   for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1
   return crc
 })
 
-/** 0 to 16383. @param key - one character per byte */
+/**
+ * Returns the key's hash slot, 0 to 16383.
+ * @param key - one character per byte
+ */
 export function hashSlot(key: string): number {
   const open = key.indexOf('{')
   const close = open < 0 ? -1 : key.indexOf('}', open + 1)

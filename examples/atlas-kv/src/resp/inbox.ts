@@ -11,9 +11,9 @@ import { BUSY, NO_MEMORY } from './raft-errors.js'
 import type { Session } from './session.js'
 import { refusalStep, type Step } from './step.js'
 
-/** Bytes of commands that are refused in one go: less than a millisecond. */
+/** Maximum bytes of commands rejected in one pass, which takes under a millisecond. */
 const REFUSED_BYTES: number = 128 * 1024
-/** What a command that is only refused counts for in a batch. */
+/** Weight of a rejected command towards the batch limit, relative to a normal command. */
 const REFUSAL_COST = 1 / 16
 
 interface InboxOptions {
@@ -26,9 +26,9 @@ interface InboxOptions {
 /** The commands of one batch. */
 export interface TakenUp {
   readonly steps: readonly Step[]
-  /** Memory of the commands. */
+  /** Memory used by the commands. */
   readonly bytes: number
-  /** Why the stream is broken after them; null if it isn't. */
+  /** The error that broke the stream after these commands, or null. */
   readonly error: unknown
 }
 
@@ -37,9 +37,9 @@ export class Inbox {
   readonly #parser: RespParser
   #hasNews = false
   #again: Arguments | null = null
-  /** Whether a command of the batch that is being taken up writes. */
+  /** Whether the batch being parsed contains a write. */
   #hasWrites = false
-  /** Whether that batch has waited for too long. */
+  /** Whether the batch being parsed has waited too long. */
   #isLate = false
 
   constructor(options: InboxOptions) {
@@ -50,7 +50,7 @@ export class Inbox {
     this.#parser = new RespParser(() => (session.identity === null ? STRANGER_LIMITS : usual))
   }
 
-  /** Whether `takeUp` may find a command. */
+  /** Whether `takeBatch` may find a command. */
   get hasNews(): boolean {
     return this.#hasNews
   }
@@ -64,7 +64,10 @@ export class Inbox {
     return this.#parser.heldBytes
   }
 
-  /** @param now - ms of a monotonic clock */
+  /**
+   * Buffers incoming bytes, and pauses the socket if too many are unparsed.
+   * @param now - monotonic time, in ms
+   */
   receive(chunk: Buffer, now: number): void {
     const { socket, backlog } = this.#options
     backlog.add(chunk.length, now)
@@ -73,7 +76,7 @@ export class Inbox {
     if (this.#parser.waitingBytes > INPUT_BYTES) socket.pause()
   }
 
-  /** Resumes a paused socket if there is room. */
+  /** Resumes a paused socket if the unparsed input is within the limit. */
   resume(): void {
     const { socket, backlog } = this.#options
     if (this.#parser.waitingBytes > INPUT_BYTES || !socket.isPaused()) return
@@ -81,13 +84,17 @@ export class Inbox {
     socket.resume()
   }
 
-  /** The next batch begins with this command, which was the last of the one before. */
+  /** Requeues the last command of the previous batch as the first command of the next. */
   putBack(command: Arguments): void {
     this.#again = command
     this.#hasNews = true
   }
 
-  /** @param writeShare - maximum number of writes. The rest stay unparsed: they may yet be refused, which is cheaper that way. */
+  /**
+   * Parses the next batch of commands.
+   * @param writeShare - maximum number of writes. The rest stay unparsed, which makes them cheaper to reject if it
+   * comes to that.
+   */
   takeUp(writeShare: number): TakenUp {
     const { session, backlog, turns } = this.#options
     const steps: Step[] = []
@@ -113,7 +120,7 @@ export class Inbox {
         // Commands after a call are parsed with the limits in force by then.
         if (step.kind === 'call' || (step.kind === 'answer' && step.isLast === true)) break
         if (step.kind === 'write' && (step.isLastOfBatch === true || --writesLeft <= 0)) break
-        // What came later may still be in time when this is not.
+        // End the batch here: commands that arrived later may be on time even if this batch is late.
         if (backlog.isLater(this.#parser.waitingBytes)) break
       }
       return { steps, bytes, error: null }
@@ -124,7 +131,7 @@ export class Inbox {
     }
   }
 
-  /** Returns how many commands it has refused: that one, and those after it that are refused for the same reason. */
+  /** Rejects a command, and the following commands that fail for the same reason. Returns how many were rejected. */
   #refuse({ line }: RefusedCommand, steps: Step[]): number {
     const { session, backlog } = this.#options
     session.transaction.spoil()
@@ -132,14 +139,15 @@ export class Inbox {
     const more = lateBytes > 0 ? this.#parser.skipAlike(Math.min(lateBytes, REFUSED_BYTES)) : 0
     session.host.counters.commandsProcessed += more
     addRefusals(steps, session.identity === null ? NOT_LOGGED_IN : line, 1 + more)
-    // What came later may still be in time.
+    // Check again, because commands that arrived later may still be on time.
     if (this.#isLate) this.#isLate = backlog.beginBatch(this.#parser.waitingBytes)
     return 1 + more
   }
 
   /**
-   * A command that is certain to be refused isn't worth parsing: a server busy with refusals does nothing else. When memory is full, an
-   * earlier command may still free some.
+   * Returns the error for a command that is certain to be rejected, or null. Such commands aren't parsed, or an
+   * overloaded server would spend all its time on rejections. When memory is full, an earlier write in the batch may
+   * still free some.
    */
   #refusalOf(name: Buffer): string | null {
     if (this.#isLate && flagsOf(name).includes('write')) return BUSY
@@ -148,7 +156,7 @@ export class Inbox {
   }
 }
 
-/** Many refusals in a row are one step. */
+/** Adds rejections to the batch, merging consecutive identical ones into one step. */
 function addRefusals(steps: Step[], line: string, count: number): void {
   const last = steps.at(-1)
   if (last?.kind === 'answer' && last.refusals?.line === line) last.refusals.count += count

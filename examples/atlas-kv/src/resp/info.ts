@@ -1,5 +1,5 @@
-// INFO as Redis prints it, with the sections that have something to show here, and `# Raft`. Every number is read at
-// the moment of the call; none is made up.
+// INFO in Redis's format, with the sections that apply to this server, plus `# Raft`. Every number is a real value,
+// read at the time of the call.
 import type { PeerStatus, RaftStatus } from 'helios-raft'
 import { countMembers } from '../admin/node-view.js'
 import { oneField, oneLine } from '../log/one-line.js'
@@ -7,7 +7,7 @@ import { endpointOf } from '../node/addresses.js'
 import { raftState } from '../node/raft-state.js'
 import type { RespHost } from './session.js'
 
-/** Version of Redis whose commands and texts these are, because clients look at it. */
+/** The Redis version whose commands and messages this server matches. Reported because clients check it. */
 export const REDIS_VERSION = '7.0.15'
 const KNOWN = [
   'server',
@@ -23,14 +23,18 @@ const KNOWN = [
 type Section = (typeof KNOWN)[number]
 type Line = readonly [key: string, value: string | number]
 
-/** @param sections - lower case; none, `default`, `all` or `everything` for all; unknown sections show nothing */
+/**
+ * Renders the INFO reply.
+ * @param sections - lower-case section names. An empty list, `default`, `all` or `everything` selects all; unknown
+ * names are ignored
+ */
 export function renderInfo(host: RespHost, sections: readonly string[]): string {
   const all = sections.length === 0 || sections.some((name) => ['default', 'all', 'everything'].includes(name))
   const shown = KNOWN.filter((name) => all || sections.includes(name))
   return shown.map((name) => renderSection(name, SECTIONS[name](host))).join('\r\n')
 }
 
-/** RAFT STATUS: the lines of `# Raft`, and in words what the node waits for. */
+/** Renders the RAFT STATUS reply: the `# Raft` lines, plus an explanation of what the node is waiting for. */
 export function raftStatusText(host: RespHost): string {
   const { ready, divergence, suffrage, votedFor, explanation, configuration, logBytes, snapshotBytes } = host.status()
   const lines: readonly Line[] = [
@@ -52,7 +56,7 @@ function renderSection(name: Section, lines: readonly Line[]): string {
   return [title, ...lines.map(lineText), ''].join('\r\n')
 }
 
-/** Member addresses are whatever other nodes have announced. */
+/** Formats one line. The value is escaped, because member addresses come from other nodes and may contain anything. */
 function lineText([key, value]: Line): string {
   return `${key}:${oneLine(String(value))}`
 }
@@ -129,8 +133,8 @@ function replicationLines(status: RaftStatus): readonly Line[] {
 }
 
 /**
- * Whether a client has to follow MOVED, as in a Redis Cluster. If nodes forward writes, plain clients can do everything, including what
- * cluster clients refuse on their own, such as selecting other databases.
+ * Returns `cluster` if clients must follow MOVED, as in Redis Cluster. If nodes forward writes, standalone clients can
+ * do everything, including operations that cluster clients reject themselves, such as selecting another database.
  */
 export function redisMode({ settings }: RespHost): 'cluster' | 'standalone' {
   return settings.followerWrites === 'moved' ? 'cluster' : 'standalone'
@@ -165,14 +169,14 @@ function raftLines(host: RespHost): readonly Line[] {
 
 function peerLine(peer: PeerStatus, status: RaftStatus): string {
   const { members, votersOutgoing } = status.configuration
-  // A member that leaves in a joint change is still dialled.
+  // A member that is being removed remains a peer during the joint configuration.
   const address = [...members, ...votersOutgoing].find((member) => member.id === peer.id)?.address ?? ''
   const lag = Math.max(0, status.lastIndex - peer.matchIndex)
   const contact = milliseconds(peer.lastContactMs)
   return `id=${peer.id},addr=${oneField(address)},state=${peer.state},match=${peer.matchIndex},lag=${lag},last_contact_ms=${contact}`
 }
 
-/** Whole milliseconds; -1 for "never". */
+/** Rounds to whole milliseconds. Returns -1 for "never". */
 function milliseconds(value: number | null): number {
   return value === null || !Number.isFinite(value) ? -1 : Math.round(value)
 }

@@ -1,5 +1,5 @@
-// The words of an inline command, as typed into a terminal: separated by spaces, with Redis's quotes and escapes. Bytes
-// in, bytes out.
+// Splits an inline command, as typed into a terminal, into words. Words are separated by spaces, and follow Redis's
+// quoting and escaping rules. Input and output are bytes.
 
 const ESCAPES: ReadonlyMap<string, number> = new Map([
   ['n', 10],
@@ -11,12 +11,15 @@ const ESCAPES: ReadonlyMap<string, number> = new Map([
 
 const [SPACE, DOUBLE_QUOTE, SINGLE_QUOTE] = [32, 34, 39]
 
-/** Words without quotes are views of the line. Null if a quote isn't closed, or is closed within a word. */
+/**
+ * Splits a line into words, which are views of the line if it has no quotes. Returns null if a quote is unclosed, or
+ * closes in the middle of a word.
+ */
 export function splitInline(line: Buffer): Buffer[] | null {
   return line.includes(DOUBLE_QUOTE) || line.includes(SINGLE_QUOTE) ? splitQuoted(line) : splitPlain(line)
 }
 
-/** Empty when the line begins with a space. */
+/** Returns the bytes before the first space. Empty if the line begins with a space. */
 export function firstWord(line: Buffer): Buffer {
   const end = line.indexOf(SPACE)
   return end < 0 ? line : line.subarray(0, end)
@@ -27,7 +30,7 @@ function splitPlain(line: Buffer): Buffer[] {
   let start = -1
   for (let at = 0; at <= line.length; at++) {
     const byte = line[at] ?? 0
-    // As isSpace: from tab to carriage return, space and NUL.
+    // Inlined `isSpace`: tab through carriage return, space and NUL.
     if ((byte >= 9 && byte <= 13) || byte === 32 || byte === 0) {
       if (start >= 0) words.push(line.subarray(start, at))
       start = -1
@@ -72,7 +75,10 @@ function readWord(text: string, start: number): Word | null {
   return { bytes, end: at }
 }
 
-/** @returns the position after the closing quote, or -1 */
+/**
+ * Reads a double-quoted string into `bytes`.
+ * @returns the position after the closing quote, or -1
+ */
 function readDouble(text: string, start: number, bytes: number[]): number {
   let at = start
   while (at < text.length) {

@@ -1,51 +1,63 @@
-// What a client can make the RESP server hold at most. Beyond a limit there is an error in place of the answer, a pause
-// of the socket, or a protocol error that ends the connection.
+// Limits on the resources that a client can make the RESP server hold. Exceeding one results in an error reply, a
+// paused socket, or a protocol error that closes the connection.
 
 /**
- * Largest encoded command in the log, bytes; also the largest argument. Above it: an error, and the connection stays open. This is the
- * default for components that are given no limit; a server uses --max-value.
+ * Maximum size of an encoded command in the log, and of one argument, in bytes. A larger one gets an error reply, and
+ * the connection stays open. This is the default for components that are given no limit; a server uses --max-value.
  */
 export const COMMAND_BYTES: number = 1024 * 1024
-/** Largest inline command, bytes. Beyond: protocol error. */
+/** Maximum size of an inline command, in bytes. A larger one is a protocol error. */
 export const INLINE_BYTES: number = 4 * 1024
 /** The overhead counted for each argument, because even a short one takes memory and time. */
 export const ARGUMENT_COST = 32
-/** All arguments of one command together, as a multiple of the largest. Above it: an error, and the connection stays open. */
+/**
+ * Maximum total size of a command's arguments, as a multiple of the argument size limit. A larger command gets an error
+ * reply, and the connection stays open.
+ */
 export const ARGUMENTS_PER_COMMAND = 4
-/** All arguments of a command that is read to its end without being kept, bytes: as large as a value of Redis. Beyond: protocol error. */
+/**
+ * Maximum total argument bytes of an oversized command that is read and discarded. Equals Redis's value size limit.
+ * More is a protocol error.
+ */
 export const SKIPPED_BYTES: number = 512 * 1024 * 1024
-/** Maximum arguments of a command, including its name, from a client that hasn't authenticated yet; as in Redis. */
+/** Maximum number of arguments, including the command name, from an unauthenticated client. Same as in Redis. */
 export const STRANGER_ARGUMENTS = 10
-/** Bytes of each of them. */
+/** Maximum size of one argument from an unauthenticated client, in bytes. */
 export const STRANGER_BULK_BYTES: number = 16 * 1024
-/** Commands of one connection that are parsed at a time; the rest wait unparsed. */
+/** Maximum number of commands parsed per batch. The rest stay unparsed. */
 export const BATCH_COMMANDS = 1024
-/** Bytes of commands that are parsed at a time. */
+/** Maximum bytes of commands parsed per batch. */
 export const BATCH_BYTES: number = 512 * 1024
-/** Unparsed bytes of one connection past which its socket is paused. */
+/** A connection's socket is paused once its unparsed input exceeds this many bytes. */
 export const INPUT_BYTES: number = 2 * 1024 * 1024
-/** Encoded replies that are gathered before they go to the socket, bytes. */
+/** Bytes of encoded replies that are buffered before they are flushed to the socket. */
 export const FLUSH_BYTES: number = 256 * 1024
-/** Values that are read for one connection before their replies are sent, bytes; a single reply may have more. */
+/** Maximum bytes of values read for one connection before its replies are sent. A single reply may be larger. */
 export const ANSWERS_BYTES: number = 4 * 1024 * 1024
-/** Largest single reply, bytes (an MGET of many large values). Beyond: an error in its place. */
+/** Maximum size of one reply, such as an MGET of many large values, in bytes. A larger one is replaced by an error. */
 export const REPLY_BYTES: number = 64 * 1024 * 1024
-/** What all connections hold together, bytes: input that waits, and replies. Beyond: the worst one is closed. */
+/** Maximum bytes of pending input and replies across all connections. Above it, the worst offender is closed. */
 export const CLIENTS_BYTES: number = 512 * 1024 * 1024
-/** Connections at a time. Beyond: an error and a close. */
+/** Maximum number of concurrent connections. Further clients get an error and are disconnected. */
 export const MAX_CONNECTIONS = 10_000
-/** How long a client that is turned away has to read why. */
+/** Time that a rejected client is given to read the error. */
 export const FAREWELL_MS = 1_000
-/** A connection that has shown no password by then is closed, if one is needed. */
+/** Time within which a connection must authenticate, if a password is required, before it is closed. */
 export const LOGIN_MS: number = 60 * 1000
-/** A connection that has sent no whole command for that long, or not the password, gives its place to a new one when all are taken. */
+/**
+ * At the connection limit, a connection that has sent no complete command, or hasn't authenticated, within this time is
+ * closed in favour of a new one.
+ */
 export const SILENT_MS: number = 10 * 1000
-/** A connection that neither reads nor writes for that long is closed. */
+/** Idle timeout: a connection that neither reads nor writes for this long is closed. */
 export const IDLE_MS: number = 60 * 60 * 1000
 /**
- * A connection is closed if it doesn't read a piece of its replies (FLUSH_BYTES or one value) within this time, or if
- * it pauses this long in the middle of a command.
+ * A connection is closed if its client doesn't read one chunk of replies (FLUSH_BYTES or one value) within this time,
+ * or pauses this long in the middle of a command.
  */
 export const STALLED_MS: number = 60 * 1000
-/** How much of one turn connections that read together may use, ms. The rest get another turn: each read may be a script. */
+/**
+ * Time that batched reads from several connections may use in one event loop turn, in ms. The rest run in a later turn,
+ * because any read may be a script.
+ */
 export const LONG_READS_MS = 25

@@ -1,5 +1,5 @@
-// AUTH, HELLO and RESET: who a client is, and which protocol it speaks. A password is checked when its command is parsed, not when it is
-// answered, because later commands in the pipeline already need its rights.
+// AUTH, HELLO and RESET, which set a client's identity and protocol version. A password is checked when its command is
+// parsed, not when the reply is written, because later commands in the pipeline already need its permissions.
 import { DEFAULT_USER } from '../access/credentials.js'
 import { endpointIn } from '../node/addresses.js'
 import type { Arguments } from './arguments.js'
@@ -11,7 +11,7 @@ import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
 import { errorStep, type Step } from './step.js'
 
-/** Redis's texts. */
+/** Same error texts as Redis. */
 const WRONG_PASSWORD = 'WRONGPASS invalid username-password pair or user is disabled.'
 const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?'
@@ -19,10 +19,10 @@ const HELLO_NEEDS_LOGIN =
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time'
 const CROWDED = 'ERR too many wrong passwords from your address: try again in a second'
 
-/** Bytes of a wrong option that its error quotes. */
+/** Maximum bytes of an invalid option that are quoted in the error. */
 const QUOTED_BYTES = 128
 
-/** Of the commands that a client may send before it has shown a password. */
+/** Flags of the commands that a client may send before authenticating. */
 export const LOGIN_FLAGS: readonly string[] = ['noscript', 'loading', 'stale', 'fast', 'no_auth', 'allow_busy']
 
 type Reply = (writer: ReplyWriter) => void
@@ -66,9 +66,9 @@ function spec(name: string, arity: number, step: CommandSpec['step']): CommandSp
 
 interface Hello {
   readonly protocol: 2 | 3
-  /** Null: it stays. */
+  /** The new client name, or null to keep the current one. */
   readonly clientName: string | null
-  /** Position of the user name, which the password follows; null without AUTH. */
+  /** Position of the user name, which is followed by the password. Null without AUTH. */
   readonly login: number | null
 }
 
@@ -91,7 +91,7 @@ function helloOf(args: Arguments, session: Session): Hello {
       at += 1
       clientName = checkedName(argument(args, at))
     } else {
-      // After AUTH it may be the rest of a password that contains a space.
+      // Don't echo an option after AUTH: it may be the rest of a password that contains a space.
       const shown = login === null ? argument(args, at).toString('latin1', 0, QUOTED_BYTES) : ''
       throw new CommandError(`ERR Syntax error in HELLO option '${shown}'`)
     }
@@ -117,7 +117,9 @@ function writeHello(writer: ReplyWriter, session: Session): void {
   writer.array(0)
 }
 
-/** A wrong password changes nothing: a client that is logged in stays logged in, as in Redis. */
+/**
+ * Authenticates the client. A wrong password changes nothing: an authenticated client stays authenticated, as in Redis.
+ */
 function logIn(session: Session, name: string, password: Buffer, reply: Reply): Step {
   const address = endpointIn(session.address).host
   const answer = session.host.access.logIn({ address, name, password })

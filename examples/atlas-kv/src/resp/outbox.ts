@@ -1,21 +1,21 @@
-// The output side of one client. It collects replies, sends them a piece at a time, and waits until the client has read
-// a piece before accepting more. A client that takes too long over one piece is disconnected.
+// The output side of one client. Buffers replies, sends them one chunk at a time, and waits until the client has read a
+// chunk before accepting more. A client that takes too long to read a chunk is disconnected.
 import type { Socket } from 'node:net'
 import { FLUSH_BYTES, STALLED_MS } from './limits.js'
 import { ReplyWriter } from './reply-writer.js'
 
-/** How long replies are collected while there is more to do. */
+/** Maximum time that replies stay buffered while more commands are pending. */
 const GATHER_MS = 50
 
 interface OutboxOptions {
   readonly socket: Socket
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
-  /** Called when it starts waiting for the client. */
+  /** Called when the outbox starts waiting for the client to read. */
   readonly onWaiting: () => void
   /** Called when the client hasn't read its replies in time and is disconnected. */
   readonly onStalled: () => void
-  /** It writes errors. */
+  /** Called when error replies are written. */
   readonly onError: (text: string, count: number) => void
 }
 
@@ -23,7 +23,7 @@ export class Outbox {
   readonly writer: ReplyWriter
   #sentAt = 0
   readonly #options: OutboxOptions
-  /** Since when it waits for its client; null when it doesn't. */
+  /** Time at which the outbox began waiting for the client, or null if it isn't waiting. */
   #waitingSince: number | null = null
 
   constructor(options: OutboxOptions) {
@@ -31,7 +31,7 @@ export class Outbox {
     this.writer = new ReplyWriter(options.onError)
   }
 
-  /** Bytes that the client hasn't taken. */
+  /** Bytes of replies that the client hasn't read yet. */
   get heldBytes(): number {
     return this.writer.length + this.#options.socket.writableLength
   }
@@ -40,17 +40,19 @@ export class Outbox {
     return this.writer.length > FLUSH_BYTES
   }
 
-  /** Whether replies have been gathered for so long that the client should have them. */
+  /** Whether replies have been buffered long enough that they should be sent now. */
   get isLate(): boolean {
     return this.writer.length > 0 && this.#options.now() - this.#sentAt > GATHER_MS
   }
 
-  /** For how long it has waited for its client, ms. */
+  /** How long the outbox has been waiting for the client, in ms. */
   get waitingMs(): number {
     return this.#waitingSince === null ? 0 : this.#options.now() - this.#waitingSince
   }
 
-  /** Sends what was gathered. A promise if there is no room for more: it resolves when there is, or the connection is closed. */
+  /**
+   * Sends the buffered replies. Under backpressure, returns a promise that resolves when the socket drains or closes.
+   */
   send(): Promise<void> | undefined {
     const { socket, now } = this.#options
     if (this.writer.length === 0) return undefined
@@ -77,7 +79,7 @@ export class Outbox {
     this.#waitingSince = null
   }
 
-  /** Sends what was gathered and closes the connection when the client has taken it. */
+  /** Sends the buffered replies, and closes the connection once they are flushed. */
   close(): void {
     const { socket } = this.#options
     if (socket.destroyed) return
@@ -87,7 +89,10 @@ export class Outbox {
     socket.destroySoon()
   }
 
-  /** Needs its own timer: the socket's timer restarts whenever part of a piece is read. */
+  /**
+   * Starts the stall timer. The socket's own timeout won't do, because it resets whenever the client reads part of a
+   * chunk.
+   */
   #limitTime(): NodeJS.Timeout {
     const { socket, onStalled } = this.#options
     return setTimeout(() => {

@@ -16,9 +16,9 @@ import {
   STRANGER_BULK_BYTES,
 } from './limits.js'
 
-/** The rest of the stream can't be understood. The connection ends after the message has been sent. */
+/** The rest of the stream can't be parsed. The connection is closed after the error message has been sent. */
 export class ProtocolError extends Error {
-  /** What the client seems to be. Null if it did nothing wrong. */
+  /** The kind of client mistake that this appears to be, or null if the client is not at fault. */
   readonly fault: Extract<ClientFault, 'badResp' | 'httpToResp' | 'tlsToResp'> | null
 
   constructor(message: string, fault: ProtocolError['fault'] = 'badResp') {
@@ -27,9 +27,11 @@ export class ProtocolError extends Error {
   }
 }
 
-/** A complete command that was too large to keep and was not run. The stream continues after it. */
+/**
+ * A complete command that was rejected and discarded, for example because it was too large. Parsing continues after it.
+ */
 export class RefusedCommand {
-  /** The error line for its client. */
+  /** The error line to send to the client. */
   readonly line: string
 
   constructor(line: string) {
@@ -37,23 +39,31 @@ export class RefusedCommand {
   }
 }
 
-/** Fetched again at the start of each command, because a client may have gained rights. */
+/**
+ * Parser limits. Fetched again at the start of each command, because the client may have authenticated in the meantime.
+ */
 export interface ParserLimits {
-  /** Largest inline command. Beyond: protocol error. */
+  /** Maximum size of an inline command. A larger one is a protocol error. */
   readonly inlineBytes: number
-  /** Most arguments, the command's name included. */
+  /** Maximum number of arguments, including the command name. */
   readonly argumentCount: number
-  /** Largest argument. */
+  /** Maximum size of one argument. */
   readonly bulkBytes: number
-  /** All arguments together, each with ARGUMENT_COST. */
+  /** Maximum total size of the arguments, counting ARGUMENT_COST extra for each. */
   readonly argumentBytes: number
-  /** The error line for a command that needn't be kept, by its name; null for others. */
+  /**
+   * Returns an error line if the command can be rejected by its name alone, without keeping its arguments. Otherwise
+   * null.
+   */
   readonly refusalOf?: (name: Buffer) => string | null
-  /** Like `argumentBytes`, for a command that is only read to its end. Beyond: protocol error. */
+  /** Like `argumentBytes`, for a command that is read only to be discarded. Exceeding it is a protocol error. */
   readonly skippedBytes: number
 }
 
-/** @param commandBytes - of the largest command that the log takes */
+/**
+ * Returns the limits for an authenticated client.
+ * @param commandBytes - size of the largest command that the log accepts
+ */
 export function parserLimits(commandBytes: number): ParserLimits {
   return Object.freeze({
     inlineBytes: INLINE_BYTES,
@@ -66,7 +76,7 @@ export function parserLimits(commandBytes: number): ParserLimits {
 
 export const USUAL_LIMITS: ParserLimits = parserLimits(COMMAND_BYTES)
 
-/** For a client that hasn't authenticated yet. */
+/** Limits for a client that hasn't authenticated yet. */
 export const STRANGER_LIMITS: ParserLimits = Object.freeze({
   ...USUAL_LIMITS,
   argumentCount: STRANGER_ARGUMENTS,
@@ -83,37 +93,40 @@ const ZERO = 48
 const EMPTY = Buffer.alloc(0)
 /** The first byte of a TLS connection, which no typed command starts with. */
 const HANDSHAKE_RECORD = 0x16
-/** Headers and arguments that are read in one go: a millisecond or two. */
+/** Maximum number of headers and arguments parsed in one call, which takes a millisecond or two. */
 const STEPS_AT_ONCE = 4096
-/** Memory of the object that an argument is. */
+/** Memory overhead of the Buffer object for one argument. */
 const ARGUMENT_OBJECT_BYTES = 100
-/** `*` or `$`, nine digits, CR and LF. */
+/** Maximum header length: `*` or `$`, nine digits, CR and LF. */
 const HEADER_BYTES = 12
 /** First words of an HTTP request. A browser that is tricked into posting here must not get a command through. */
 const HTTP_WORDS = new Set(['POST', 'PUT', 'HEAD', 'OPTIONS', 'PATCH', 'DELETE', 'CONNECT', 'TRACE', 'HOST:'])
 
 export class RespParser {
   readonly #limitsNow: () => ParserLimits
-  /** Of the command under way. */
+  /** Limits for the current command. */
   #limits: ParserLimits
   #input: Buffer = EMPTY
   #at = 0
-  /** Holds `#input` when that was put together; null when it is a chunk as it came. */
+  /**
+   * Backing storage of `#input` if it was assembled from several chunks. Null if `#input` is a single chunk, as
+   * received.
+   */
   #gathered: ByteGatherer | null = null
-  /** Arguments of the command under way; null between commands. */
+  /** Arguments of the current command, or null between commands. */
   #args: Buffer[] | null = null
   #argsLeft = 0
   #argBytes = 0
-  /** Set when the command under way is too large: its arguments are not kept. */
+  /** Set when the current command is rejected, for example for its size. Its arguments are then discarded. */
   #refused: RefusedCommand | null = null
-  /** Length of the bulk string under way, without its CR LF; -1 between bulk strings. */
+  /** Length of the current bulk string, excluding its CRLF, or -1 between bulk strings. */
   #bulkLength = -1
-  /** Bytes of it that are still missing. */
+  /** Bytes of the current bulk string that are still missing. */
   #bulkLeft = 0
-  /** The bulk string under way, as far as it came, if it came in pieces. */
+  /** The part of the current bulk string received so far, if it spans several chunks. */
   #bulk: ByteGatherer | null = null
   #hasRest = false
-  /** Where the last command began in `#input`; -1 if that was before it. */
+  /** Offset in `#input` at which the last command began, or -1 if it began in an earlier chunk. */
   #begunAt = -1
 
   constructor(limitsNow: () => ParserLimits = () => USUAL_LIMITS) {
@@ -121,12 +134,12 @@ export class RespParser {
     this.#limits = limitsNow()
   }
 
-  /** Bytes that were pushed and not read yet. */
+  /** Number of bytes that were pushed but not parsed yet. */
   get waitingBytes(): number {
     return this.#input.length - this.#at
   }
 
-  /** Whether a command has begun and isn't whole yet. */
+  /** Whether a command has been partly received. */
   get isWithinCommand(): boolean {
     return this.#args !== null || this.waitingBytes > 0
   }
@@ -139,7 +152,9 @@ export class RespParser {
     return this.waitingBytes + objects + bytes
   }
 
-  /** Takes the next bytes of the stream. They must not be changed later, because arguments are views of them. */
+  /**
+   * Appends the next bytes of the stream. The chunk must not be modified afterwards, because arguments are views of it.
+   */
   push(chunk: Buffer): void {
     this.#begunAt = -1
     const waitingBytes = this.waitingBytes
@@ -150,7 +165,8 @@ export class RespParser {
       return
     }
     if (this.#gathered?.hasRoom(chunk.length) !== true) {
-      // Usually the rest of a command is all that waits, and is soon read. Only a second time needs room for more.
+      // Usually only a partial command is pending, and is parsed soon. Reserve spare capacity only from the second copy
+      // on.
       const spareBytes = this.#gathered === null ? 0 : waitingBytes + chunk.length
       this.#gathered = new ByteGatherer(waitingBytes + chunk.length + spareBytes)
       this.#gathered.add(this.#input.subarray(this.#at))
@@ -161,8 +177,8 @@ export class RespParser {
   }
 
   /**
-   * The next whole command, at least one argument; null when more bytes are needed, or when it has read for long enough
-   * (`hasRest`). Throws ProtocolError.
+   * Returns the next complete command, which has at least one argument. Returns null if more bytes are needed, or if
+   * this call has used up its work limit (`hasRest`). Throws ProtocolError.
    */
   next(): Buffer[] | RefusedCommand | null {
     this.#hasRest = false
@@ -176,9 +192,9 @@ export class RespParser {
   }
 
   /**
-   * Passes over commands that begin as the last one did, which was refused for its name.
-   * @param bytes - within which they begin
-   * @returns how many
+   * Skips commands that start with the same bytes as the last one, which was rejected by its name.
+   * @param bytes - only commands that begin within this many bytes are skipped
+   * @returns the number of skipped commands
    */
   skipAlike(bytes: number): number {
     if (this.#begunAt < 0 || this.#args !== null) return 0
@@ -196,7 +212,7 @@ export class RespParser {
     return this.#hasRest
   }
 
-  /** Between two commands: a header, an inline command, or an empty line. */
+  /** Parses the start of a command: an array header, an inline command, or an empty line. */
   #begin(): Buffer[] | RefusedCommand | 'more' | 'again' {
     if (this.waitingBytes === 0) return 'more'
     this.#limits = this.#limitsNow()
@@ -215,7 +231,7 @@ export class RespParser {
     return 'again'
   }
 
-  /** Within a command: the header of a bulk string, or its bytes. */
+  /** Parses the next part of an argument: the header of a bulk string, or its bytes. */
   #argument(): Buffer[] | RefusedCommand | 'more' | 'again' {
     if (this.#bulkLength < 0) {
       if (this.waitingBytes === 0) return 'more'
@@ -254,7 +270,7 @@ export class RespParser {
     this.#bulk = null
   }
 
-  /** Takes the bytes of a bulk string that are there; true when it and its CR LF are complete. */
+  /** Consumes the available bytes of a bulk string. Returns true once the string and its CRLF are complete. */
   #readBulk(): boolean {
     const whole = this.#bulkLeft + 2
     if (this.#bulk === null && this.waitingBytes >= whole) {
@@ -293,7 +309,7 @@ export class RespParser {
     this.#argsLeft -= 1
   }
 
-  /** The length between the type byte and CR LF, as `lengthOf` reads it; null if more bytes are needed. */
+  /** Parses the length between the type byte and CRLF with `lengthOf`. Returns null if more bytes are needed. */
   #header(tooLong: string): number | null {
     const input = this.#input
     let end = this.#at
@@ -329,8 +345,8 @@ export class RespParser {
 }
 
 /**
- * A length without sign and leading zeros, or -1; NaN for any other text. It makes no string, because each argument has
- * a length.
+ * Parses -1, or a length without sign or leading zeros. Returns NaN for any other text. Allocates no string, because it
+ * runs for every argument.
  */
 function lengthOf(text: Buffer, from: number, to: number): number {
   if (to - from === 2 && text[from] === MINUS && text[from + 1] === ZERO + 1) return -1
@@ -349,7 +365,10 @@ function isHttp(args: readonly Buffer[]): boolean {
   return HTTP_WORDS.has(first.toUpperCase()) || args[args.length - 1]?.toString('latin1').startsWith('HTTP/1.') === true
 }
 
-/** `atlasctl status` and `--raft-join` accept either port. They start with one of these, and switch to RESP if it is refused. */
+/**
+ * Returns whether the line is one of Atlas KV's own HTTP probes. `atlasctl status` and `--raft-join` accept either
+ * port: they try HTTP first, and switch to RESP if it is rejected.
+ */
 function isOwnProbe(line: Buffer): boolean {
   return /^(GET \/version|(GET|POST) \/admin\/nodes) HTTP\/1\.1$/.test(line.toString('latin1'))
 }
