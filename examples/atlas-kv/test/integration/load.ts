@@ -1,5 +1,5 @@
 // Atlas KV clients that write continuously and track acknowledged writes, unknown outcomes and the longest gap between
-// acknowledgements. A write that definitely failed is retried. A client switches nodes when its node is down or
+// acknowledgements. A rejected INCR is not counted. A client switches nodes when its node is down or
 // removed.
 import { RespClient } from '../../src/resp/resp-client.js'
 
