@@ -1,2 +1,2 @@
-// `npm run bench:store` starts here. `tsc -b` compiles the program from benchmarks/src.
+// Entry point of `npm run bench:store`. `tsc -b` compiles the program from benchmarks/src.
 import './dist/store/main.js'

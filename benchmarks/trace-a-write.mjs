@@ -1,5 +1,5 @@
-// `npm run trace`: the trace of one write that is proposed on a follower, as a tree. Three nodes in this process, with logs on disk and TCP on
-// loopback. Each line has the span, its node, when it began after the write, and how long it took.
+// `npm run trace`: prints the span tree of one write proposed on a follower. Runs three nodes in this process, with
+// logs on disk and TCP over loopback. Each line shows the span, its node, its start offset and its duration.
 import { once } from 'node:events'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { createServer } from 'node:net'
@@ -13,12 +13,12 @@ import { walStorage } from 'helios-raft/wal'
 
 const exporter = new InMemorySpanExporter()
 const provider = new NodeTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] })
-// Without this a proposal wouldn't know of the span that is active where it is made.
+// Registers the context manager, without which a proposal wouldn't see the caller's active span.
 provider.register()
 const tracer = provider.getTracer('trace-a-write')
 
 const directory = await mkdtemp(join(tmpdir(), 'helios-trace-'))
-// All at once, so that they differ.
+// Hold all ports open at the same time, so that they are distinct.
 const servers = ['a', 'b', 'c'].map((id) => ({ id, server: createServer().listen(0, '127.0.0.1') }))
 await Promise.all(servers.map(({ server }) => once(server, 'listening')))
 const bootstrap = servers.map(({ id, server }) => ({ id, address: `127.0.0.1:${server.address().port}` }))
@@ -34,7 +34,7 @@ const nodes = bootstrap.map(({ id, address }) => {
 try {
   await Promise.all(nodes.map((node) => node.start().then(() => node.ready())))
   const follower = nodes.find((node) => !node.isLeader)
-  // The first ones pay for what is compiled and opened on the way.
+  // Warm up, so that the trace excludes JIT compilation and connection setup.
   for (let i = 0; i < 200; i++) await follower.propose('warm up')
   exporter.reset()
   await tracer.startActiveSpan('write', async (span) => {

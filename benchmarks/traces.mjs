@@ -1,6 +1,7 @@
-// What traces and metrics cost: `node benchmarks/traces.mjs` on a built package. Three nodes in this process over memory stores take
-// commands of 100 bytes, by turns with an instrument and without. It is the same cluster each time: two equal ones differ by more than metrics
-// cost. Spans that are recorded are thrown away at their end: sending them comes on top.
+// Measures the overhead of tracing and metrics. Run `node benchmarks/traces.mjs` on a built package. Three in-process
+// nodes with memory stores receive 100-byte commands, alternately with and without instrumentation. One cluster is used
+// throughout, because two identical clusters differ by more than the cost of metrics. Recorded spans are discarded, so
+// export cost is not included.
 import { NodeTracerProvider, ParentBasedSampler, TraceIdRatioBasedSampler } from '@opentelemetry/sdk-trace-node'
 import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
@@ -37,12 +38,12 @@ const shared = {
   bootstrap: IDS.map((id) => ({ id, address: id })),
   stateMachine: { apply: () => 0, async *snapshot() {}, async restore() {} },
   instrumentation: [switched],
-  // The leader stays leader, however busy the machine is.
+  // Long timeouts keep the leader stable on a busy machine.
   ...{ electionTimeoutMs: 3_000, heartbeatIntervalMs: 500 },
 }
 const nodes = IDS.map((id) => new RaftNode({ id, ...shared, transport: network.transport(id), ...memoryStorage() }))
 
-/** Processor time of one proposal, µs. */
+/** Returns the CPU time per proposal, in µs. */
 async function priceWith(instrument, callers) {
   current = instrument
   const leader = nodes.find((node) => node.isLeader)

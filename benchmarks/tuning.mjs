@@ -1,5 +1,6 @@
-// What timeouts, batches and snapshots cost: `node benchmarks/tuning.mjs` on a built package. The figures of docs/how-to/tune.md are
-// from here. `failovers` runs real nodes in virtual time, so it prints the same on every machine; `batches` and `starts` need a quiet one.
+// Measures the effect of timeouts, batching and snapshots, for the figures in docs/how-to/tune.md. Run
+// `node benchmarks/tuning.mjs` on a built package. `failovers` runs real nodes in virtual time, so its output is the
+// same on every machine; `batches` and `starts` need an idle machine.
 // Pass a name as an argument to run only that measurement.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -27,7 +28,7 @@ async function simulated(options, seed, use) {
   return use(cluster)
 }
 
-/** How long no write is committed after the leader was cut off, as by the loss of its machine. */
+/** Measures how long writes are unavailable after the leader is partitioned away, as if its machine had failed. */
 async function awayMs(options, seed) {
   return simulated(options, seed, async (cluster) => {
     await cluster.advance(1_000 + 37 * seed)
@@ -70,7 +71,7 @@ async function nodesIn(directory, ids) {
   return nodes
 }
 
-/** One client with many small writes, on three nodes. */
+/** Measures one client's throughput of small writes on three nodes, with and without batching. */
 async function batches(directory) {
   const nodes = await nodesIn(directory, ['a', 'b', 'c'])
   const leader = nodes.find((node) => node.isLeader)
@@ -97,7 +98,7 @@ async function batches(directory) {
   await Promise.all(nodes.map((node) => node.stop({ transferMs: 0 })))
 }
 
-/** How long a node takes to be ready with that many entries after its snapshot. */
+/** Measures how long a node takes to become ready, by the number of entries to replay. */
 async function starts(directory) {
   const many = Array.from({ length: 10_000 }, () => COMMAND)
   for (const entries of [10_000, 100_000, 1_000_000]) {

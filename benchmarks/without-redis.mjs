@@ -1,6 +1,6 @@
-// Sessions, rate limits and Socket.IO on this library, versus the usual packages on Redis; README.md says how to run it. In each round
-// every system is started again, in another order, with the same application (web/app.mjs) and the same clients
-// (web/load.mjs). The table has the medians of the rounds, and of the ratios within each round.
+// Compares sessions, rate limits and Socket.IO on this library with the usual packages on Redis. See README.md for
+// usage. Each round restarts every system, in rotating order, with the same application (web/app.mjs) and clients
+// (web/load.mjs). The table shows the medians over the rounds of both the results and the per-round ratios.
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -29,7 +29,10 @@ function redisVersion() {
   }
 }
 
-/** Returns the URL of a module that has the packages in their order: only a module in their folder can import them. */
+/**
+ * Installs the packages and returns the URL of a module that exports them in order. Only a module in the install folder
+ * can resolve them.
+ */
 function install() {
   const folder = mkdtempSync(join(tmpdir(), 'helios-without-redis-'))
   process.on('exit', () => rmSync(folder, { recursive: true, force: true }))
@@ -53,7 +56,7 @@ async function onRedis({ server }, directory) {
   return Array.from({ length: 3 }, () => ({ redis: store.redis, packages }))
 }
 
-/** Each gives the settings of its three processes. */
+/** For each system, a function that returns the settings of its three processes. */
 const SETUPS = {
   [OURS]: onCluster,
   'Redis, `everysec`': (directory) => onRedis(SYSTEMS.everysec, directory),
@@ -69,7 +72,7 @@ async function portOf(child) {
 async function measure(name, directory) {
   const children = (await SETUPS[name](directory)).map((settings) => program(APP, settings))
   const figures = await figuresOf(await Promise.all(children.map(portOf)))
-  // Before Redis, whose clients would complain.
+  // Kill the applications before Redis, or their clients would log connection errors.
   await Promise.all(children.map(kill))
   return figures
 }
@@ -84,7 +87,7 @@ const names = Object.keys(SETUPS)
 const results = []
 for (let round = 0; round < rounds; round++) {
   const result = {}
-  // The first of a round has the coldest clients, so each system takes that place in turn.
+  // Rotate the order, because the first system in a round gets the coldest clients.
   for (const name of names.map((_, at) => names[(at + round) % names.length])) {
     console.error(`round ${round + 1} of ${rounds}: ${name}`)
     result[name] = await inDirectory((directory) => measure(name, directory))

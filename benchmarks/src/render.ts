@@ -1,5 +1,5 @@
-// Writes results into the documentation: the tables of every report in a directory, between two marks of a page, and a
-// chart for each table that has one.
+// Renders benchmark results into the documentation: the tables of every report in a directory go between two markers on
+// a page, and each table that defines a chart gets an SVG.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
@@ -13,7 +13,10 @@ const END = '<!-- end of results -->'
 /** Reports of commands other than `npm run bench -- NAME`. */
 const OTHERS: Readonly<Record<string, string>> = { store: 'npm run bench:store', peers: 'npm run bench:peers' }
 
-/** Returns the files that it wrote. @throws UsageError if there are no results, or the page has no place for them */
+/**
+ * Renders the results and returns the files written. @throws UsageError if there are no results, or the page has no
+ * markers
+ */
 export function renderResults({ directory, page }: OptionsOf<'render'>): readonly string[] {
   const reports = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].flatMap((name) => {
     const file = join(directory, `${name}.json`)
@@ -30,7 +33,7 @@ export function renderResults({ directory, page }: OptionsOf<'render'>): readonl
   return [page, ...[...charts.keys()].map((file) => join(dirname(page), file))]
 }
 
-/** What the library is held to, with the reason where a goal is missed. */
+/** Returns the table of performance targets, with a reason for each missed goal. */
 export function targetLines(reports: readonly Report[]): readonly string[] {
   const rows = reports.flatMap(({ benchmark, targets = [] }) =>
     targets.map(({ name, figure, floor, goal, verdict, reason }) => {
@@ -45,14 +48,14 @@ function commandOf(benchmark: string): string {
   return `\`${OTHERS[benchmark] ?? `npm run bench -- ${benchmark}`}\``
 }
 
-/** The page with `text` between its marks. @throws UsageError if it has none */
+/** Returns the page with `text` between its markers. @throws UsageError if the markers are missing */
 export function replaceResults(page: string, text: string): string {
   const [begin, end] = [page.indexOf(BEGIN), page.indexOf(END)]
   if (begin < 0 || end < begin) throw new UsageError(`the page has no '${BEGIN}' with '${END}' after it`)
   return `${page.slice(0, begin + BEGIN.length)}\n\n${text.trim()}\n\n${page.slice(end)}`
 }
 
-/** A section of the page. Its charts are added to `charts`, keyed by their paths relative to the page. */
+/** Renders a report as a page section. Its charts are added to `charts`, keyed by their paths relative to the page. */
 export function reportLines(report: Report, folder: string, charts: Map<string, string>): readonly string[] {
   const { benchmark, conditions, notes, tables } = report
   const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, where(conditions)]

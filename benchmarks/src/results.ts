@@ -1,5 +1,5 @@
-// `npm run bench:results`: measures everything that the page of results shows, one program after the other, and writes the page
-// and the figures of the README. A program that fails doesn't keep the others from running; exit 1 then.
+// `npm run bench:results`: runs every benchmark on the results page in sequence, then writes that page and the README's
+// figures. If a step fails, the others still run and the exit code is 1.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
@@ -35,7 +35,7 @@ async function run(args: readonly string[]): Promise<number> {
   return hasFailed ? 1 : 0
 }
 
-/** Null for a program that a signal ended. Signals to this process reach it, too. */
+/** Runs a program, forwarding signals to it. Resolves with its exit code, or null if it was killed by a signal. */
 async function statusOf([name = '', ...args]: readonly string[]): Promise<number | null> {
   const program = fileURLToPath(new URL(`../${name}.mjs`, import.meta.url))
   const child = spawn(process.execPath, [program, ...args], { stdio: 'inherit' })

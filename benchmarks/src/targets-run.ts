@@ -1,5 +1,5 @@
-// The short set: measures each target of the library with its benchmark, and prints a line for each. Targets that take
-// many minutes are measured only on request.
+// Runs the short set of benchmarks, which measures the library's targets and prints one line per target. Targets that
+// take many minutes are measured only on request.
 import { UsageError } from './base/command-line.js'
 import { libraryTarget, type TargetName } from './report/library-targets.js'
 import { BENCHMARKS, type OptionsOf } from './questions/options.js'
@@ -9,12 +9,15 @@ import type { Progress } from './measure/rounds.js'
 import { BEST_STORE, DURABLE_STORES } from './cluster/stores.js'
 import { type Judged, judged, statusOf, targetLine } from './report/targets.js'
 
-/** Longest wait for an idle machine between two benchmarks, seconds: only the last one kept it busy. */
+/**
+ * Maximum wait for an idle machine between two benchmarks, in seconds. Short, because any load comes from the previous
+ * benchmark.
+ */
 const PAUSE_SECONDS = 3
 
 interface Part<N extends ProgramName = ProgramName> {
   readonly benchmark: N
-  /** How the options differ from running it alone. */
+  /** Overrides of the benchmark's default options. */
   readonly options: Partial<OptionsOf<N>>
   readonly targets: readonly TargetName[]
 }
@@ -57,8 +60,8 @@ const LONG: readonly Part[] = [
 ]
 
 /**
- * Resolves with the status to end with: a machine may be slower than the bounds ask, so a missed floor counts only with
- * `--strict`. `print` gets the line of each target as soon as it is known.
+ * Measures the targets and resolves with the exit code. A missed floor fails only with `--strict`, because a machine
+ * may simply be too slow. `print` receives each target's line as soon as it is available.
  */
 export async function runTargets(
   options: OptionsOf<'targets'>,
@@ -100,7 +103,7 @@ export function chosen({ long, only }: Pick<OptionsOf<'targets'>, 'long' | 'only
   return long ? all : SHORT
 }
 
-/** Null for a benchmark that fails; the others are still measured. */
+/** Resolves with the report, or with null if the benchmark fails, so that the others still run. */
 async function reportOf(run: () => Promise<Report>, progress: Progress): Promise<Report | null> {
   try {
     return await run()

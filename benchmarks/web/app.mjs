@@ -1,5 +1,5 @@
 // One of the three processes that ../without-redis.mjs measures: Express with a session and two rate limits, and Socket.IO. Only the stores
-// and the adapter differ between the systems. It sends its port to its parent when it serves.
+// and the adapter differ between the systems. It sends its port to its parent once it is listening.
 import { once } from 'node:events'
 import express from 'express'
 import { rateLimit } from 'express-rate-limit'

@@ -1,5 +1,6 @@
-// The clients of ../without-redis.mjs. Each waits for its answer, and then goes to the next of the three processes. A wrong answer, a failed
-// request or a lost broadcast ends the run: no figure may stand for work that wasn't done.
+// The load generator for ../without-redis.mjs. Each client waits for its response, then moves on to the next of the
+// three processes. A wrong response, a failed request or a lost broadcast aborts the run, so that the results count
+// only completed work.
 import { Agent, request } from 'node:http'
 import { io } from 'socket.io-client'
 
@@ -11,7 +12,10 @@ const CLIENTS = 48
 const PATIENCE_MS = 20_000
 const TEXT = 'x'.repeat(200)
 
-/** Repeats `step(client, turn)` in each client. Gives the rate and the percentiles of those after the warm-up. */
+/**
+ * Runs `step(client, turn)` in a loop for each client. Resolves with the throughput and latency percentiles after the
+ * warm-up.
+ */
 async function measure(clients, step, warmMs = WARM_MS) {
   const from = performance.now() + warmMs
   const until = from + MEASURED_MS
@@ -84,7 +88,7 @@ async function limits(ports) {
   }
 }
 
-/** One websocket at each process. A broadcast is done when all three have it. */
+/** Measures broadcasts, with one WebSocket per process. A broadcast is complete when all three have received it. */
 async function broadcasts(ports) {
   const sockets = ports.map((port) => io(`http://127.0.0.1:${port}`, { transports: ['websocket'], forceNew: true }))
   await Promise.all(sockets.map((socket) => new Promise((resolve) => socket.once('connect', resolve))))

@@ -1,5 +1,5 @@
-// The command line of `npm run bench`. A benchmark takes the options that it has defaults for, and a default also says
-// what is expected: a list, a number, a word or nothing.
+// Parses the command line of `npm run bench`. A benchmark accepts the options that it has defaults for, and each
+// default also determines the option's type: a list, a number, a string or a boolean flag.
 import type { Placement } from '../cluster/cluster.js'
 import { type Help, numberOf, parseFlags, type Range, UsageError } from '../base/command-line.js'
 import { PROTECTIONS } from '../cluster/protection.js'
@@ -7,7 +7,7 @@ import { BEST_STORE, DURABLE_STORES, STORES } from '../cluster/stores.js'
 
 const PLACEMENTS: readonly Placement[] = ['processes', 'memory']
 const COMMON = { directory: 'data/bench', idleSeconds: 20 }
-/** The bounds are for clusters that had their load for so long. */
+/** The targets assume a cluster that has been warmed up for this long. */
 const WARM = { warmUpSeconds: 25 }
 const ROUNDS = { rounds: 5, seconds: 2, ...WARM }
 
@@ -146,7 +146,7 @@ export const BENCHMARKS = {
 export type FaultName = 'kill' | 'stop' | 'cut'
 export type BenchmarkName = keyof typeof BENCHMARKS
 export type OptionsOf<N extends BenchmarkName> = Readonly<(typeof BENCHMARKS)[N]['defaults']> & {
-  /** File for the result. */
+  /** Output file for the result. */
   readonly json: string
 }
 
@@ -210,7 +210,7 @@ const FLAGS: { readonly [field: string]: Flag } = {
 
 const SWITCHES = new Set(['long', 'strict'])
 
-/** Of the benchmark that the arguments begin with, or of all. */
+/** Returns the help for the benchmark named by the first argument, or the general help. */
 export function helpFor([name = '']: readonly string[]): Help {
   if (isBenchmark(name)) return { usage: usageOf(name), command: `npm run bench -- ${name} --help` }
   return { usage: usage(), command: 'npm run bench -- --help' }
@@ -253,7 +253,7 @@ function parse(args: readonly string[]): { values: Readonly<Record<string, Given
   return { values: values as Record<string, Given>, positionals }
 }
 
-/** Parses a value as the same kind of thing as its default. */
+/** Parses a value as the same type as its default. */
 function valueLike(assumed: unknown, given: Given, flag: Flag): unknown {
   if (typeof given === 'boolean') return given
   if (!Array.isArray(assumed)) return valueOf(flag, given)

@@ -1,5 +1,5 @@
-// How many proposals a second, and how long each takes, with each store: three nodes in processes of their own over
-// TCP, or in one process over memory. For comparison, the limits of the disk and of loopback.
+// Measures proposal throughput and latency with each store: three nodes, either in separate processes over TCP or in
+// one process over the memory transport. Disk and loopback baselines are included for comparison.
 import { type Anchors, anchorTable, measureAnchors } from '../measure/anchors.js'
 import { Cluster, type Placement } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'

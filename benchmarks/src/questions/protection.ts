@@ -1,14 +1,14 @@
-// What it costs that nodes prove who they are and encrypt what they say: the same load on three clusters, one for each way.
-// Processor time is the figure to trust on a busy machine.
+// Measures the cost of authentication and encryption between nodes, by running the same load on one cluster per
+// security mode. CPU time is the figure to trust on a busy machine.
 import type { Protection } from '../cluster/protection.js'
 import { Clusters } from '../cluster/clusters.js'
 import { inTurns, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import type { OptionsOf } from './options.js'
 
-/** Of one round. */
+/** Results of one round. */
 interface Measured {
   readonly perSecond: number
-  /** Of a proposal, on all nodes. */
+  /** CPU time per proposal, summed over all nodes. */
   readonly processorUs: number
 }
 
@@ -53,7 +53,7 @@ const RATIO_COLUMNS = [
   ...['processor time of a proposal', 'least', 'most'],
 ]
 
-/** Median, lowest and highest of the ratios of each round: throughput, then processor time. */
+/** Returns the median, minimum and maximum of the per-round ratios, first for throughput and then for CPU time. */
 function ratios(protectedOnes: readonly Measured[], plain: readonly Measured[]): readonly number[] {
   const each = (pick: (round: Measured) => number) =>
     protectedOnes.map((one, round) => pick(one) / (plain[round] === undefined ? Number.NaN : pick(plain[round])))

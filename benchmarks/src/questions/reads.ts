@@ -1,5 +1,5 @@
-// What a read costs at each consistency, on the leader and on a follower: a shared round of messages, the leader's
-// lease, or only this node's memory.
+// Measures reads at each consistency level, on the leader and on a follower: linearizable (a shared round of messages),
+// lease (the leader's lease) and local (this node's memory only).
 import type { ReadConsistency } from 'helios-raft'
 import { Cluster } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'

@@ -1,5 +1,6 @@
-// How long a node takes to start with a long log and no snapshot: until its log is open and it listens, and until it
-// has applied all of it again. The nodes are killed and started alone, so that they wait only for their own disks.
+// Measures the restart time of a node with a long log and no snapshot: until its log is open and it is listening, and
+// until it has replayed the whole log. Each node is a single-node cluster that is killed and restarted, so it waits
+// only for its own disk.
 import { join } from 'node:path'
 import { Clusters } from '../cluster/clusters.js'
 import type { OptionsOf } from './options.js'
@@ -7,15 +8,15 @@ import { inTurns, type Progress, type Result, spreadCells } from '../measure/rou
 import { median } from '../measure/samples.js'
 import type { Store } from '../cluster/stores.js'
 
-/** Length of the log for the target. */
+/** Log length that the target is defined for. */
 const USUAL_ENTRIES = 1_000_000
-/** Only in this round the nodes are waited for until they have applied everything, because that takes much longer. */
+/** The only round that waits for the full replay, because replaying takes much longer than opening. */
 const REPLAYED_ROUND = 1
 
 interface Variant {
   readonly store: Store
   readonly count: number
-  /** Of each start, seconds. */
+  /** Time to open the log on each start, in seconds. */
   readonly open: number[]
   readonly applied: number[]
 }

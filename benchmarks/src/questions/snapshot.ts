@@ -1,6 +1,6 @@
-// What writers notice while the leader takes a snapshot of a large state: how fast it is written, how long the event
-// loop is blocked, and how much longer the slowest hundredth of the commits takes. How fast it is written when nobody
-// writes, too, because a snapshot gives way to writers, and how fast the disk would take as much from a bare program.
+// Measures the impact on writers while the leader snapshots a large state: snapshot throughput, event loop stalls and
+// the increase in p99 commit latency. Because a snapshot yields to writers, its throughput is also measured without
+// load, and compared with raw disk throughput.
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { Cluster } from '../cluster/cluster.js'
@@ -12,16 +12,16 @@ import { cellText } from '../report/report.js'
 
 const NODES = 3
 const LONGEST_SECONDS = 600
-/** After it a node has nothing else to do, ms. */
+/** Time for a node to become idle after a load, in ms. */
 const SETTLE_MS = 500
 
 interface Round {
   readonly before: Load
   readonly during: Load
-  /** MB/s under load, and alone. */
+  /** Snapshot throughput under load, in MB/s. `rateAlone` is the same without load. */
   readonly rate: number
   readonly rateAlone: number
-  /** Of a bare program. */
+  /** Raw disk throughput, without the library. */
   readonly rateOfDisk: number
 }
 
@@ -32,7 +32,7 @@ export async function snapshotBenchmark(options: OptionsOf<'snapshot'>, progress
   const load = { callers, commandBytes, keys, watchesStalls: true }
   await cluster.warmUp(warmUpSeconds, load)
   const taken: Round[] = []
-  /** There must be new writes before it, or there is nothing to take. */
+  /** Takes a snapshot under load. Requires new writes since the previous snapshot. */
   const snapshotUnderLoad = async () => {
     const during = cluster.load({ ...load, seconds: LONGEST_SECONDS })
     const rate = await snapshotRate(cluster)

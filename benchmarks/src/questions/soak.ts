@@ -1,5 +1,5 @@
-// Millions of proposals in a row, with default snapshots and compaction: does a proposal cost more as the log grows,
-// and does memory grow?
+// A soak test: millions of proposals with default snapshots and compaction, to check whether CPU time per proposal or
+// memory use grows with the log.
 import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'
@@ -8,12 +8,12 @@ import type { Progress, Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 
 const NODES = 3
-/** Between two measurements, seconds. */
+/** Sampling interval, in seconds. */
 const LOOK_SECONDS = 5
 const MILLION = 1_000_000
 /**
- * Where the cost of a proposal is measured, in entries: over several measurements, so that one disturbance doesn't
- * decide.
+ * Ranges of entries in which the cost per proposal is measured. Each spans several samples, so that one outlier doesn't
+ * decide the result.
  */
 const EARLY = { from: 0.1 * MILLION, to: 0.6 * MILLION }
 const LATE = { from: 2.6 * MILLION, to: 3.1 * MILLION }
@@ -64,7 +64,7 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
   }
 }
 
-/** The figures that the run was long enough for. */
+/** Returns the target figures, omitting those that the run was too short for. */
 export function soakFigures(looks: readonly Pick<Look, 'entries' | 'cpuUs' | 'heapBytes'>[]): Figures {
   const cost = ({ from, to }: typeof EARLY) =>
     median(looks.filter(({ entries }) => entries >= from && entries <= to).map(({ cpuUs }) => cpuUs))
@@ -77,7 +77,7 @@ export function soakFigures(looks: readonly Pick<Look, 'entries' | 'cpuUs' | 'he
   return figures
 }
 
-/** About twenty of them, with the first and the last. */
+/** Downsamples to about twenty samples, keeping the first and the last. */
 function spaced(looks: readonly Look[]): readonly Look[] {
   const step = Math.max(1, Math.ceil(looks.length / 20))
   return looks.filter((_, at) => at % step === 0 || at === looks.length - 1)

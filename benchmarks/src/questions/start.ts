@@ -1,4 +1,4 @@
-// How long an application takes from `node app.mjs` to its first answered call, and where that time goes.
+// Measures an application's startup time, from `node app.mjs` to its first completed call, broken down by phase.
 import { existsSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
@@ -42,7 +42,7 @@ function libraryIn(folder: string): string {
   throw new UsageError(`${file} doesn't exist: --package must be the unpacked package, such as data/package`)
 }
 
-/** Each column is a median of its own, so the steps needn't add up to the total. */
+/** Builds the startup table. Each column is a separate median, so the steps may not add up to the total. */
 export function startTable(starts: ReadonlyMap<string, readonly Start[]>): Table {
   const rows = [...starts].map(([name, rounds]) => {
     const all = rounds.map(stepsOf)

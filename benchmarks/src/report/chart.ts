@@ -1,4 +1,4 @@
-// A table as a line chart in SVG. Both axes are logarithmic, and only positive values are drawn.
+// Renders a table as an SVG line chart. Both axes are logarithmic, and only positive values are drawn.
 import type { Cell, Table } from './report.js'
 
 const SIZE = { width: 820, height: 380 }
@@ -11,7 +11,7 @@ interface Point {
   readonly y: number
 }
 
-/** Null for a table without a chart, or without numbers for one. */
+/** Returns the SVG, or null if the table defines no chart or has too few data points. */
 export function chartOf({ title, columns, rows, chart }: Table): string | null {
   if (chart === undefined) return null
   const column = (name: string) => columns.indexOf(name)
@@ -65,7 +65,7 @@ function axis(values: readonly number[], from: number, to: number): Axis {
   return { lowest, highest, at: (value) => from + (Math.log(value / lowest) / span) * (to - from) }
 }
 
-/** 1, 2 and 5 times each power of ten within the axis; its ends if these are too few. */
+/** Returns ticks at 1, 2 and 5 times each power of ten in range, or the axis endpoints if that gives too few. */
 function ticks({ lowest, highest }: Axis): readonly number[] {
   const found: number[] = []
   for (let power = Math.floor(Math.log10(lowest)); power <= Math.log10(highest); power += 1)
@@ -110,7 +110,7 @@ function label(value: number): string {
   return value >= 1e3 ? `${Number((value / 1e3).toPrecision(3))}k` : String(Number(value.toPrecision(3)))
 }
 
-/** A word explains itself; a number needs the name of its column. */
+/** Formats a legend label. Strings are used as they are; numbers get their column name appended. */
 function seriesText(column: string, cell: Cell | undefined): string {
   return typeof cell === 'number' ? `${cell} ${column}` : String(cell)
 }

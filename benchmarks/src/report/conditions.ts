@@ -1,25 +1,26 @@
-// Where and on what a figure was measured, because it means nothing without that, and how busy others kept the machine.
+// Records the environment of a measurement, without which its figures are meaningless: machine, versions and background
+// load.
 import { spawnSync } from 'node:child_process'
 import { arch, availableParallelism, cpus, platform, release, totalmem } from 'node:os'
 import { setTimeout as wait } from 'node:timers/promises'
 
 export interface Conditions {
   readonly date: string
-  /** Of the measured source: with `+` if the working tree differs, `unknown` outside a repository. */
+  /** Commit of the measured source, with `+` if it has uncommitted changes; `unknown` outside a repository. */
   readonly commit: string
   readonly node: string
   readonly machine: string
-  /** Share of the processors that other programs used just before. */
+  /** Share of CPU time used by other programs just before the run. */
   readonly busyRatio: number
-  /** How long each of these takes without any library, µs. */
+  /** Baseline latencies without the library, in µs. */
   readonly bareUs?: { readonly durableWrite: number; readonly roundTrip: number; readonly systemCall: number }
 }
 
-/** The machine counts as idle below it. */
+/** CPU utilization below which the machine counts as idle. */
 const IDLE_RATIO = 0.1
 const LOOK_MS = 500
 
-/** Waits until the machine is idle, but not longer than `idleSeconds`. If it never is, the report says so. */
+/** Waits up to `idleSeconds` for the machine to become idle. If it stays busy, that is noted in the report. */
 export async function idleConditions(idleSeconds: number, progress: (line: string) => void): Promise<Conditions> {
   const end = performance.now() + idleSeconds * 1_000
   let busyRatio = await measureBusy()

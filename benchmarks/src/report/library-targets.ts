@@ -1,5 +1,5 @@
-// The targets of this library, for three processes on one machine with two cores, commands of 256 B and durable writes.
-// The benchmarks give figures by these names.
+// The library's performance targets, for three processes on one two-core machine, 256 B commands and durable writes.
+// Benchmarks report their figures under these names.
 import type { Target } from './targets.js'
 
 const lower = (floor: number, goal: number) => ({ floor, goal, better: 'lower' as const })
@@ -8,8 +8,8 @@ const higher = (floor: number, goal: number) => ({ floor, goal, better: 'higher'
 const SHARED_MACHINE = 'all nodes share the processors and the disk of one machine'
 
 /**
- * A: a bare durable write. R: a bare round trip. The first three are what the project was asked for at its beginning. A known reason
- * says what a profile can't.
+ * A is a raw durable write and R a raw round trip. The first three targets are the project's original requirements.
+ * `known` gives an explanation that a profile can't provide.
  */
 const BOUNDS = {
   'proposals/s-at-64': higher(10_000, 10_000),
@@ -46,10 +46,10 @@ const BOUNDS = {
 
 export type TargetName = keyof typeof BOUNDS
 
-/** Figures of a benchmark that are held to a target. */
+/** A benchmark's measured values, by target name. */
 export type Figures = { readonly [N in TargetName]?: number }
 
-/** Why their goals are missed, if the run has found that out. */
+/** Explanations for missed goals, by target name, where the run found one. */
 export type Reasons = { readonly [N in TargetName]?: string }
 
 export function libraryTarget(name: TargetName): Target {

@@ -1,5 +1,5 @@
-// The result of a benchmark: conditions, tables, and the figures that are held to targets. All have the same form, so
-// that one function prints them, one file format stores them, and the documentation is made from that.
+// The result of a benchmark: conditions, tables, and the figures that have targets. All benchmarks use this shape, so
+// printing, storage and documentation rendering are shared.
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Conditions } from './conditions.js'
@@ -8,14 +8,14 @@ import type { Judged } from './targets.js'
 export interface Report {
   readonly benchmark: string
   readonly conditions: Conditions
-  /** As given on the command line, or by default. */
+  /** The effective options, including defaults. */
   readonly options: object
-  /** What a reader must know to understand the tables. */
+  /** Notes needed to interpret the tables. */
   readonly notes: readonly string[]
   readonly tables: readonly Table[]
-  /** By the names of their targets. */
+  /** Measured values, by target name. */
   readonly figures: Readonly<Record<string, number>>
-  /** What it is held to, judged. */
+  /** The benchmark's targets, with their verdicts. */
   readonly targets?: readonly Judged[]
 }
 
@@ -28,7 +28,7 @@ export interface Table {
 
 export type Cell = string | number
 
-/** Names of the table's columns. */
+/** A chart definition. Each field refers to table columns by name. */
 export interface Chart {
   readonly x: string
   readonly y: string
@@ -36,13 +36,13 @@ export interface Chart {
   readonly series: readonly string[]
 }
 
-/** Makes the directory if it is missing. */
+/** Writes a JSON file, creating its directory if necessary. */
 export function writeJson(file: string, value: unknown): void {
   mkdirSync(dirname(file), { recursive: true })
   writeFileSync(file, `${JSON.stringify(value, null, 2)}\n`)
 }
 
-/** Conditions, notes and tables, in Markdown. */
+/** Formats a report's conditions, notes and tables as Markdown. */
 export function markdown(report: Report): string {
   const notes = report.notes.map((note) => `${note}  `)
   return [where(report.conditions), ...notes, ...report.tables.flatMap(tableLines)].join('\n').trimEnd()
@@ -52,7 +52,7 @@ export function tableLines({ title, columns, rows }: Table): readonly string[] {
   return ['', `**${title}**`, '', ...aligned([columns, ...rows.map((row) => row.map(cellText))]), '']
 }
 
-/** Machine, version, commit and date, how busy other programs kept the machine, and what bare operations take on it. */
+/** Describes the environment: machine, Node version, commit, date, background load and baseline latencies. */
 export function where({ machine, node, commit, date, busyRatio, bareUs }: Conditions): string {
   const busy =
     busyRatio > 0.1 ? `; others took ${Math.round(busyRatio * 100)} % of the processors at the beginning` : ''
@@ -62,7 +62,10 @@ export function where({ machine, node, commit, date, busyRatio, bareUs }: Condit
   return `${first}\nA durable write (A) takes ${write} µs here, a round trip over loopback (R) ${trip} µs, a system call (S) ${call} µs.  `
 }
 
-/** With three digits: such measurements aren't more exact. */
+/**
+ * Formats a cell. Numbers below 100 get three significant digits, since the measurements are no more precise; larger
+ * ones become integers.
+ */
 export function cellText(cell: Cell): string {
   if (typeof cell === 'string') return cell
   if (!Number.isFinite(cell)) return '–'

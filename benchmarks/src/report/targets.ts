@@ -1,47 +1,47 @@
-// A target of the library: a figure, the floor that a release must not fall below, and the goal beyond it. Figures are
-// judged where they are measured, never in a test, because they differ between machines.
+// A performance target: a metric, a floor that every release must meet, and a more ambitious goal. Targets are
+// evaluated by the benchmarks, never in tests, because results vary between machines.
 
 export interface Target {
-  /** What is measured and in which unit, without spaces, so that a line can be split at them. */
+  /** The metric and its unit. Contains no spaces, so that output lines can be split on spaces. */
   readonly name: string
   readonly floor: number
   readonly goal: number
-  /** Which way is better: a rate is `higher`, a duration or a cost `lower`. */
+  /** The direction of improvement: `higher` for a rate, `lower` for a duration or a cost. */
   readonly better: 'higher' | 'lower'
-  /** Why the goal was missed when somebody looked, if a profile can't say it. */
+  /** An explanation of a missed goal from an earlier investigation, for causes that a profile can't show. */
   readonly known?: KnownReason
 }
 
 interface KnownReason {
-  /** The figure that it explains. */
+  /** The measured value that the explanation applies to. */
   readonly at: number
   readonly why: string
 }
 
-/** A reason says nothing of a figure that is further from the explained one than this. */
+/** A known reason applies only while the measured value is within this factor of the value that it explains. */
 const EXPLAINED_RATIO = 1.25
 
 type Verdict = 'GOAL' | 'FLOOR' | 'MISS'
 
-/** `FLOOR` means that the floor holds and the goal doesn't. NaN is a miss. */
+/** Returns the verdict for a measured value. `FLOOR` means that the floor is met but the goal isn't. NaN is a miss. */
 export function judge({ floor, goal, better }: Target, figure: number): Verdict {
   const holds = (bound: number) => (better === 'higher' ? figure >= bound : figure <= bound)
   if (holds(goal)) return 'GOAL'
   return holds(floor) ? 'FLOOR' : 'MISS'
 }
 
-/** A target with its figure, as it is printed and as it is kept for the documentation. */
+/** A target with its measured value and verdict, as printed and as stored for the documentation. */
 export interface Judged {
   readonly name: string
   readonly figure: number
   readonly floor: number
   readonly goal: number
   readonly verdict: Verdict
-  /** Why the goal is missed; null if it isn't, or if nobody knows. */
+  /** Why the goal was missed; null if it was met or the cause is unknown. */
   readonly reason: string | null
 }
 
-/** @param found - what a profile of this run says */
+/** @param found - the profile summary from this run */
 export function judged(target: Target, figure: number, found: string | null = null): Judged {
   const { name, floor, goal } = target
   const verdict = judge(target, figure)
@@ -50,8 +50,8 @@ export function judged(target: Target, figure: number, found: string | null = nu
 }
 
 /**
- * A known reason is added while the floor holds and the figure is near the one that was explained. A missed floor is explained by what
- * this run found alone, or a reader would have to believe us.
+ * Adds the known reason if the floor is met and the value is close to the one that it explains. A missed floor is
+ * explained only by evidence from this run, so that readers don't have to take it on trust.
  */
 function reasonOf(target: Target, figure: number, found: string | null): string | null {
   const { known } = target
@@ -66,7 +66,10 @@ export function targetLine({ verdict, name, figure, floor, goal, reason }: Judge
   return [verdict, name, figure, floor, goal, ...(reason === null ? [] : ['#', reason])].join(' ')
 }
 
-/** What a program ends with: a machine may be slower than the bounds ask, so a missed floor counts only when that is wanted. */
+/**
+ * Returns the exit code. A missed floor fails only in strict mode, because a machine may simply be too slow for the
+ * targets.
+ */
 export function statusOf(targets: readonly Judged[], isStrict: boolean): 0 | 1 {
   return isStrict && targets.some(({ verdict }) => verdict === 'MISS') ? 1 : 0
 }
@@ -74,7 +77,7 @@ export function statusOf(targets: readonly Judged[], isStrict: boolean): 0 | 1 {
 const FEWEST_DIGITS = 3
 const MOST_DIGITS = 17
 
-/** As short as possible without changing the verdict. */
+/** Rounds to the fewest digits (at least three) that don't change the verdict. */
 function rounded(target: Target, figure: number): number {
   for (let digits = FEWEST_DIGITS; digits < MOST_DIGITS; digits += 1) {
     const short = Number(figure.toPrecision(digits))

@@ -1,4 +1,4 @@
-// How fast the stores make batches durable, compared with a bare write of the same size.
+// Measures the stores' throughput of durable batches, compared with a raw write of the same size.
 import { join } from 'node:path'
 import { progress } from '../base/command-line.js'
 import { closedLoop, type Load } from '../measure/load.js'
@@ -8,7 +8,7 @@ import type { StoreOptions } from './options.js'
 import { bareWriter, LOG_STORES, storeWriter, type Writer } from './writers.js'
 
 const BATCHES = [1, 16, 128, 1_024] as const
-/** A profile needs some hundred samples of a thread that is idle most of the time. */
+/** Long enough to collect a few hundred samples from a mostly idle thread. */
 const PROFILED_SECONDS = 1
 
 /** @param root - directory for the files */

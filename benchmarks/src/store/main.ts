@@ -1,6 +1,6 @@
-// `npm run bench:store`: the log stores alone, without a node, and what the disk can do at all. Progress goes to
-// stderr; a table, and a line for each target, to stdout. Exit 0; 1 when something failed, and with --strict when a floor is
-// missed; 2 for a wrong command line.
+// `npm run bench:store`: measures the log stores without a node, against raw disk performance. Progress goes to stderr;
+// a table and one line per target go to stdout. Exits with 0 on success, 1 on failure (or a missed floor, with
+// --strict), and 2 for an invalid command line.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'

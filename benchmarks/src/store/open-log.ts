@@ -1,5 +1,5 @@
-// The process that opens a log: `open-log.js STORE DIRECTORY [PROFILE]`. It prints how long that took, ms, or what a CPU profile
-// says of it if there is a file for one. It ends as in a power cut, so that the next process finds a log that nobody closed.
+// Opens a log: `open-log.js STORE DIRECTORY [PROFILE]`. Prints the time taken in ms or, with PROFILE, a CPU profile
+// summary. It then kills itself with SIGKILL, so that the next process finds a log that wasn't closed cleanly.
 import { profileHere } from '../measure/profiler.js'
 import { LOG_STORES, type LogStoreName } from './writers.js'
 

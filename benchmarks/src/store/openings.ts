@@ -1,4 +1,4 @@
-// How long the stores take to open a long log whose last process was killed.
+// Measures how long each store takes to open a long log after a crash.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -8,9 +8,9 @@ import { median } from '../measure/samples.js'
 import type { StoreOptions } from './options.js'
 import { ENTRY_BYTES, LOG_STORES, type LogStoreName } from './writers.js'
 
-/** Length of the log for the targets. */
+/** Log length that the targets are defined for. */
 const USUAL_ENTRIES = 1_000_000
-/** How often each log is opened. */
+/** Number of measured opens per log. */
 const OPENINGS = 7
 const program = fileURLToPath(new URL('./open-log.js', import.meta.url))
 
@@ -22,7 +22,7 @@ export async function measureOpenings({ entries, directory }: StoreOptions, root
     progress(`a log of ${entries} entries in ${name}`)
     await fill(name, join(root, `long-${name}`), entries)
   }
-  // The first opening isn't measured: it follows a clean close.
+  // The first open isn't measured, because it follows a clean close.
   for (let round = 0; round <= OPENINGS; round++) {
     for (const name of inTurns(names, round)) {
       const ms = Number(open(name, join(root, `long-${name}`)))
@@ -35,13 +35,13 @@ export async function measureOpenings({ entries, directory }: StoreOptions, root
   })
   const rows = names.map((name) => [name, ...spreadCells(seconds.get(name) ?? [])])
   const table = { title: 'Opening a long log', columns: ['log', 's', 'shortest', 'longest'], rows }
-  // The targets are about a long log only.
+  // The targets apply only to the standard log length.
   const judged = entries === USUAL_ENTRIES ? names : []
   const figures = judged.map((name) => [`open-1M-entries-${name}-s`, median(seconds.get(name) ?? [])] as const)
   return { table, figures: Object.fromEntries(figures), reasons: Object.fromEntries(reasons) }
 }
 
-/** What the process prints that opens the log. */
+/** Opens the log in a child process and returns its output. */
 function open(name: LogStoreName, ...files: readonly string[]): string {
   const { status, signal, stdout, stderr } = spawnSync(process.execPath, [program, name, ...files], {
     encoding: 'utf8',

@@ -1,5 +1,5 @@
-// Writes to a log store as a node does: one durable batch after the other, with concurrent compaction. And a bare
-// write of as many bytes, the most that the disk could do.
+// Writes to a log store as a node does: sequential durable batches, with concurrent compaction. Also provides a raw
+// writer of the same number of bytes, as the disk's upper bound.
 import { constants } from 'node:fs'
 import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -14,12 +14,12 @@ export const LOG_STORES = {
 export type LogStoreName = keyof typeof LOG_STORES
 
 export const ENTRY_BYTES = 256
-/** The overhead of a record in addition to its payload, in the smaller of the two formats. */
+/** Per-record overhead, in the more compact of the two formats. */
 const HEADER_BYTES = 32
 const TRAILING_ENTRIES = 10_000
 const RECYCLED_BYTES = 16 * 1024 * 1024
 
-/** Writes that many entries durably. */
+/** Writes batches of entries durably. */
 export interface Writer {
   write(entryCount: number): Promise<void>
   close(): Promise<void>
@@ -50,7 +50,7 @@ export async function storeWriter(store: LogStore): Promise<Writer> {
   }
 }
 
-/** Writes with O_DSYNC into a file whose blocks exist already. */
+/** Creates a baseline writer that uses O_DSYNC on a preallocated file. */
 export async function bareWriter(directory: string): Promise<Writer> {
   const path = join(directory, 'bare')
   const fresh = await open(path, 'w')

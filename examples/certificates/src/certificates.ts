@@ -1,5 +1,5 @@
-// Certificates for the nodes of a cluster: an authority, and what it signs. Elliptic keys on P-256, everything as PEM. It
-// reads and writes no files.
+// Creates a certificate authority and the node certificates that it signs. Keys are ECDSA P-256, and everything is
+// PEM-encoded. No file I/O.
 import 'reflect-metadata'
 import { createPrivateKey, createPublicKey, KeyObject, webcrypto } from 'node:crypto'
 import { isIP } from 'node:net'
@@ -19,25 +19,28 @@ import {
 
 type CryptoKey = webcrypto.CryptoKey
 
-/** Both as PEM. */
+/** A private key and its certificate, both PEM-encoded. */
 export interface KeyAndCertificate {
   readonly key: string
   readonly cert: string
 }
 
 interface Validity {
-  /** @defaultValue an hour ago, because clocks differ */
+  /** @defaultValue an hour ago, to allow for clock skew */
   readonly notBefore?: Date | undefined
   readonly notAfter?: Date | undefined
 }
 
 export interface AuthorityOptions extends Validity {
-  /** The one cluster that it is for. @defaultValue none is named */
+  /** The cluster that the authority is restricted to. @defaultValue none */
   readonly cluster?: string | undefined
 }
 
 export interface CertificateOptions extends Validity {
-  /** Named as `raft://<cluster>/<node>`. @defaultValue that of the authority; without one the DNS name identifies the node */
+  /**
+   * Cluster id, embedded as `raft://<cluster>/<node>`. @defaultValue the authority's cluster; without one, the DNS name
+   * identifies the node
+   */
   readonly cluster?: string | undefined
   /** Names and addresses that clients use to reach the node, in addition to its id and this machine's own names. */
   readonly hosts?: readonly string[] | undefined
@@ -51,10 +54,10 @@ const AUTHORITY_DAYS = 3_650
 const NODE_DAYS = 365
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 const AUTHORITY_NAME = 'helios-certs authority'
-/** Every certificate includes them: a node is also reached from its own machine. */
+/** Included in every certificate, because a node is also reached from its own machine. */
 const OWN_HOSTS: readonly string[] = ['localhost', '127.0.0.1', '::1']
 
-/** A new, private certificate authority. @defaultValue of `notAfter`: ten years from now */
+/** Creates a private certificate authority. @defaultValue of `notAfter`: ten years from now */
 export async function makeAuthority(options: AuthorityOptions = {}): Promise<KeyAndCertificate> {
   const key = await newKey()
   const organization = options.cluster === undefined ? [] : [{ O: [options.cluster] }]
@@ -74,7 +77,7 @@ export async function makeAuthority(options: AuthorityOptions = {}): Promise<Key
 }
 
 /**
- * A client and server certificate for one node. It expires no later than its authority.
+ * Issues a client and server certificate for one node. It expires no later than its authority.
  * @defaultValue of `notAfter`: a year from now
  */
 export async function issueCertificate(
@@ -105,12 +108,12 @@ export async function issueCertificate(
   return { key, cert: pem(cert) }
 }
 
-/** The cluster that an authority was made for. */
+/** Returns the cluster that an authority was created for, if any. */
 export function clusterOf(authority: string): string | undefined {
   return new X509Certificate(authority).subjectName.getField('O')[0]
 }
 
-/** The hosts that a certificate was issued for, other than its node's id and the machine's own names. */
+/** Returns the hosts that a certificate was issued for, excluding the node's id and the loopback names. */
 export function hostsOf(certificate: string, node: string): readonly string[] {
   const names = new X509Certificate(certificate).getExtension(SubjectAlternativeNameExtension)?.names.items ?? []
   return names
@@ -122,7 +125,7 @@ function namesOf(node: string, cluster: string | undefined, hosts: readonly stri
   const names = [...new Set([node, ...OWN_HOSTS, ...hosts])]
   return new SubjectAlternativeNameExtension([
     ...(cluster === undefined ? [] : [{ type: 'url' as const, value: `raft://${cluster}/${node}` }]),
-    // A node is called by its id even if that looks like an address.
+    // The node id is always a DNS name, even if it looks like an IP address.
     ...names.map((value) => ({
       type: isIP(value) === 0 || value === node ? ('dns' as const) : ('ip' as const),
       value,

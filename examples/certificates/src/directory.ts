@@ -1,11 +1,11 @@
-// The files of an authority and its nodes in one directory: ca.crt, ca.key, and a .crt and a .key for each node. A key that is
-// there stays. Certificates are replaced in one step, because running nodes may read them at any time.
+// Manages the certificate directory: ca.crt, ca.key, and a .crt and a .key per node. Existing keys are kept by default.
+// Certificates are replaced atomically, because running nodes may read them at any time.
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { clusterOf, DAY_MS, hostsOf, issueCertificate, type KeyAndCertificate, makeAuthority } from './certificates.js'
 
-/** Its files are ca.crt and ca.key. */
+/** Base name of the authority's files, ca.crt and ca.key. */
 export const AUTHORITY = 'ca'
 
 /** The request can't be carried out as given; the message says what to do instead. */
@@ -13,13 +13,13 @@ export class UsageError extends Error {}
 
 export interface Order {
   readonly directory: string
-  /** Empty: those that have a certificate in the directory. */
+  /** Node ids. If empty, all nodes that already have a certificate in the directory. */
   readonly nodes: readonly string[]
   readonly cluster?: string | undefined
-  /** @defaultValue for a node that has a certificate, the hosts in it */
+  /** @defaultValue the hosts in the node's existing certificate, if any */
   readonly hosts?: readonly string[] | undefined
   readonly days: number
-  /** Replaces the keys of these nodes, too. */
+  /** Whether to replace the keys of these nodes as well. */
   readonly newKeys: boolean
 }
 
@@ -30,8 +30,8 @@ export interface Made {
 }
 
 /**
- * Creates what was requested, and returns what is in the directory afterwards, the authority first.
- * @throws UsageError when it can't be, before anything is written
+ * Creates or renews the requested certificates, and returns the outcome for each, the authority first.
+ * @throws UsageError if the request is invalid, before anything is written
  */
 export async function fillDirectory(order: Order): Promise<readonly Made[]> {
   const { directory, cluster } = order
@@ -58,7 +58,7 @@ export async function fillDirectory(order: Order): Promise<readonly Made[]> {
   return made
 }
 
-/** Null when there is none yet. */
+/** Reads and validates the existing authority. Returns null if there is none yet. */
 function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null {
   const [certFile, keyFile] = [fileOf(directory, AUTHORITY, 'crt'), fileOf(directory, AUTHORITY, 'key')]
   if (!existsSync(certFile) && !existsSync(keyFile)) return null
@@ -87,7 +87,7 @@ function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null 
   return authority
 }
 
-/** When it expires. */
+/** Writes a node's certificate, and its key if needed. Resolves with the expiry date. */
 async function makeNode(
   { directory, days, newKeys }: Order,
   authority: KeyAndCertificate,
@@ -106,7 +106,10 @@ async function makeNode(
   return endOf(cert)
 }
 
-/** Where certificates name no cluster, nodes know each other by DNS names: none may have the id of another node. */
+/**
+ * Rejects a host name that is another node's id. Without a cluster id in the certificates, nodes identify each other by
+ * DNS name.
+ */
 function checkHosts(hosts: ReadonlyMap<string, readonly string[]>): void {
   for (const [node, names] of hosts) {
     const other = names.find((name) => name !== node && hosts.has(name))

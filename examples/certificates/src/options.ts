@@ -29,7 +29,7 @@ export function resolveOptions(argv: readonly string[]): Order | 'help' {
   for (const node of nodes) {
     if (!ID.test(node))
       throw new UsageError(`${show(node)} can't be the id of a node: use 1 to 64 of A-Z a-z 0-9 . _ -`)
-    // Every certificate names localhost, and ca.crt is the authority's.
+    // Reserved ids: localhost is in every certificate, and ca.crt belongs to the authority.
     if (['localhost', AUTHORITY].includes(node))
       throw new UsageError(`a node called ${node} can't have a certificate: use another id`)
   }

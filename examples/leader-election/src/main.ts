@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const FAULTS = ['kill', 'pause', 'kill', 'pause']
-/** Runs of one process before it is disturbed. */
+/** Number of runs that a process starts before a fault is injected. */
 const RUNS_BEFORE_FAULT = 8
 const GIVE_UP_MS = 60_000
 
@@ -38,7 +38,7 @@ function start(id: string): void {
   processes.set(id, child)
 }
 
-/** Resolves with the first process other than `except` that has started that many runs since the call. */
+/** Resolves with the first process other than `except` to start RUNS_BEFORE_FAULT runs after this call. */
 const busyProcess = (except?: string): Promise<string> =>
   new Promise((resolve) => {
     const counts = new Map<string, number>()
@@ -55,7 +55,7 @@ async function disturb(id: string, fault: string): Promise<void> {
   if (fault === 'pause') {
     child?.send('pause')
     await busyProcess(id)
-    // It continues with whatever it was about to do.
+    // Resume the paused process, which continues where it left off.
     child?.stdin?.write('.')
     return
   }

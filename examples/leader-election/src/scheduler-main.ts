@@ -11,7 +11,7 @@ const JOBS = { mail: 50, bill: 120 }
 const WORK_MS = 10
 
 const [id = '', directory = '', members = ''] = process.argv.slice(2)
-// Without its parent nobody could end this process.
+// Exit with the parent, so that this process isn't orphaned.
 process.on('disconnect', () => process.exit())
 // Freezes with all its work in progress, as in a long garbage collection, until the parent writes something.
 process.on('message', () => void readSync(0, new Uint8Array(1)))

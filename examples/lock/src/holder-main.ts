@@ -1,5 +1,5 @@
-// One process that wants the lock: `holder-main.js ID DIRECTORY MEMBERS`. The protected resource is in the parent, which answers each
-// write.
+// A process that competes for the lock: `holder-main.js ID DIRECTORY MEMBERS`. The protected resource lives in the
+// parent, which replies to each write.
 import { once } from 'node:events'
 import { readSync } from 'node:fs'
 import { consoleLogger, presets } from 'helios-raft'
@@ -7,7 +7,7 @@ import { openCluster } from 'helios-raft/cluster'
 import type { Write } from './storage.js'
 
 const [id = '', directory = '', members = ''] = process.argv.slice(2)
-// Without its parent nobody could end this process.
+// Exit with the parent, so that this process isn't orphaned.
 process.on('disconnect', () => process.exit())
 
 const cluster = await openCluster({
@@ -25,8 +25,8 @@ await cluster.lock('report').run(async ({ token }) => {
     await once(process, 'message')
   }
   await write(`by ${id}`)
-  // The whole process freezes, as in a long garbage collection, until the parent writes something. So it doesn't see its signal abort, and
-  // no timer wakes it.
+  // Freeze the whole process, as in a long GC pause, until the parent writes to stdin. Meanwhile no timer fires, and
+  // the process can't see its signal abort.
   readSync(0, new Uint8Array(1))
   await write(`by ${id}, who woke up late`)
 })

@@ -43,7 +43,7 @@ function start(id: string): void {
   children.set(id, child)
 }
 
-/** The next write of such a process. */
+/** Resolves with the next write from a process that matches the predicate. */
 const nextWrite = (isMeant: (id: string) => boolean): Promise<Answered> =>
   new Promise((resolve) => {
     onWrite = (write) => isMeant(write.id) && resolve(write)
@@ -68,7 +68,7 @@ try {
   process.exitCode = isTaken ? 1 : 0
 } finally {
   const ends = [...children.values()].map(async (child) => {
-    // An answer to a process that has ended would be an error.
+    // Stop replying first, because sending to an exited process is an error.
     child.removeAllListeners('message')
     child.kill('SIGKILL')
     await once(child, 'exit')

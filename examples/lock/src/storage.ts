@@ -1,6 +1,6 @@
-// What the lock protects: a service of its own, which knows nothing of the cluster and has no clock. It refuses a write
-// whose token is older than the newest it has seen. A real service keeps that token as durably as the data, in the same
-// write.
+// The resource that the lock protects: a separate service that knows nothing about the cluster and has no clock. It
+// rejects a write whose fencing token is older than the newest it has seen. A real service would persist that token
+// atomically with the data.
 
 export interface Write {
   readonly token: number
@@ -15,7 +15,7 @@ export class Storage {
     return this.#value
   }
 
-  /** Whether the write was accepted. */
+  /** Returns whether the write was accepted. */
   write({ token, value }: Write): boolean {
     if (token < this.#newestToken) return false
     this.#newestToken = token

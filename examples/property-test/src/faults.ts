@@ -1,5 +1,5 @@
-// Three state machines, each with one common bug, and what `simulate` and `testStateMachine` report about it with their defaults. Exits
-// with 1 unless both find all three bugs, and nothing in the correct machine.
+// Runs `simulate` and `testStateMachine` with their defaults on three state machines that each have a common bug, and
+// prints the reports. Exits with 1 unless both tools find all three bugs and pass the correct machine.
 import fc from 'fast-check'
 import type { StateMachine } from 'helios-raft'
 import { simulate, testStateMachine, type WorkloadStep } from 'helios-raft/testing'
@@ -9,7 +9,7 @@ interface Change {
   readonly by: number
 }
 
-/** Counts things by name. This one is correct. */
+/** The correct state machine: counts items by name. */
 class Stock implements StateMachine<Change, number> {
   items = new Map<string, number>()
 
@@ -30,12 +30,12 @@ class Stock implements StateMachine<Change, number> {
   }
 }
 
-/** After a restart from a snapshot it is empty. */
+/** Bug: the state is empty after a restart from a snapshot. */
 class RestoresNothing extends Stock {
   override async restore(): Promise<void> {}
 }
 
-/** `count` is missing from snapshots, and never appears in a result. */
+/** Bug: `count` is missing from snapshots, and never appears in a result. */
 class ForgetsCount extends Stock {
   count = 0
   override apply = ({ item, by }: Change): number => {
@@ -46,7 +46,7 @@ class ForgetsCount extends Stock {
   }
 }
 
-/** Each node has a clock of its own. */
+/** Bug: reads the local clock, which differs between nodes. */
 class ReadsClock extends Stock {
   changedAt = 0
   override apply = ({ item, by }: Change): number => {

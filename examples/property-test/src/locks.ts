@@ -38,12 +38,12 @@ export class Locks implements StateMachine<Acquire, Token> {
     this.lastToken = lastToken
   }
 
-  /** The only clock that is the same on every node. */
+  /** Uses the entry's timestamp, the only clock that is the same on every node. */
   protected time(context: ApplyContext): number {
     return context.timestamp
   }
 
-  /** Sorted, because a Map keeps the order of insertion, and a restored one has another order. */
+  /** Returns the locks sorted by name, because a Map's insertion order differs after a restore. */
   protected sorted(): [string, Held][] {
     return [...this.held].sort(([one], [other]) => (one < other ? -1 : 1))
   }
@@ -70,7 +70,7 @@ export class LocksWithoutToken extends Locks {
   }
 }
 
-/** Reads the locks while the snapshot is written, when later commands may have changed them. */
+/** Reads the locks lazily while the snapshot is being written, by which time later commands may have changed them. */
 export class LocksReadLazily extends Locks {
   override async *snapshot(): AsyncGenerator<Uint8Array> {
     yield* linesOf([this.lastToken])

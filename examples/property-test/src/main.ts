@@ -1,5 +1,5 @@
-// Four state machines, three of them wrong, against `simulate` and `testStateMachine`. Prints the smallest input that
-// shows what is wrong with each. Exits with 1 unless exactly the wrong ones were found.
+// Runs `simulate` and `testStateMachine` on four state machines, three of which are buggy, and prints a minimal
+// counterexample for each bug. Exits with 1 unless exactly the buggy ones fail.
 import fc from 'fast-check'
 import { arbCluster, arbFaultPlan, arbWorkload, simulate, testStateMachine } from 'helios-raft/testing'
 import { type Acquire, Locks, LocksByWallClock, LocksReadLazily, LocksWithoutToken } from './locks.js'
@@ -13,7 +13,7 @@ const acquire: fc.Arbitrary<Acquire> = fc.record(
   { noNullPrototype: true },
 )
 
-/** What the simulator finds; null for nothing. */
+/** Resolves with the failure that the simulator finds, or null if there is none. */
 async function findBySimulation(stateMachine: () => Locks): Promise<string | null> {
   const run = fc.record({
     cluster: arbCluster({ voters: [1, 3] }),
@@ -27,7 +27,7 @@ async function findBySimulation(stateMachine: () => Locks): Promise<string | nul
   return `${(errorInstance as Error).message}\n  counterexample: ${fc.stringify(counterexample?.[0])}`
 }
 
-/** What the conformance suite finds; null for nothing. */
+/** Resolves with the failure that the conformance suite finds, or null if there is none. */
 async function findBySuite(stateMachine: () => Locks): Promise<string | null> {
   return testStateMachine(stateMachine, { command: acquire, seed: 1, numRuns: 50 }).then(
     () => null,
@@ -35,7 +35,7 @@ async function findBySuite(stateMachine: () => Locks): Promise<string | null> {
   )
 }
 
-/** The wall clocks here differ by a minute from each machine to the next. */
+/** Each simulated machine's wall clock is one minute ahead of the previous one's. */
 let machines = 0
 const wallClockOfAnotherMachine = (): (() => number) => {
   const nowMs = 1_700_000_000_000 + machines++ * 60_000

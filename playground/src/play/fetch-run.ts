@@ -1,11 +1,11 @@
-// Loads a recorded run from a file or a URL, and explains in one sentence why that fails.
+// Loads a recorded run from a file or a URL. Failures are reported as one-sentence messages for the user.
 import { isRaftError } from '../../../dist/errors.js'
 import { openRun, type RecordedRun } from './recorded-run.js'
 
-/** A typical run of the simulator is a few MB. */
+/** Size limit for a trace. A typical simulator run is a few MB. */
 const MOST_BYTES = 64 * 1024 * 1024
 
-/** Its message is shown to the user. */
+/** An error whose message is shown to the user. */
 export class OpenError extends Error {}
 
 export type Progress = (lines: number) => void
@@ -17,7 +17,7 @@ export async function runOfFile(file: File, progress: Progress): Promise<Recorde
 }
 
 /**
- * Sends no cookies and no referrer.
+ * Fetches a run, without sending cookies or a referrer.
  * @throws OpenError
  */
 export async function runOfUrl(address: string, base: string, progress: Progress): Promise<RecordedRun> {
@@ -52,7 +52,7 @@ async function readRun(name: string, chunks: AsyncIterable<Uint8Array>, progress
   }
 }
 
-/** The errors of the trace reader already name the line and the remedy. */
+/** Explains why a trace can't be played. The trace reader's errors already include the line and the fix. */
 function whyNot(error: unknown): string {
   if (!isRaftError(error)) return `${error instanceof Error ? error.message : String(error)}.`
   if (/^line 1 .*'seed \d+'/.test(error.message)) {
@@ -78,7 +78,7 @@ const tooLarge = (name: string): OpenError =>
     `${name} is larger than this page’s limit of ${MOST_BYTES / 1024 / 1024} MB. Read it with \`npm run replay -- FILE\`.`,
   )
 
-/** Streams are not iterable in every browser. */
+/** Iterates over a stream, because not every browser supports async iteration of streams. */
 async function* chunksOf(stream: ReadableStream<Uint8Array>): AsyncGenerator<Uint8Array> {
   const reader = stream.getReader()
   try {

@@ -3,7 +3,7 @@ import type { Message, NodeId } from 'helios-raft/core'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
 import type { Flight } from '../world/network.js'
 
-/** How long a lost message is shown, ms of the run. */
+/** How long a lost message is shown, in simulated ms. */
 const LOST_AFTER_MS = 5
 
 export class FlightBook {

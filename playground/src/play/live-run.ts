@@ -1,5 +1,5 @@
-// A run that is simulated on the page. The same scene, seed and deeds always give the same run, so the user can go back to any moment
-// and continue differently.
+// A run that is simulated on the page. The same scene, seed and actions always produce the same run, so the user can
+// rewind to any point and continue differently.
 import type { LogEntry } from 'helios-raft/core'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
@@ -12,7 +12,7 @@ import type { Flight } from '../world/network.js'
 import { type Setup, World } from '../world/world.js'
 import { nodeNames, type Run } from './run.js'
 
-/** How many moments the user can go back. */
+/** Maximum number of moments kept for rewinding. */
 const MOST_MOMENTS = 20_000
 
 export interface LiveSettings {
@@ -26,9 +26,9 @@ export interface LiveSettings {
 interface DoneDeed {
   readonly deed: Deed
   readonly atMs: number
-  /** Steps of the world before it. */
+  /** Number of simulation steps before the action. */
   readonly steps: number
-  /** Lines of the trace before it. */
+  /** Number of trace lines before the action. */
   readonly lines: number
 }
 
@@ -91,7 +91,7 @@ export class LiveRun implements Run {
     this.#world.do(deed)
   }
 
-  /** The same run up to that moment, to continue differently from there. */
+  /** Replays this run up to `moment` and returns the copy, which can then continue differently. */
   upTo(moment: Moment): LiveRun {
     const again = new LiveRun(this.settings)
     for (const { deed, atMs, steps, lines } of this.#deeds) {

@@ -1,24 +1,24 @@
-// The position in a run and the playback speed. Independent of the page.
+// Playback state: the position in a run and the speed. Independent of the DOM.
 import type { Broken, Moment, Told } from '../story/moment.js'
 import { momentAt, type Run } from './run.js'
 
-/** The longest pause in the playback of a recorded run, s. */
+/** Longest idle gap in the playback of a recorded run, in seconds. */
 const LONGEST_WAIT_S = 0.5
-/** How long the animation of a step takes, s. */
+/** Duration of a step's animation, in seconds. */
 const STEP_S = 0.45
-/** How far one step may advance, ms of the run. */
+/** How far one step may advance, in simulated ms. */
 const FARTHEST_STEP_MS = 3_000
 
 export class Player {
   run: Run
-  /** Time of the run, ms. */
+  /** Current position, in simulated ms. */
   atMs = 0
   isPlaying = false
-  /** Ms of the run per second. */
+  /** Playback speed, in simulated ms per real second. */
   speed = 50
-  /** Jump from step to step without animation. */
+  /** Whether to jump between steps without animation (reduced motion). */
   isCalm = false
-  /** Counted from the start of the run, including forgotten moments. */
+  /** Index of the current moment from the start of the run, including dropped moments. */
   #index: number
   /** The step that is being animated. */
   #glide: { readonly index: number; readonly atMs: number; readonly speed: number } | null = null
@@ -42,7 +42,7 @@ export class Player {
     return this.atMs >= this.run.endsAt && this.#index >= this.run.forgotten + this.run.moments.length - 1
   }
 
-  /** The moments up to this one that have a sentence, newest first. */
+  /** Yields the moments that have narration, up to the current one, newest first. */
   *history(): Generator<Moment> {
     const { tellings } = this.run
     const { line } = this.moment
@@ -58,7 +58,7 @@ export class Player {
     return this.run.tellings.find((moment) => moment.line <= line && moment.broken !== null)?.broken ?? null
   }
 
-  /** Advances by this much real time. */
+  /** Advances playback by `seconds` of real time. */
   pass(seconds: number): void {
     const glide = this.#glide
     if (glide !== null) {
@@ -140,7 +140,7 @@ export class Player {
     else if (run.endsAt < Number.POSITIVE_INFINITY) this.#skipSilence()
   }
 
-  /** A recorded run may be silent for minutes. */
+  /** Skips idle gaps, which can last for minutes in a recorded run. */
   #skipSilence(): void {
     const next = this.run.moments[this.#index + 1 - this.run.forgotten]
     if (next !== undefined) this.atMs = Math.max(this.atMs, next.atMs - this.speed * LONGEST_WAIT_S)

@@ -8,7 +8,7 @@ import type { Broken, Moment } from '../story/moment.js'
 import { FlightBook } from './flight-book.js'
 import { nodeNames, type Run } from './run.js'
 
-/** How many lines are read before yielding to the browser. */
+/** Number of lines to read before yielding to the browser. */
 const LINES_AT_ONCE = 500
 /** The largest initial size of a simulated cluster. */
 const MOST_NODES = 7
@@ -17,7 +17,7 @@ const MOST_NAMES = 24
 
 export interface RecordedRun extends Run {
   readonly header: TraceHeader
-  /** Steps that the core in this page has replayed. */
+  /** Number of steps that the core in this page has replayed. */
   readonly steps: number
   /** The first line at which this core behaves differently; null if there is none. */
   readonly divergedAt: number | null
@@ -52,7 +52,7 @@ export async function openRun(
     if (line.number % LINES_AT_ONCE === 0) await breathe(line.number)
   }
   const verdict = verdictOf(chronicle.moments, end)
-  // The simulator stops all nodes after a violation, which is not part of the story.
+  // Drop the moments after a violation, which only show the simulator stopping all nodes.
   const last = verdict === null ? undefined : chronicle.moments.indexOf(verdict.moment) + 1
   const moments = chronicle.moments.slice(0, last)
   const endsAt = moments.at(-1)?.atMs ?? 0

@@ -5,24 +5,24 @@ import type { Flight } from '../world/network.js'
 
 export interface Run {
   readonly moments: readonly Moment[]
-  /** The moments that have a sentence. */
+  /** The moments that have narration. */
   readonly tellings: readonly Moment[]
   /** How many earlier moments have been dropped. */
   readonly forgotten: number
   /** Sorted by `sentAt`. */
   readonly flights: readonly Flight[]
-  /** When it ends, ms; Infinity for never. */
+  /** End time in ms; Infinity for a live run. */
   readonly endsAt: number
-  /** Simulates up to that time. Does nothing in a recorded run. */
+  /** Simulates up to `atMs`. A no-op for a recorded run. */
   extendTo(atMs: number): void
-  /** Simulates one more event. False if there is none. */
+  /** Simulates one more event. Returns false if there is none. */
   extend(): boolean
 }
 
-/** The messages in flight at that time. */
+/** Returns the messages in flight at `atMs`. */
 export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
   const aloft: Flight[] = []
-  // Search backwards. No message stays in flight while 500 later ones end.
+  // Search backwards, and stop after 500 finished messages: no earlier message can still be in flight.
   for (let at = flights.length - 1, old = 0; at >= 0 && old < 500; at--) {
     const flight = flights[at] as Flight
     if (flight.endsAt <= atMs) old += 1
@@ -31,7 +31,7 @@ export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
   return aloft
 }
 
-/** The last moment up to that time, counted from the start of the run. */
+/** Returns the index of the last moment at or before `atMs`, counted from the start of the run. */
 export function momentAt({ moments, forgotten }: Run, atMs: number): number {
   let [low, high] = [0, moments.length - 1]
   while (low < high) {

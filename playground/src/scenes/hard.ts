@@ -74,7 +74,7 @@ export const FIGURE_8: Scene = {
       ],
     },
     {
-      // Its first attempt fails, because it doesn't know n1's term yet.
+      // n5's first attempt fails, because it doesn't know n1's term yet.
       when: (world) => (world.machine('n5').core?.state.currentTerm ?? 0) >= 4,
       deeds: () => [{ type: 'timeout', node: 'n5' }],
     },

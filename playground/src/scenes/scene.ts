@@ -1,4 +1,4 @@
-// A starting situation, and the scripted events that follow.
+// Defines a scene: an initial cluster state, and the scripted events that follow.
 import type { NodeId } from 'helios-raft/core'
 import type { Disk } from '../world/disk.js'
 import type { Cue, World } from '../world/world.js'
@@ -16,14 +16,14 @@ interface BreakableRule {
   readonly bug: string
   /** The rule, as a sentence. */
   readonly text: string
-  /** Whether it is off by default. */
+  /** Whether the rule is off by default. */
   readonly isBroken: boolean
   /** Replaces the text of the scene when the user has flipped the switch. */
   readonly otherwise: SceneText
 }
 
 export interface Scene extends SceneText {
-  /** Its name in the URL. */
+  /** The scene's name in the URL. */
   readonly name: string
   readonly title: string
   readonly nodes: number
@@ -36,12 +36,12 @@ export interface Scene extends SceneText {
   readonly rule?: BreakableRule
 }
 
-/** The text that describes what happens with the rule on or off. */
+/** Returns the scene's description for the given state of its rule switch. */
 export function textOf(scene: Scene, isRuleBroken: boolean): SceneText {
   return scene.rule === undefined || scene.rule.isBroken === isRuleBroken ? scene : scene.rule.otherwise
 }
 
-/** True from this time on. */
+/** A cue condition that holds from `atMs` on. */
 export const after =
   (atMs: number) =>
   (world: World): boolean =>
@@ -52,14 +52,14 @@ export const leads =
   (world: World): boolean =>
     world.machine(node).core?.state.role === 'leader'
 
-/** There is a leader, and all running nodes know that everything up to `index` is committed. */
+/** A cue condition: there is a leader, and all running nodes know that everything up to `index` is committed. */
 export const allKnow =
   (index: number) =>
   (world: World): boolean =>
     world.leader !== null &&
     [...world.machines.values()].every(({ core }) => core === null || core.state.commitIndex >= index)
 
-/** The id of the leader. Call it only when there is one. */
+/** Returns the leader's id. Call only when there is a leader. */
 export function leaderOf(world: World): NodeId {
   return world.leader?.id ?? ''
 }

@@ -1,5 +1,5 @@
-// Turns the lines of a trace into moments, one for each fault and for each event of a core with its consequences. The lines contain
-// everything (docs/reference/trace-format.md), so no Raft logic is repeated here.
+// Groups trace lines into moments: one per fault, and one per core event together with its effects. The trace is
+// self-contained (docs/reference/trace-format.md), so no Raft logic is duplicated here.
 import type { CoreView, NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
@@ -21,11 +21,13 @@ type Fields = Readonly<Record<string, unknown>>
 interface ChronicleOptions {
   /** The nodes to show before they start. */
   readonly nodes: readonly NodeId[]
-  /** The initial entries on their disks. A trace has only the terms of these. */
+  /** The initial entries on each node's disk. A trace records only their terms. */
   readonly texts?: ReadonlyMap<NodeId, readonly EntryView[]> | undefined
   /** How many moments are kept. @defaultValue all */
   readonly mostMoments?: number
-  /** Whether to check the rules here. The simulator's checks are stricter, and write their result into the trace. */
+  /**
+   * Whether to check the safety rules here. The simulator runs stricter checks, and records their result in the trace.
+   */
   readonly judges: boolean
   /** Whether a rule is switched off, so that Raft's guarantees don't apply. */
   readonly hasBug: boolean
@@ -33,7 +35,7 @@ interface ChronicleOptions {
 
 export class Chronicle {
   readonly moments: Moment[] = []
-  /** The few moments that have a sentence. */
+  /** The subset of moments that have narration. */
   readonly tellings: Moment[] = []
   /** How many earlier moments have been dropped. */
   forgotten = 0
@@ -53,8 +55,9 @@ export class Chronicle {
   }
 
   /**
-   * @param core - the current core of that node, for its election timer; null if there is none
-   * @param steps - the steps of the world so far
+   * Processes one trace line.
+   * @param core - the node's current core, for its election timer; null if there is none
+   * @param steps - the number of simulation steps so far
    */
   take({ number, atMs, node: id, body }: TraceLine, core: CoreView | null = null, steps: number = 0): void {
     const before = this.#nodes.get(id) ?? { ...UNKNOWN, id }
@@ -95,7 +98,7 @@ export class Chronicle {
     this.tellings.push(moment)
   }
 
-  /** A run can last for hours. */
+  /** Drops the oldest moments to bound memory, because a run can last for hours. */
   #forget(): void {
     if (this.moments.length <= this.#mostMoments) return
     const dropped = Math.floor(this.#mostMoments / 2)
@@ -152,7 +155,7 @@ function changed(node: NodeView, atMs: number, body: StepBody): NodeView {
   return { ...node, state: state ?? node.state, heardAt }
 }
 
-/** A crash loses what was not on disk. */
+/** Returns the node with only its persisted entries, as after a crash. */
 function saved(node: NodeView): NodeView {
   const durable = node.state?.persisted.index ?? Number.POSITIVE_INFINITY
   return { ...node, log: node.log.filter(({ index }) => index <= durable) }

@@ -6,17 +6,20 @@ type Fields = Readonly<Record<string, unknown>>
 
 /** The longest log that the page accepts. The simulator's logs have a few hundred entries. */
 const MOST_ENTRIES = 100_000
-/** How many bytes of an entry are kept. */
+/** Maximum number of bytes of an entry that are kept for display. */
 const MAX_TEXT = 60
 
-/** The log after an `append`. */
+/** Returns the log after an `append` step. */
 export function entriesOf({ log, baseIndex }: NodeView, body: StepBody): readonly EntryView[] {
   const entries = (body['entries'] as readonly Fields[]).map(viewOf)
   const first = entries[0]?.index ?? 1
   return [...log.slice(0, Math.max(0, first - baseIndex - 1)), ...entries]
 }
 
-/** The log that a node found on its disk. The trace has its terms; the texts come from before the restart. */
+/**
+ * Returns the log that a node restored from disk. The trace has only the terms, so the texts are taken from before the
+ * restart.
+ */
 export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pick<NodeView, 'log' | 'baseIndex'> {
   const restored = body['restored'] as Fields
   const [first, last] = [Number(restored['firstIndex']), Number(restored['lastIndex'])]

@@ -1,4 +1,4 @@
-// Sentences for the faults of the page and of the simulator.
+// Describes the faults of the playground and the simulator in plain sentences.
 type Fields = Readonly<Record<string, unknown>>
 
 interface FaultText {

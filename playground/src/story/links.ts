@@ -1,4 +1,4 @@
-// Which links are cut after a fault.
+// Tracks which links are cut after each fault.
 import type { NodeId } from 'helios-raft/core'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
 import type { Cuts } from './moment.js'

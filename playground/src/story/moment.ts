@@ -1,4 +1,4 @@
-// What a run looks like at one moment. Moments are immutable, so that the user can go back to them.
+// The state of a run at one moment. Moments are immutable, so that the user can rewind to them.
 import type { NodeId } from 'helios-raft/core'
 import type { StateView } from '../../../dist/testing/trace/format.js'
 
@@ -14,13 +14,13 @@ export interface NodeView {
   readonly isUp: boolean
   /** The state of the core; null while the node is down. */
   readonly state: StateView | null
-  /** Begins with the entry after `baseIndex`. */
+  /** The log entries after `baseIndex`. */
   readonly log: readonly EntryView[]
-  /** Everything up to here is in a snapshot. */
+  /** Last index that is covered by a snapshot. */
   readonly baseIndex: number
-  /** When it last heard from a leader, was the leader, or started, ms. */
+  /** Time at which the node last heard from a leader, was the leader, or started, in ms. */
   readonly heardAt: number
-  /** Its running election timeout; null for a leader, or if unknown. */
+  /** The node's current election timeout interval; null for a leader, or if unknown. */
   readonly patience: { readonly from: number; readonly until: number } | null
 }
 
@@ -32,7 +32,7 @@ export type Tone = 'plain' | 'vote' | 'leader' | 'entry' | 'commit' | 'trouble' 
 export interface Told {
   readonly text: string
   readonly tone: Tone
-  /** Shown only with “Details”. */
+  /** Whether the line is shown only when “Details” is on. */
   readonly isMinor: boolean
 }
 
@@ -44,10 +44,10 @@ export interface Broken {
 }
 
 export interface Moment {
-  /** First line of the trace that belongs to it. */
+  /** Number of the moment's first trace line. */
   readonly line: number
   readonly atMs: number
-  /** The node that it happened to. */
+  /** The affected node, if any. */
   readonly node: NodeId | null
   readonly nodes: ReadonlyMap<NodeId, NodeView>
   readonly cuts: Cuts
@@ -55,6 +55,6 @@ export interface Moment {
   readonly broken: Broken | null
   /** The terms of all entries that were ever committed, in log order; 0 if unknown. */
   readonly committed: readonly number[]
-  /** Steps of the world that is simulated on the page; 0 for a recorded run. */
+  /** Number of simulation steps so far; 0 for a recorded run. */
   readonly steps: number
 }

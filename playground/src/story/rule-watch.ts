@@ -8,12 +8,12 @@ export class RuleWatch {
   readonly #leaders = new Map<number, NodeId>()
   /** The node that first committed each entry, at index - 1. */
   readonly #committers: NodeId[] = []
-  /** Terms of the committed entries. Never changed, only replaced. */
+  /** Terms of the committed entries. The array is replaced, never mutated. */
   committed: readonly number[] = []
 
   #isBroken = false
 
-  /** Returns only the first violation. Later ones are its consequences. */
+  /** Checks one step. Only the first violation is returned, because later ones are its consequences. */
   take(id: NodeId, body: StepBody, node: NodeView | undefined): Broken | null {
     const broken = node === undefined ? null : this.#look(id, body, node)
     if (broken === null || this.#isBroken) return null

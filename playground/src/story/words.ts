@@ -1,4 +1,5 @@
-// What just happened, in plain words. Each sentence says who did what and why, for somebody who has never seen Raft.
+// Narrates trace steps in plain language. Each sentence explains which node did what and why, for readers who are new
+// to Raft.
 import type { NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import { textOf } from './entries.js'
@@ -9,11 +10,11 @@ export interface Happening {
   readonly id: NodeId | 'world'
   readonly atMs: number
   readonly body: StepBody
-  /** The node before it. */
+  /** The node's state before the step. */
   readonly before: NodeView
-  /** All nodes after it. */
+  /** The state of all nodes after the step. */
   readonly nodes: ReadonlyMap<NodeId, NodeView>
-  /** Whether a rule is switched off. The sentences then promise nothing. */
+  /** Whether a rule is switched off, in which case the narration omits Raft's guarantees. */
   readonly hasBug: boolean
 }
 
@@ -62,7 +63,7 @@ const TELLERS: Readonly<Record<string, Teller>> = {
   fault: ({ body }) => faultText(body['fault'] as Fields),
 }
 
-/** Returns nothing for steps that only interest experts. */
+/** Returns the narration for a step; empty for steps that only interest experts. */
 export function tell(happening: Happening): readonly Told[] {
   const told = Object.hasOwn(TELLERS, happening.body.step) ? TELLERS[happening.body.step]?.(happening) : null
   return told === null || told === undefined ? [] : [told]
@@ -139,7 +140,7 @@ function append({ id, body, before }: Happening): Told {
 
 function commit({ id, body, before, nodes, hasBug }: Happening): Told | null {
   const [first, last] = [number(body, 'first'), number(body, 'last')]
-  // It came with a snapshot.
+  // These entries arrived as part of a snapshot.
   if (last <= before.baseIndex) return null
   const state = stateOf(body)
   const which = range(first, last)
@@ -175,7 +176,7 @@ function message({ id, body, before, nodes }: Happening): Told | null {
     const tone = state?.votedFor === to || state?.votedFor === null ? say : detail
     return tone('vote', `${id} doesn’t vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
   }
-  // Round 0 is a greeting: it only announces the term.
+  // Round 0 is not a real pre-vote: it only announces the term.
   if (
     sent['type'] === 'preVoteResponse' &&
     sent['voteGranted'] !== true &&
@@ -187,7 +188,7 @@ function message({ id, body, before, nodes }: Happening): Told | null {
   if (sent['type'] === 'appendEntriesResponse' && sent['outcome'] === 'mismatch') {
     return detail('entry', `${id} lacks the entry before these, so ${to} has to start further back.`)
   }
-  // The sender doesn't know that the receiver is down, but the reader does.
+  // Don't narrate messages to a node that is down: the reader knows that, although the sender doesn't.
   if (nodes.get(to)?.isUp !== true) return null
   if (sent['type'] === 'installSnapshot')
     return say('entry', `${to} needs entries that ${id} has discarded, so ${id} sends its snapshot.`)
@@ -195,7 +196,7 @@ function message({ id, body, before, nodes }: Happening): Told | null {
   return null
 }
 
-/** Why a node doesn’t vote for a candidate. */
+/** Explains why a node denied a candidate its vote. */
 function refusal(candidate: StateView | null, own: StateView | null, candidateId: NodeId): string {
   if (own === null || candidate === null) return 'the request is out of date'
   const isNewer =
@@ -214,7 +215,7 @@ const range = (first: number, last: number): string =>
   first >= last ? `entry ${first}` : `entries ${first} to ${last}`
 const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1)
 
-/** `n1, n2 and n3` */
+/** Formats names as `n1, n2 and n3`. */
 export function list(names: readonly string[]): string {
   return names.length < 2 ? (names[0] ?? 'nobody') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`
 }

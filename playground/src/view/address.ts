@@ -24,7 +24,7 @@ export function wishIn(hash: string): Wish {
   return { type: 'scene', settings, unknown: name === null || name === scene.name ? null : name }
 }
 
-/** The shortest fragment for these settings. */
+/** Returns the shortest URL fragment for these settings. */
 export function addressOf({ scene, nodes, seed, isRuleBroken }: LiveSettings): string {
   const words = new URLSearchParams({ scene: scene.name })
   if (nodes !== scene.nodes) words.set('nodes', String(nodes))

@@ -18,7 +18,7 @@ export function App({ desk }: { readonly desk: Desk }): VNode {
   const { player, opened, notice, chosen, isDetailed } = desk
   const { moment } = player
   const hasBug = opened === null ? desk.live.settings.isRuleBroken : typeof opened.run.header.bug === 'string'
-  // These change only with the moment, which can last for a hundred frames.
+  // Memoized, because these change only with the moment, which can last for a hundred frames.
   const logs = useMemo(() => <Logs moment={moment} hasBug={hasBug} />, [moment, hasBug])
   const headline = useMemo(() => <Headline moment={moment} broken={player.broken} />, [moment, player])
   const story = useMemo(() => <Story desk={desk} />, [moment, isDetailed, player])

@@ -17,7 +17,7 @@ export interface Opened {
 export class Desk {
   player: Player
   live: LiveRun
-  /** Null while the run is simulated on the page. */
+  /** The open recording; null while a live run is shown. */
   opened: Opened | null = null
   /** The progress or the error of opening a run. */
   notice: { readonly text: string; readonly isProblem: boolean } | null = null
@@ -36,7 +36,7 @@ export class Desk {
     this.player = this.#playerOf(this.live)
   }
 
-  /** Shows what the fragment of the URL asks for. */
+  /** Shows the scene or run that the URL fragment specifies. */
   follow(hash: string): void {
     const wish = wishIn(hash)
     if (wish.type === 'run') return void this.openUrl(wish.url)
@@ -129,7 +129,7 @@ export class Desk {
   }
 }
 
-/** Plays a recorded run in about a minute, whether it lasted a second or many minutes. */
+/** Returns a speed that plays a recorded run in about a minute, whether it lasted a second or many minutes. */
 function speedOf({ moments, endsAt }: RecordedRun): number {
   const tellingMs = Math.max(1, endsAt - (moments[0]?.atMs ?? 0))
   return Math.min(5_000, Math.max(5, tellingMs / 60))

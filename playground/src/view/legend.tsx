@@ -1,4 +1,4 @@
-// What the shapes in the ring mean.
+// The legend for the shapes in the cluster diagram.
 import type { VNode } from 'preact'
 import { EntryShape, Quiet, Sign } from './packet.js'
 

@@ -85,7 +85,7 @@ function Row({ node, indexes, committed }: RowProps): VNode {
   )
 }
 
-/** `known`: committed, and this node knows it. `committed`: it doesn't know yet. */
+/** `known`: committed, and this node knows it. `committed`: committed, but this node doesn't know yet. */
 type Standing = 'known' | 'committed' | 'open'
 
 const STANDINGS: Readonly<Record<Standing, string>> = {
@@ -113,5 +113,5 @@ function Entry({ entry, standing }: EntryProps): VNode | null {
   )
 }
 
-/** The tooltip shows the whole command. */
+/** Truncates a command. The tooltip shows it in full. */
 const short = (text: string): string => (text.length <= 10 ? text : `${text.slice(0, 9)}…`)

@@ -3,7 +3,7 @@ import { render } from 'preact'
 import { App } from './app.js'
 import { Desk } from './desk.js'
 
-/** The most time that one frame counts for, s, so that the run doesn't jump after the browser has paused the tab. */
+/** Cap on the time per frame, in seconds, so that the run doesn't jump after the browser has paused the tab. */
 const LONGEST_FRAME_S = 0.1
 
 const root = document.getElementById('page') as HTMLElement

@@ -1,4 +1,5 @@
-// A recorded run: what it is, whether the core in this page agrees with it, and which rule it broke. Also the form that opens one.
+// The card for a recorded run: its origin, whether this page's core replays it identically, and any violation. Also the
+// form for opening a run.
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { BUGS } from '../../../dist/testing/bugs/index.js'

@@ -1,4 +1,4 @@
-// A message in flight. Its shape shows its type, and colour only repeats that.
+// Draws a message in flight. Its shape conveys its type, so colour is never the only cue.
 import type { Message } from 'helios-raft/core'
 import type { VNode } from 'preact'
 import type { Flight } from '../world/network.js'
@@ -18,7 +18,7 @@ export function Packet({ flight, atMs, isReceiverDown, places }: PacketProps): V
   const [from, to] = [places.get(flight.from), places.get(flight.to)]
   if (from === undefined || to === undefined) return null
   const way = (atMs - flight.sentAt) / (flight.endsAt - flight.sentAt || 1)
-  // Nobody knows where a message is lost, so it fades out halfway.
+  // A lost message fades out halfway, because the point of loss is unknown.
   const share = flight.isLost ? way / 2 : way
   const [dx, dy] = [to.x - from.x, to.y - from.y]
   const length = Math.hypot(dx, dy)
@@ -69,7 +69,7 @@ export function EntryShape({ look, size = 16 }: { readonly look: string; readonl
   return <rect class={`entry ${look}`} x={-size / 2} y={-size / 2} width={size} height={size} rx="3" />
 }
 
-/** Small, because there are many of them. */
+/** A small dot for routine messages, such as heartbeats and acknowledgements. */
 export function Quiet({ look }: { readonly look: 'got' | 'quiet' }): VNode {
   return <circle class={look} r={look === 'got' ? 5 : 4} />
 }

@@ -9,7 +9,7 @@ export interface Place {
   readonly y: number
 }
 
-/** In a ring, the first one on top. */
+/** Lays out the nodes in a ring, with the first at the top. */
 export function placesOf(ids: readonly NodeId[]): ReadonlyMap<NodeId, Place> {
   return new Map(
     ids.map((id, at) => {

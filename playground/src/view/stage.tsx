@@ -106,7 +106,7 @@ function Node({ node, place, atMs, isChosen, onChoose }: NodeProps): VNode {
   )
 }
 
-/** Enter and space press a button. */
+/** Returns a key handler that activates a button on Enter or Space. */
 const pressed =
   (press: () => void) =>
   (event: KeyboardEvent): void => {

@@ -1,9 +1,10 @@
-// An action on the cluster, as data. A run is defined by its scene, seed and deeds, so it can be repeated up to any moment.
+// An action on the cluster, as data. A run is defined by its scene, seed and actions, so it can be replayed up to any
+// point.
 import type { NodeId } from 'helios-raft/core'
 
 export type Deed =
   | { readonly type: 'restart' | 'timeout' | 'snapshot'; readonly node: NodeId }
-  /** `takesMessages`: its messages in flight are lost too. */
+  /** With `takesMessages`, the node's in-flight messages are lost too. */
   | { readonly type: 'kill'; readonly node: NodeId; readonly takesMessages?: boolean }
   /** A client sends a command to this node, or to the current leader. */
   | { readonly type: 'propose'; readonly command: string; readonly node: NodeId | 'leader' }
@@ -12,7 +13,7 @@ export type Deed =
   | { readonly type: 'cut'; readonly from: NodeId; readonly to: NodeId }
   /** Ends every partition and cut. */
   | { readonly type: 'heal' }
-  /** How long messages to and from this node take, ms. */
+  /** Sets the latency of messages to and from this node, in ms. */
   | { readonly type: 'slow'; readonly node: NodeId; readonly latencyMs: number }
-  /** How long messages between two nodes take, ms. */
+  /** Sets the latency between two nodes, in ms. */
   | { readonly type: 'slowLink'; readonly nodes: readonly [NodeId, NodeId]; readonly latencyMs: number }

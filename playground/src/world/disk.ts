@@ -1,4 +1,4 @@
-// What a node finds when it restarts: its term, vote, log and snapshot.
+// A node's persistent state: its term, vote, log and snapshot.
 import {
   type Configuration,
   type HardState,
@@ -14,7 +14,7 @@ export interface Disk {
   readonly hardState: HardState
   /** The snapshot that covers everything before the first entry; null if the log is complete. */
   readonly snapshot: SnapshotMeta | null
-  /** Position before the first entry. */
+  /** Index just before the first log entry. */
   readonly baseIndex: number
   readonly baseTerm: Term
   readonly log: readonly LogEntry[]
@@ -28,7 +28,7 @@ export const EMPTY_DISK: Disk = {
   log: [],
 }
 
-/** A disk whose log holds an entry for each of `terms`. */
+/** Creates a disk whose log holds an entry for each of `terms`. */
 export function diskOf(terms: readonly Term[], currentTerm?: Term, votedFor: NodeId | null = null): Disk {
   const log = terms.map((term, at) => {
     // Each term writes a different key.

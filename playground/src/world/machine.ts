@@ -22,19 +22,19 @@ import type { Internals, SteppedCore } from '../../../dist/node/rules/internals.
 import { SIMULATION_EPOCH_MS } from '../../../dist/testing/world/virtual-clock.js'
 import { type Disk, restoredFrom } from './disk.js'
 
-/** How long a write takes, ms. */
+/** Latency of a disk write, in ms. */
 const DISK_MS = 3
 
 interface Write {
   readonly hardState: HardState | null
   readonly entries: readonly LogEntry[]
   readonly epoch: number
-  /** Sent once the write is durable. */
+  /** Messages to send once the write is durable. */
   readonly after: readonly Envelope[]
   readonly endsAt: number
 }
 
-/** What a node can do to the world around it. */
+/** The interface through which a node interacts with the simulation. */
 export interface Surroundings {
   readonly now: number
   send(from: NodeId, to: NodeId, message: Message): void
@@ -49,9 +49,9 @@ export class Machine {
   disk: Disk
   core: SteppedCore | null = null
   boot = 0
-  /** How far its clock is ahead of the world's, ms. */
+  /** Offset of the node's clock from simulation time, in ms. */
   clockAhead = 0
-  /** The log as the core believes it to be. */
+  /** The core's view of the log, including entries that aren't persisted yet. */
   #log: LogEntry[] = []
   #committed = 0
   #deadline = 0
@@ -97,7 +97,7 @@ export class Machine {
     return this.#world.now + this.clockAhead
   }
 
-  /** When its next timer or write is due, in the world's time. */
+  /** Simulation time at which the node's next timer or write is due. */
   get nextAt(): number {
     if (this.core === null) return Number.POSITIVE_INFINITY
     return Math.min(this.#deadline - this.clockAhead, this.#writes[0]?.endsAt ?? Number.POSITIVE_INFINITY)
@@ -110,7 +110,7 @@ export class Machine {
     else this.step({ type: 'tick', now: this.clock })
   }
 
-  /** Advances its clock until its election timeout fires. */
+  /** Advances the node's clock until its election timeout fires. */
   timeOut(): void {
     for (let tries = 0; tries < 20 && this.core !== null && this.core.state.role !== 'leader'; tries++) {
       const { preVoteRound, currentTerm } = this.core.state
@@ -146,7 +146,7 @@ export class Machine {
     try {
       result = this.core.step(event, output)
     } catch {
-      // An assertion of the core failed, as happens with some broken rules. The process ends.
+      // A core assertion failed, as happens when some rules are switched off. The node crashes.
       this.#world.failed(this, event, output)
       this.crash()
       return
@@ -229,7 +229,7 @@ export class Machine {
     this.disk = { ...this.disk, baseIndex: index, baseTerm, log: this.disk.log.slice(dropped) }
   }
 
-  /** The state is small here, and fits in one message. */
+  /** Sends the snapshot in one message, because the state here is small. */
   #sendSnapshot({ to, term, addedAt, transfer }: SendSnapshot): void {
     const { snapshot: meta } = this.disk
     if (meta === null) return

@@ -11,7 +11,7 @@ export interface Flight {
   readonly to: NodeId
   readonly message: Message
   readonly sentAt: number
-  /** When it arrives or is lost; Infinity if unknown. */
+  /** Time at which the message arrives or is lost; Infinity if unknown. */
   endsAt: number
   isLost: boolean
 }
@@ -22,7 +22,7 @@ export interface Packet {
 }
 
 export class Network {
-  /** In flight, in order of arrival. */
+  /** Packets in flight, sorted by arrival time. */
   readonly packets: Packet[] = []
   readonly #random: () => number
   readonly #cuts = new Set<string>()
@@ -33,7 +33,7 @@ export class Network {
     this.#random = random
   }
 
-  /** Returns its flight. A message on a cut link is lost halfway. */
+  /** Sends a message and returns its flight. A message on a cut link is lost halfway. */
   send(now: number, from: NodeId, to: NodeId, message: Message): Flight {
     const link = linkOf(from, to)
     const [min, max] = LATENCY_MS
