@@ -1,4 +1,4 @@
-// helios-atlasd: one server from flags, environment and a file.
+// Entry point of helios-atlasd: runs one server, configured by flags, the environment and a configuration file.
 import { Access } from './access/access.js'
 import { type AtlasOptions, atlasHelp } from './config/options.js'
 import { raftWords } from './log/raft-words.js'
@@ -34,7 +34,7 @@ async function main(): Promise<void> {
       server.reconfigure(changed)
       ;({ logLevel, logFormat } = changed)
     }
-    // The same command line asks for no text.
+    // The cast is safe: the command line is unchanged, so it still has no flag such as --help.
     const settings = new SettingsReload({ options, load: async () => (await load()) as AtlasOptions, apply, logger })
     return {
       start: () => server.start(),

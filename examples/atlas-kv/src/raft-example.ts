@@ -1,5 +1,6 @@
-// The smallest cluster: `raft-example node-1`, `node-2`, `node-3` in three terminals. Raft ports only, LevelDB in
-// data/node-N, log lines on the terminal, and three sample keys that the first leader writes once. `--config` replaces the addresses.
+// A minimal cluster: run `raft-example node-1`, `node-2` and `node-3` in three terminals. It opens only Raft ports,
+// keeps a LevelDB log in data/node-N, and logs to the terminal. The first leader writes three sample keys once.
+// `--config` overrides the addresses.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Logger } from 'helios-raft'
 import { type DueTicker, RaftNode } from 'helios-raft'
@@ -29,13 +30,13 @@ const MEMBERS: ReadonlyMap<string, string> = new Map([
   ['node-2', '127.0.0.1:9002'],
   ['node-3', '127.0.0.1:9003'],
 ])
-/** Written last: where it exists, all samples were written, even if one has expired since. */
+/** Marker key, written last. If it exists, all samples were written, even if one has since expired. */
 const MARKER = 'raft-example:seeded'
 const BOB_TTL_MS = 5 * 60 * 1000
-/** Between two attempts to write the samples. */
+/** Retry delay for writing the samples. */
 const RETRY_MS = 1_000
 
-/** With what the log says of each, once it is written. */
+/** The sample commands, each with the line to log once it is written. */
 const SAMPLES: readonly (readonly [command: SetCommand, line: string])[] = [
   [sample('user:1:name', 'Alice'), '✓ Set user:1:name = Alice'],
   [sample('user:2:name', 'Bob', BOB_TTL_MS), '✓ Set user:2:name = Bob (TTL: 5m)'],
@@ -106,8 +107,7 @@ class Example {
   }
 
   /**
-   * Writes each key only where it is absent, with the marker last in the same append, so writing them twice does no
-   * harm.
+   * Writes the sample keys. Idempotent: each key is set only if absent, and the marker comes last in the same batch.
    */
   async #seed(): Promise<void> {
     if (this.#isSeeding) return
@@ -132,7 +132,7 @@ class Example {
   }
 }
 
-/** What helios-atlasd would be told by flags. Throws UsageError. */
+/** Translates the arguments into helios-atlasd flags. Throws UsageError. */
 function settingsOf(argv: readonly string[]): readonly string[] | 'help' {
   const isId = (word: string, at: number): boolean =>
     !word.startsWith('-') && !/^--?(config|log-level)$/.test(argv[at - 1] ?? '')
@@ -169,7 +169,7 @@ function builtIn(id: string): readonly string[] {
 async function main(): Promise<void> {
   const settings = settingsOf(process.argv.slice(2))
   if (settings === 'help') return void process.stdout.write(`${USAGE}\n`)
-  // Without the questions of helios-atlasd the settings are no text.
+  // The cast is safe: the settings include no informational flag such as --help.
   const options = (await loadAtlasOptions(settings, {})) as AtlasOptions
   const storage = await serverStorage(options)
   const form = { level: options.logLevel, format: () => options.logFormat }

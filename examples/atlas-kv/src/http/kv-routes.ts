@@ -1,4 +1,5 @@
-// /kv: the data. Each answer with a value, and each write, names the index that If-Match and If-None-Match are about.
+// The /kv routes. Every value that is read, and every write, reports the log index that If-Match and If-None-Match
+// compare against.
 import type { LogIndex } from 'helios-raft'
 import type { Context, Hono } from 'hono'
 import { badRequest, HttpError } from '../admin/http-error.js'
@@ -23,12 +24,12 @@ import {
 } from './kv-request.js'
 import { BodyRoom, bodyOf } from './request-body.js'
 
-/** JSON spells a byte with up to six characters. */
+/** Worst-case JSON expansion: an escaped byte takes six characters. */
 const JSON_GROWTH = 6
 
 const NO_MEMORY = 'the data has reached the memory limit of a member (maxmemory): delete keys, or give all members more'
 
-/** Adds the routes. */
+/** Registers the /kv routes. */
 export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
   const ofList = honours({ parameters: [...LIST_PARAMETERS, ...READ_PARAMETERS] })
   const ofGet = honours({ parameters: READ_PARAMETERS, conditions: ['If-Match'] })
@@ -41,7 +42,7 @@ export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
   app.delete('/kv/:key', ofDelete, (c) => deleteKey(c, options))
 }
 
-/** For the `Allow` header of a request with another method. */
+/** Allowed methods by path, for the `Allow` header of a 405 response. */
 export const KV_METHODS: readonly (readonly [path: string, methods: string])[] = [
   ['/kv', 'GET, HEAD'],
   ['/kv/:key', 'GET, HEAD, PUT, DELETE'],
@@ -67,7 +68,8 @@ async function putKey(c: Context, options: HttpAppOptions, take: (bytes: number)
   if (isFailure(result)) throw new HttpError(400, 'BAD_REQUEST', `the write was refused: ${result.failure}`)
   if (!returnPrevious && result === null) throw unmet()
   const created = returnPrevious ? result === null : condition === 'absent'
-  // A tag here says that a GET gives back what was sent (RFC 9110, 9.3.4), and JSON comes back with other fields.
+  // An ETag on a PUT promises that GET returns the same bytes (RFC 9110, 9.3.4). That is false for JSON, which gains
+  // extra fields.
   if (isRaw) c.header('ETag', etagOf(index, true))
   c.header('X-Raft-Index', String(index))
   return c.json({ key: text, index, created }, created ? 201 : 200)
@@ -93,7 +95,7 @@ async function getKey(c: Context, options: HttpAppOptions): Promise<Response> {
     ? Buffer.from(valueBytes(entry.value))
     : Buffer.from(JSON.stringify({ key: text, ...valueJson(entry) }))
   c.header('Content-Type', isRaw ? 'application/octet-stream' : 'application/json')
-  // The answer to HEAD tells it, too.
+  // Set explicitly, so that HEAD responses include it too.
   c.header('Content-Length', String(body.length))
   return c.body(body)
 }
@@ -110,7 +112,10 @@ async function deleteKey(c: Context, options: HttpAppOptions): Promise<Response>
   return c.json({ deleted: result !== 0 })
 }
 
-/** Like every error, this one says where the leader is. @throws HttpError 503 */
+/**
+ * Rejects a write on a non-leader if --follower-writes is `reject`. Like every error, the response names the leader.
+ * @throws HttpError 503
+ */
 function checkLeads({ followerWrites, node }: HttpAppOptions): void {
   if (followerWrites !== 'reject' || node.isLeader) return
   const where = node.leader === null ? 'the leader, when there is one' : `'${node.leader.id}'`
@@ -122,8 +127,8 @@ function checkLeads({ followerWrites, node }: HttpAppOptions): void {
 }
 
 /**
- * Under a condition it is a SET of a value that has expired already, which leaves no key: all releases of the state machine apply that
- * alike, alone and under an Idempotency-Key.
+ * Builds the command for a DELETE. A conditional delete is a SET with an expiry in the past, which removes the key.
+ * Every state machine release applies that identically, with or without an Idempotency-Key.
  */
 function removal(key: ByteString, condition: SetCondition): SetCommand | DeleteCommand {
   if (condition === 'always') return { type: 'delete', keys: [key] }
@@ -131,8 +136,9 @@ function removal(key: ByteString, condition: SetCondition): SetCommand | DeleteC
 }
 
 /**
- * The condition as the log has it, with one index. Of several it is the one that the key has now: an index that is still to come can't be
- * in a request. @throws HttpError 412
+ * Reduces a write condition to the single index that a log command can carry. Given several ETags, picks the key's
+ * current index; a request cannot name a future index.
+ * @throws HttpError 412
  */
 async function settled(
   condition: WriteCondition,

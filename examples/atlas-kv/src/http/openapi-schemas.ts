@@ -1,11 +1,11 @@
-// The JSON that requests and answers of HTTP hold, as schemas for the OpenAPI document.
+// JSON schemas of the HTTP requests and responses, for the OpenAPI document.
 
 const TEXT = { type: 'string' }
 const FLAG = { type: 'boolean' }
 const INDEX = { type: 'integer', description: 'Index of an entry of the log' }
 const ADDRESS = { type: 'string', description: 'host:port' }
 
-/** Of a value that was read. */
+/** Fields of a value in a read response. */
 const READ = {
   value: { type: 'string', description: 'Text; base64 if encoding says so' },
   encoding: { const: 'base64' },
@@ -35,7 +35,7 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
   Version: allOf({ name: TEXT, version: TEXT, node: TEXT }),
   Status: allOf({ id: TEXT, role: TEXT, currentTerm: { type: 'integer' }, commitIndex: INDEX, explanation: TEXT }),
   Member: allOf(MEMBER, 'metadata'),
-  /** Null if it was removed meanwhile. */
+  /** Null if the member was removed concurrently. */
   ChangedMember: { anyOf: [{ $ref: '#/components/schemas/Member' }, { type: 'null' }] },
   NewMember: allOf(MEMBER, 'suffrage', 'metadata'),
   NewAddress: allOf({ address: ADDRESS }),
@@ -55,7 +55,10 @@ export const SCHEMAS: Readonly<Record<string, object>> = {
   }),
 }
 
-/** An object with all these fields. @param optional - those that may be missing */
+/**
+ * Returns an object schema with the given properties.
+ * @param optional - the properties that are not required
+ */
 function allOf(properties: Readonly<Record<string, object>>, ...optional: readonly string[]): object {
   return { type: 'object', properties, required: Object.keys(properties).filter((name) => !optional.includes(name)) }
 }

@@ -9,15 +9,15 @@ const METRICS_TYPE = 'text/plain'
 
 interface Operation {
   readonly summary: string
-  /** Names in PARAMETERS, those in the path left out. */
+  /** Parameter names (keys of PARAMETERS), excluding path parameters. */
   readonly takes?: readonly string[]
-  /** Names in SCHEMAS. */
+  /** Request body schema, as a key of SCHEMAS. */
   readonly body?: string
-  /** A name in SCHEMAS, or the media type of a non-JSON answer. */
+  /** Response schema as a key of SCHEMAS, or the media type of a non-JSON response. */
   readonly answer: string
-  /** @defaultValue 200 alone */
+  /** Success status codes. @defaultValue [200] */
   readonly statuses?: readonly number[]
-  /** Whether raw bytes may take the place of the JSON of a value. */
+  /** Whether the value may also be sent as raw bytes instead of JSON. */
   readonly isRawToo?: boolean
 }
 
@@ -96,7 +96,7 @@ export function openApi(version: string): object {
   return {
     openapi: '3.1.0',
     info: { title: 'Atlas KV', version },
-    // Without a password everybody may do everything.
+    // The empty entry allows anonymous access, for servers without a password.
     security: [{}, { password: [] }, { user: [] }],
     paths: Object.fromEntries(paths),
     components: {

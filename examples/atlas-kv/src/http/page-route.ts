@@ -1,17 +1,17 @@
-// The cluster's status page at `/`, for browsers. Clients that don't ask for HTML still find nothing there.
+// Serves the cluster's status page at `/` to browsers. Clients that don't request HTML get a 404.
 import type { Context, Next } from 'hono'
 import type { statusPage } from 'helios-raft/status-page'
 import type { ContentfulStatusCode } from 'hono/utils/http-status'
 
 export type Page = ReturnType<typeof statusPage>
 
-/** A browser that opens an address says that it takes HTML; programs that want JSON, or anything, don't. */
+/** Returns whether the request is for the status page. Browsers list `text/html` in Accept; API clients don't. */
 export function wantsPage({ req }: Context): boolean {
   const isRead = req.method === 'GET' || req.method === 'HEAD'
   return isRead && req.path === '/' && /\btext\/html\b/i.test(req.header('Accept') ?? '')
 }
 
-/** Middleware. */
+/** Returns middleware that serves the status page. */
 export function pageRoute(page: Page): (c: Context, next: Next) => Promise<Response | void> {
   return async (c, next) => {
     if (!wantsPage(c)) return next()

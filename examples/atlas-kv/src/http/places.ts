@@ -1,15 +1,15 @@
-// HTTP connection slots. When all are taken, a new connection gets the slot of a client that keeps the server waiting: with half a request,
-// an unread response, or nothing to ask. If the server is busy with all of them, a few more are admitted for probes only, so that a busy
-// server never looks dead.
+// HTTP connection slots. When all are taken, a new connection evicts a client that is idle, has sent a partial request,
+// or isn't reading its response. If all connections are active, a few extra ones are admitted for health probes only,
+// so that a busy server never looks dead.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { ClientDescriptors } from '../doors/client-descriptors.js'
 
-/** Connections beyond the limit that only probes may use. */
+/** Number of extra connections reserved for health probes. */
 const SPARE = 64
-/** Longest wait for a turn without a new connection, ms. */
+/** Maximum wait for an event loop turn without a new connection, in ms. */
 const LONGEST_MS = 1_000
-/** Total size of the responses that clients haven't read yet, bytes. */
+/** Limit on the total size of buffered, unread responses, in bytes. */
 const ANSWERS_BYTES = 128 * 1024 * 1024
 
 interface Exchange {
@@ -20,11 +20,11 @@ interface Exchange {
 export class Places {
   readonly #max: number
   readonly #descriptors: ClientDescriptors | undefined
-  /** The last request of each connection, null before the first; the connections that were heard longest ago come first. */
+  /** Latest request of each connection, or null if there is none yet. Ordered least recently active first. */
   readonly #exchanges = new Map<Socket, Exchange | null>()
   readonly #spare = new WeakSet<Socket>()
 
-  /** Connections that have come. */
+  /** Total number of accepted connections. */
   #comeCount = 0
   #quiet: Promise<void> | null = null
 
@@ -33,7 +33,7 @@ export class Places {
     this.#max = max
   }
 
-  /** Connections that have come so far. */
+  /** Total number of connections accepted so far. */
   get comeCount(): number {
     return this.#comeCount
   }
@@ -56,25 +56,26 @@ export class Places {
     this.#quiet = null
   }
 
-  /** Call it before anything else takes the connections of the server. */
+  /** Starts tracking the server's connections. Call it before anything else intercepts them. */
   watch(server: Server): void {
     server.on('connection', (socket: Socket) => this.#take(socket))
     server.on('request', (request, response) => {
       this.#exchanges.delete(request.socket)
       if (!request.socket.destroyed) this.#exchanges.set(request.socket, { request, response })
     })
-    // The connection has been idle for a while. A client that is waiting for the server may wait longer.
+    // Close a timed-out connection only if the client is stalling. A client that is waiting for the server may keep
+    // waiting.
     server.on('timeout', (socket: Socket) => {
       if (this.#keepsWaiting(socket)) socket.destroy()
     })
   }
 
-  /** Whether the connection is there for a probe alone. */
+  /** Returns whether the connection holds a spare slot, which only serves health probes. */
   isSpare(socket: Socket): boolean {
     return this.#spare.has(socket)
   }
 
-  /** Closes the connections that hold the most memory until a response of that size fits. */
+  /** Closes the connections with the most buffered output until a response of the given size fits. */
   makeRoom(bytes: number): void {
     let heldBytes = bytes
     for (const { writableLength } of this.#exchanges.keys()) heldBytes += writableLength
@@ -105,7 +106,10 @@ export class Places {
     socket.once('close', () => this.#exchanges.delete(socket))
   }
 
-  /** The longest-silent connection from the address that most often keeps the server waiting. */
+  /**
+   * Evicts the least recently active connection of the address with the most stalled or idle connections. Returns false
+   * if there is none.
+   */
   #makePlace(): boolean {
     const waiting = new Map<string | undefined, Socket[]>()
     for (const socket of this.#exchanges.keys()) {

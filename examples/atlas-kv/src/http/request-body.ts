@@ -1,26 +1,33 @@
-// The body of a request, up to a limit. hono's own limit makes a new Request if the length is unknown, as for `curl -X
-// POST` without a body or with a stream. That fails, because Node's Request can't be made from the server's.
+// Reads a request body up to a size limit. Hono's own body limit can't be used: when the length is unknown, as with a
+// stream or a bodiless `curl -X POST`, it constructs a new Request, and Node's Request can't be built from the
+// server's.
 import type { Context } from 'hono'
 import { badRequest, HttpError } from '../admin/http-error.js'
 
 interface BodyLimit {
   readonly maxBytes: number
-  /** Throws the error response for a larger body. */
+  /** Throws the error response for an oversized body. */
   readonly refuse: () => never
-  /** Called with a byte count before the bytes are kept; may throw the error response. */
+  /** Reserves memory for the given number of bytes before they are buffered. May throw an error response. */
   readonly take?: (bytes: number) => void
 }
 
-/** Total for all bodies being read or processed. The same limit as for RESP clients. */
+/** Memory limit for all bodies being read or processed. Matches the limit for RESP clients. */
 const BODIES_BYTES = 512 * 1024 * 1024
-/** Never refused, so that large writes don't keep out the usual ones. The limit of connections bounds them. */
+/**
+ * Bodies up to this size are always admitted, so that large writes can't starve normal ones. The connection limit
+ * bounds their total.
+ */
 const SMALL_BYTES = 64 * 1024
 
-/** The memory that the bodies of all requests share. */
+/** Memory budget shared by all request bodies. */
 export class BodyRoom {
   #heldBytes = 0
 
-  /** The bytes that `work` takes are held until it ends. `take` throws HttpError 429 if they don't fit. */
+  /**
+   * Runs `work`, and releases the bytes it reserved when it finishes. `take` reserves bytes, and throws HttpError 429
+   * if they exceed the budget.
+   */
   async during<T>(work: (take: (bytes: number) => void) => Promise<T>): Promise<T> {
     let ownBytes = 0
     try {
@@ -40,7 +47,7 @@ export class BodyRoom {
   }
 }
 
-/** A client that disconnects midway is not a server error. */
+/** Reads the request body. A client that disconnects midway causes a 400, not a server error. */
 export async function bodyOf(c: Context, limit: BodyLimit): Promise<Uint8Array> {
   try {
     return await read(c, limit)
@@ -52,7 +59,7 @@ export async function bodyOf(c: Context, limit: BodyLimit): Promise<Uint8Array> 
 async function read(c: Context, { maxBytes, refuse, take }: BodyLimit): Promise<Uint8Array> {
   const length = c.req.header('transfer-encoding') === undefined ? c.req.header('content-length') : undefined
   if (length !== undefined) {
-    // The HTTP parser reads no more than the header says.
+    // Content-Length can be trusted, because the HTTP parser never reads past it.
     if (Number(length) > maxBytes) refuse()
     take?.(Number(length))
     return new Uint8Array(await c.req.arrayBuffer())

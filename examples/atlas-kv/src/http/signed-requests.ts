@@ -1,4 +1,5 @@
-// Signed HTTP requests, an alternative to passwords: verified before anything else sees them, and answered with a signature.
+// Signed HTTP requests, an alternative to sending a password. The signature is verified before any route runs, and the
+// response is signed too.
 import { getConnInfo } from '@hono/node-server/conninfo'
 import type { Context, Next } from 'hono'
 import type { Access } from '../access/access.js'
@@ -9,17 +10,20 @@ import { CHALLENGE_HEADER, SIGNATURE_HEADER, SIGNED } from '../doors/node-client
 import { parseProof } from '../doors/signature.js'
 import { bodyOf } from './request-body.js'
 
-/** Only administrative requests are signed, and their bodies are small. */
+/** Only admin requests are signed, and their bodies are small. */
 const MAX_BODY_BYTES = 4_096
 
 const proven = new WeakMap<Context, Identity>()
 
-/** Who has signed that request; null for one that isn't signed. */
+/** Returns the identity that signed the request, or null if it is unsigned. */
 export function signerOf(c: Context): Identity | null {
   return proven.get(c) ?? null
 }
 
-/** Middleware that must run before authentication. @param id - of this node */
+/**
+ * Returns the signature middleware, which must run before password authentication.
+ * @param id - returns this node's id
+ */
 export function signedRequests(access: Access, id: () => string): (c: Context, next: Next) => Promise<void> {
   const gatekeeper = new Gatekeeper(access, id)
   return async (c, next) => {
@@ -58,7 +62,7 @@ async function judge(c: Context, text: string, gatekeeper: Gatekeeper): Promise<
   }
 }
 
-/** An answer that is sent in parts has no signature: only TLS protects it. */
+/** Signs a JSON response. Streamed responses are unsigned and protected only by TLS. */
 async function sign(c: Context, signer: Signer): Promise<void> {
   if (!(c.res.headers.get('Content-Type') ?? '').startsWith('application/json')) return
   const body = new Uint8Array(await c.res.arrayBuffer())

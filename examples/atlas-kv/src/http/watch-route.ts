@@ -1,5 +1,5 @@
-// GET /watch: data changes as server-sent events, on any node, from any index still in its history. Only a position in the history and the
-// piece being sent are kept for each client.
+// GET /watch: streams data changes as server-sent events, on any node, from any index still in that node's history. The
+// only per-client state is a cursor into the history and the chunk being sent.
 import type { LogIndex } from 'helios-raft'
 import type { Context } from 'hono'
 import type { Identity } from '../access/rights.js'
@@ -13,11 +13,11 @@ import { prefixIn } from './key-list.js'
 
 export const WATCH_PARAMETERS: readonly string[] = ['prefix', 'from']
 
-/** So that other requests find a connection. */
+/** Limits watchers so that connections remain available for other requests. */
 const MAX_WATCHERS = 500
 /** Keep-alive interval. Proxies and clients treat a long-silent connection as dead. */
 const HEARTBEAT_MS = 5_000
-/** After that a browser connects again, ms. */
+/** Reconnect delay sent to browsers, in ms. */
 const RETRY_MS = 1_000
 
 interface Watcher {
@@ -42,7 +42,7 @@ export class WatchRoute {
   }
 
   async answer(c: Context): Promise<Response> {
-    // HEAD is answered like GET without the body, so nobody would read the events.
+    // HEAD is routed like GET but discards the body, so the events would never be consumed.
     if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'events are for GET alone')
     const prefix = prefixIn(new URL(c.req.url).search)
     const asked = placeOf(c.req.header('Last-Event-ID'), c.req.query('from'))
@@ -61,7 +61,10 @@ export class WatchRoute {
     }
   }
 
-  /** The index after which events start. By then, this node's state includes every write acknowledged before the request. */
+  /**
+   * Returns the index after which events start. First waits until this node has applied every write acknowledged before
+   * the request.
+   */
   async #begin(asked: LogIndex | null): Promise<LogIndex> {
     const { index } = await this.#options.node.read(() => undefined, { consistency: 'linearizable' })
     if (asked === null) return index
@@ -98,7 +101,7 @@ export class WatchRoute {
     }
   }
 
-  /** Whether something was applied, or the watch has ended, within that time. */
+  /** Resolves to true if an entry is applied or the watch ends within `ms`, and to false on timeout. */
   #hears(ms: number, ended: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       const settle = (isHeard: boolean): void => {
@@ -115,7 +118,7 @@ export class WatchRoute {
     })
   }
 
-  /** Nothing is made ahead: the client sets the pace. */
+  /** Wraps the text in a stream without read-ahead, so that the client applies backpressure. */
   #bodyOf(text: AsyncGenerator<string>, watcher: Watcher): ReadableStream<Uint8Array> {
     const { makeRoom } = this.#options
     const end = (): void => {
@@ -147,7 +150,7 @@ export class WatchRoute {
   }
 }
 
-/** The index after which a client wants to resume; null for new changes only. A reconnecting browser sends the header. */
+/** Returns the index to resume after, or null for new changes only. A reconnecting browser sends Last-Event-ID. */
 function placeOf(lastId: string | undefined, from: string | undefined): LogIndex | null {
   if (lastId !== undefined && lastId !== '') return indexIn(lastId, 'Last-Event-ID')
   return from === undefined ? null : Math.max(0, indexIn(from, 'from') - 1)

@@ -1,4 +1,5 @@
-// A server's `atlas_…` metrics for Prometheus: counters that it keeps anyway, read at scrape time.
+// The server's `atlas_…` Prometheus metrics. They are read at scrape time from counters that the server already
+// maintains.
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { Access } from '../access/access.js'
 import type { ClientFaults } from '../doors/client-faults.js'
@@ -93,7 +94,7 @@ export function addAtlasMetrics(register: Registry, sources: Sources): void {
   }).set({ version: sources.version }, 1)
 }
 
-/** None without TLS. */
+/** Registers the certificate expiry gauge, which has no samples without TLS. */
 function addCertificates(register: Registry, { doors }: Sources): void {
   new Gauge({
     name: 'atlas_certificate_expiry_timestamp_seconds',
@@ -120,7 +121,7 @@ function addErrors(register: Registry, { resp }: Sources): void {
   })
 }
 
-/** Database 0 always, and the others that have keys. */
+/** Registers the key count gauges, for database 0 and every non-empty database. */
 function addKeys(register: Registry, { machine }: Sources): void {
   const perDatabase = [
     ['atlas_keys', 'Keys of each database', 'size'],

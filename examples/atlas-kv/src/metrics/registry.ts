@@ -1,14 +1,17 @@
-// The registry of one server: its node, its process, and later what it counts of clients.
+// Creates a server's metrics registry with the Raft node and process metrics. Client metrics are added later.
 import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import type { Instrumentation } from 'helios-raft'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 
-/** Gauges of prom-client that are named like counters, of which `promtool check metrics` complains. Others have the same numbers by type. */
+/**
+ * prom-client gauges with counter-style names, which fail `promtool check metrics`. Other gauges report the same
+ * numbers by type.
+ */
 const MISNAMED = ['nodejs_active_handles_total', 'nodejs_active_requests_total', 'nodejs_active_resources_total']
 
 export interface NodeMetrics {
   readonly register: Registry
-  /** For the node. */
+  /** Instrumentation to pass to the Raft node. */
   readonly instrumentation: Instrumentation
 }
 

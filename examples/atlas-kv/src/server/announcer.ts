@@ -1,15 +1,15 @@
-// Writes this node's addresses and data limits into the membership whenever they are missing there: at the first start, and after the node
-// was removed and added again. The rest of its metadata is kept.
+// Publishes this node's addresses and data limits in its member metadata whenever they are missing: on the first start,
+// and after the node is removed and re-added. Other metadata is preserved.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftNode } from 'helios-raft'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 
-/** Between two attempts. At first all members announce themselves, and only one change is made at a time. */
+/** Retry delay. At startup all members announce concurrently, but only one membership change can run at a time. */
 const RETRY_MS = 250
 
 interface AnnouncerOptions {
   readonly node: Pick<RaftNode<KvCommand, KvResult>, 'updateMember' | 'ready' | 'id' | 'status' | 'on'>
-  /** For the metadata of this node's member. */
+  /** Entries to publish in this node's member metadata. */
   readonly facts: Readonly<Record<string, string>>
 }
 
@@ -24,14 +24,14 @@ export class Announcer {
     this.#facts = options.facts
   }
 
-  /** Announces a changed fact, too. */
+  /** Updates metadata entries and announces the change. */
   change(facts: Readonly<Record<string, string>>): void {
     this.#facts = { ...this.#facts, ...facts }
     this.#wake()
   }
 
   /**
-   * Waits until this node is ready, then announces its facts whenever the membership lacks them. Resolves at `stop`.
+   * Waits until this node is ready, then publishes its metadata whenever the membership lacks it. Resolves on `stop`.
    */
   async run(): Promise<void> {
     const { node } = this.#options
@@ -50,7 +50,7 @@ export class Announcer {
         if (self === undefined || isKnown) await changed
         else await node.updateMember(node.id, { metadata: { ...self.metadata, ...facts } }, { signal })
       } catch {
-        // Rejects at `stop`, which ends the loop.
+        // The wait rejects on `stop`, and the loop then exits.
         await wait(RETRY_MS, undefined, { signal }).catch(() => {})
       }
     }

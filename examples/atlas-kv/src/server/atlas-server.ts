@@ -1,5 +1,6 @@
-// One server: the replicated data of raft-atlas.ts, with RESP and HTTP in front of them. It opens them in an order in
-// which a failure leaves nothing behind, and closes them in reverse. It never ends the process; its caller does.
+// An Atlas KV server: the replicated store from raft-atlas.ts with RESP and HTTP listeners in front. Components start
+// in an order that leaves nothing behind on failure, and stop in reverse. It never exits the process; that is up to the
+// caller.
 import { resolve as absolute } from 'node:path'
 import type { Logger, RaftError } from 'helios-raft'
 import { statusPage } from 'helios-raft/status-page'
@@ -30,26 +31,29 @@ import { type LoginFact, unlikeMembers } from './unlike-members.js'
 import type { Tracing } from '../tracing/otlp-tracing.js'
 import { VERSION } from './version.js'
 
-/** How long accepted commands may still wait for their quorum during shutdown. */
+/** How long accepted commands may wait for a quorum during shutdown. */
 const DRAIN_MS = 1_500
-/** How long clients may then take to receive their last answers. */
+/** How long clients get to receive their last replies after the drain. */
 const FAREWELL_MS = 500
 
 export interface AtlasServerOptions {
   readonly options: AtlasOptions
   readonly access: Access
-  /** In `options.raftDirectory`. */
+  /** The stores in `options.raftDirectory`. */
   readonly storage: NodeStorage
-  /** For the node and for the server itself. */
+  /** Logger for the Raft node. The server itself uses `logger`. */
   readonly raftLogger: Logger
   readonly logger: Logger
   /** @defaultValue no traces */
   readonly tracing?: Tracing | null
-  /** Whether the node has no cluster yet and waits to be added to one, whatever the options say. */
+  /** Whether to wait to be added to a cluster instead of bootstrapping one, regardless of the options. */
   readonly isWaiting: boolean
-  /** The node runs alone, nobody has written to it, and a member of another cluster asks for it. May be called again. */
+  /**
+   * Called when a member of another cluster contacts this node while it is standalone and has never been written to.
+   * May be called repeatedly.
+   */
   readonly onCalled: () => void
-  /** The node has failed for good: close the server and end. */
+  /** Called when the node has failed permanently. The caller must close the server and exit. */
   readonly onFatal: (error: RaftError) => void
 }
 
@@ -119,12 +123,15 @@ export class AtlasServer {
     node.on('configuration', unlikeMembers({ logger, followerWrites: options.followerWrites }))
   }
 
-  /** Its relationship to other nodes. */
+  /** The node's membership and peer connection state. */
   get standing(): Pick<RaftAtlas, 'isMember' | 'isUnused' | 'hasPeers'> {
     return this.#atlas
   }
 
-  /** Resolves when clients are served, perhaps without a leader yet. Rejects with a StartError, everything closed. */
+  /**
+   * Resolves once clients are being served, possibly before there is a leader. On failure, closes everything and
+   * rejects with a StartError.
+   */
   async start(): Promise<void> {
     try {
       await this.#open()
@@ -134,17 +141,20 @@ export class AtlasServer {
     }
   }
 
-  /** Answers accepted commands, tells the rest their outcome, and closes. Idempotent; takes about 3.5 s at most. */
+  /**
+   * Drains accepted commands, reports the outcome of unfinished ones, and closes the server. Idempotent; takes about
+   * 3.5 s at most.
+   */
   async stop(): Promise<void> {
     this.#access.stop()
     this.#joining?.stop()
     this.#doors.close()
     const served = Promise.all([this.#resp.close(), this.#http?.close(), this.#metrics?.close()])
     await within(DRAIN_MS, served)
-    // Calls that wait for a quorum end here, and their clients are told.
+    // This fails the calls still waiting for a quorum, and their clients get an error.
     await this.#atlas.close()
     await within(FAREWELL_MS, served)
-    // Clients that haven't taken their answers by now don't get them.
+    // Drop the clients that still haven't read their replies.
     this.#resp.destroy()
     this.#http?.destroy()
     this.#metrics?.destroy()
@@ -198,7 +208,7 @@ export class AtlasServer {
     if (warning.length === 0) this.#logger.info({}, ALONE)
   }
 
-  /** With --raft-join. */
+  /** Starts the join loop if --raft-join is set. */
   #join(addresses: NodeAddresses): void {
     const { join, nodeId, raft } = this.#options
     if (join.length === 0) return
@@ -211,14 +221,14 @@ export class AtlasServer {
     void this.#joining.run()
   }
 
-  /** Where others reach a server. One that listens on all interfaces has the host of --raft-addr. */
+  /** Returns the address to advertise for a listener. A wildcard address uses the host of --raft-addr. */
   #reachable(address: Address, port: number): string {
     const host = isWildcard(address) ? this.#options.raft.host : address.host
     return isWildcard({ host, port }) ? '' : formatAddress({ host, port })
   }
 }
 
-/** Resolves with the promise, or when the time is up. */
+/** Waits for the promise, for at most `ms`. */
 async function within(ms: number, promise: Promise<unknown>): Promise<void> {
   let timer: NodeJS.Timeout | undefined
   const late = new Promise<void>((resolve) => {

@@ -1,5 +1,6 @@
-// A server that can restart within its process. When the leader or the founders of another cluster ask for a node that runs alone and has
-// never been written to, it leaves its single-node cluster and waits to be added. If they go away, it runs alone again.
+// Runs a server that can restart in-process. If the leader or the initial members of another cluster contact a
+// standalone node that has never been written to, the node leaves its single-node cluster and waits to be added. If
+// they go away, it runs standalone again.
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { serverStorage } from '../node/storage.js'
@@ -7,11 +8,11 @@ import { AtlasServer, type AtlasServerOptions } from './atlas-server.js'
 import { calledAdvice } from './cluster-of-one.js'
 import { leaveCluster, provesLeaders } from './unused-cluster.js'
 
-/** For the other cluster to take the node in, ms. */
+/** How long to wait for the other cluster to add this node, in ms. */
 const WAITING_MS = 30_000
 
 type AtlasServiceOptions = Omit<AtlasServerOptions, 'onCalled' | 'isWaiting' | 'onFatal'> & {
-  /** Ends the service and its process. */
+  /** Called on a fatal error, to stop the service and exit the process. */
   readonly onFatal: (error: unknown) => void
   /** @defaultValue 30000 */
   readonly waitingMs?: number
@@ -21,9 +22,11 @@ export class AtlasService {
   readonly #given: AtlasServiceOptions
   #options: AtlasOptions
   #server: AtlasServer
-  /** At most once per process: calls that lead nowhere must not keep the node from its work. */
+  /**
+   * The node leaves its cluster at most once per process, so that repeated failed attempts cannot keep it from serving.
+   */
   #mayLeave = true
-  /** The server is being stopped for that. */
+  /** Whether the server is being stopped in order to leave its cluster. */
   #isLeaving = false
   #isStopping = false
   #change: Promise<void> = Promise.resolve()
@@ -46,10 +49,11 @@ export class AtlasService {
     await this.#server.stop()
   }
 
-  /** As AtlasServer does. */
+  /** Applies the settings that can change at runtime; see `AtlasServer.reconfigure`. */
   reconfigure(options: AtlasOptions): void {
     this.#server.reconfigure(options)
-    // The other settings keep their old values, even across such a restart: a directory setting may have changed too.
+    // Keep the old values of all other settings for an in-process restart, because a directory setting may have changed
+    // too.
     const { electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes } = options
     this.#options = { ...this.#options, electionTimeoutMs, heartbeatIntervalMs, snapshot, maxMemoryBytes }
   }
@@ -61,7 +65,10 @@ export class AtlasService {
     return new AtlasServer({ ...given, raftLogger, options: this.#options, storage, isWaiting, onCalled })
   }
 
-  /** The node refuses its callers first, and advises how they should give way. That is no warning where it gives way itself. */
+  /**
+   * Wraps the logger to downgrade warnings to debug while this node is leaving its cluster. The node first refuses the
+   * other cluster's peers with a RAFT_IDENTITY warning, which is misleading if it is about to join them.
+   */
   #withoutRefusals(logger: Logger): Logger {
     const warn: Logger['warn'] = (fields, text) => {
       const isRefusal = 'code' in fields && fields.code === 'RAFT_IDENTITY'
@@ -79,7 +86,7 @@ export class AtlasService {
     return this.#mayLeave && !this.#isStopping && this.#options.isRaftEnabled && provesLeaders(this.#options)
   }
 
-  /** One change after the other. */
+  /** Queues a lifecycle change, so that changes run one at a time. */
   #next(change: () => Promise<void>): void {
     this.#change = this.#change.then(change).catch((error: unknown) => this.#given.onFatal(error))
   }
@@ -88,7 +95,7 @@ export class AtlasService {
     const { logger } = this.#given
     if (!this.#isFree) return
     this.#mayLeave = false
-    // What clients write until then is in the log, and keeps the node where it is.
+    // Stop first. Any write accepted until then is in the log, and prevents the node from leaving.
     await this.#server.stop()
     this.#isLeaving = false
     const hasLeft = await leaveCluster(this.#options, logger)
@@ -104,7 +111,8 @@ export class AtlasService {
       this.#next(async () => {
         const { isMember, hasPeers } = this.#server.standing
         if (isMember || this.#isStopping) return
-        // Founders wait for this node. If it ran alone meanwhile, a single write would keep it from ever joining them.
+        // Initial members are still waiting for this node. If it ran standalone meanwhile, a single write would prevent
+        // it from ever joining them.
         if (hasPeers) return this.#wait()
         logger.warn({}, 'The other cluster has not taken this node in, so it runs alone again')
         await this.#server.stop()

@@ -1,5 +1,5 @@
-// How a node enters its cluster: it bootstraps one with its peers, or joins one. The original choice is recorded next to the data and
-// applies from then on.
+// Decides whether a node bootstraps a cluster with its peers or joins an existing one. The initial choice is persisted
+// in the data directory and applies to all later starts.
 import { setTimeout as wait } from 'node:timers/promises'
 import { isRaftError, type Logger, type RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
@@ -7,7 +7,7 @@ import type { Peer } from '../config/values.js'
 import { formatAddress, isWildcard, memberAddress } from '../config/values.js'
 import { type Founding, readFounding, writeFounding } from './founding-record.js'
 
-/** After the record could not be written. */
+/** Retry delay after a failure to write the bootstrap record. */
 const RETRY_MS = 5_000
 
 type EnteringNode = Pick<RaftNode, 'status' | 'ready'>
@@ -15,10 +15,13 @@ type EnteringNode = Pick<RaftNode, 'status' | 'ready'>
 export class ClusterEntry {
   readonly #options: AtlasOptions
   readonly #founding: Founding
-  /** Whether the node was in a cluster before. If so, the peers in the flags only say where members are. */
+  /** Whether the node has been in a cluster before. If so, the peer flags only update member addresses. */
   readonly #isRecorded: boolean
 
-  /** Reads the record. Throws StartError. @param isWaiting - don't create a cluster, whatever the options say */
+  /**
+   * Reads the bootstrap record. Throws StartError.
+   * @param isWaiting - don't bootstrap a cluster, regardless of the options
+   */
   constructor(options: AtlasOptions, isWaiting: boolean) {
     this.#options = options
     const recorded = readFounding(options.dataDirectory)
@@ -28,7 +31,7 @@ export class ClusterEntry {
 
   /** The members that bootstrap the cluster; undefined for a node that joins. */
   get founders(): readonly Peer[] | undefined {
-    // In the directory of another node the list belongs to that node. The store says whose it is, and what to do.
+    // If this is another node's directory, the list is not ours. The store then reports its owner and how to fix it.
     return this.#founding?.some(({ id }) => id === this.#options.nodeId) === true ? this.#founding : undefined
   }
 
@@ -39,7 +42,7 @@ export class ClusterEntry {
     return known.length === 1 && known[0]?.id === this.#options.nodeId
   }
 
-  /** Records how this node came into its cluster, as soon as it is a member. It never changes after that. */
+  /** Persists how this node entered its cluster, as soon as it is a member. The record never changes afterwards. */
   record(node: EnteringNode, logger: Logger): void {
     if (!this.#isRecorded) return void this.#write(node, logger)
     const known = new Set(this.#founding?.map(({ id }) => id))
@@ -51,7 +54,10 @@ export class ClusterEntry {
     )
   }
 
-  /** Retries until it is written: there may be no space or no descriptor right now. Stops with the node. */
+  /**
+   * Writes the record, retrying because disk space or file descriptors may be temporarily exhausted. Gives up when the
+   * node stops.
+   */
   async #write(node: EnteringNode, logger: Logger): Promise<void> {
     for (;;) {
       try {
@@ -70,7 +76,9 @@ function foundingOf({ nodeId, raft, peers, join }: AtlasOptions): Founding {
   return join.length > 0 ? null : [{ id: nodeId, address: memberAddress(raft) }, ...peers]
 }
 
-/** Where the nodes are by this command line. They may have moved since the cluster wrote down their addresses. */
+/**
+ * Returns the node addresses from the current options, which may be newer than those in the cluster's configuration.
+ */
 export function placesIn({ nodeId, raft, peers }: AtlasOptions): Readonly<Record<string, string>> {
   const own = isWildcard(raft) || raft.port === 0 ? [] : [{ id: nodeId, address: formatAddress(raft) }]
   return Object.fromEntries([...own, ...peers].map(({ id, address }) => [id, address]))

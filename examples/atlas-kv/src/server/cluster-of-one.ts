@@ -1,5 +1,5 @@
-// The startup warning for a node without peers. A user who wanted a cluster must not miss it: the node accepts writes, and no other node
-// has them.
+// The startup warning for a node without peers. A user who intended a cluster must notice it, because the node accepts
+// writes that are not replicated.
 import { relative } from 'node:path'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress, isLoopback, isWildcard } from '../config/values.js'
@@ -13,8 +13,8 @@ export const ALONE = 'no peers configured: running as a single-node cluster'
 const COST = 'What is written here is on no other node.'
 
 /**
- * The lines of the warning; none when nothing speaks of other nodes.
- * @param address - by which others can join this node; empty when it is not known
+ * Returns the warning lines; empty if no setting implies other nodes.
+ * @param address - the address through which other nodes can join this one; empty if unknown
  */
 export function clusterOfOneWarning(options: Wishes, address: string): readonly string[] {
   const { clusterSettings, peers, join } = options
@@ -34,25 +34,28 @@ export function clusterOfOneWarning(options: Wishes, address: string): readonly 
   ]
 }
 
-/** For a node that has left its cluster of one because others have called. Only its operator knows where all of them are. */
+/**
+ * Returns advice for a node that left its single-node cluster because another cluster contacted it. Only the operator
+ * knows all the peer addresses.
+ */
 export function calledAdvice(options: Wishes): string {
   return `Waits to be taken in. If the others say that they wait for this node, start it again on the same --data-dir with them as its peers, which here may be: ${othersOf(options)}`
 }
 
-/** This node's likely peers, assuming three conventionally numbered nodes; otherwise the general form. */
+/** Suggests a --raft-peers flag, assuming three sequentially numbered nodes. Falls back to placeholders. */
 function othersOf({ nodeId, raft }: Wishes): string {
   const [, name, digit] = /^(.*\D)([1-3])$/.exec(nodeId) ?? []
   if (name === undefined || isWildcard(raft)) return '--raft-peers ID:HOST:PORT,ID:HOST:PORT'
   const others = [1, 2, 3].filter((number) => number !== Number(digit))
   const peers = others.map((number) => {
-    // On one machine the ports count up; on several they are the same.
+    // Assume consecutive ports on one host, and the same port across several hosts.
     const address = isLoopback(raft) ? { ...raft, port: raft.port + number - Number(digit) } : { ...raft, host: 'HOST' }
     return `${name}${number}:${formatAddress(address)}`
   })
   return `--raft-peers ${peers.join(',')}`
 }
 
-/** Where the node remembers its cluster. */
+/** Returns the directories that hold the node's cluster state, formatted for a message. */
 function placesOf({ dataDirectory, raftDirectory }: Wishes): string {
   const isInside = !relative(dataDirectory, raftDirectory).startsWith('..')
   return (isInside ? [dataDirectory] : [dataDirectory, raftDirectory])

@@ -1,4 +1,4 @@
-// TLS in front of the servers for clients, as the options say.
+// Sets up TLS termination for the client ports according to the options.
 import type { Logger } from 'helios-raft'
 import type { TcpCredentials } from 'helios-raft/tcp'
 import type { AtlasOptions } from '../config/options.js'
@@ -13,7 +13,7 @@ const HTTP_REFUSAL =
   'HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\nthis port takes TLS only: use https://\n'
 
 export class Doors {
-  /** Null where plain connections are all that is taken. */
+  /** TLS termination for the RESP port; null if the port is plaintext only. */
   readonly resp: Door | null = null
   readonly http: Door | null = null
   readonly #certificates: Certificates | null = null
@@ -32,19 +32,22 @@ export class Doors {
     this.#certificates = certificates
   }
 
-  /** Null without certificates. */
+  /** Returns the certificate expiry times, or null without TLS. */
   certificateEnds(): CertificateEnds | null {
     return this.#certificates === null ? null : certificateEnds(this.#certificates.current)
   }
 
-  /** How this node verifies other nodes' ports, which are set up like its own; null without TLS. */
+  /**
+   * Returns the settings for verifying another node's port, assuming that it is configured like this node's. Null
+   * without TLS.
+   */
   trustFor(port: 'resp' | 'http'): Trust | null {
     const { tls, insecure } = this.#options
     if (tls?.ports.has(port) !== true || this.#certificates === null) return null
     return { ca: this.#certificates.current.ca, namesNodes: tls.ports.has('raft'), takesPlain: insecure }
   }
 
-  /** Ends the connections whose handshake isn't done. */
+  /** Stops polling the certificates, and closes connections that are still in their handshake. */
   close(): void {
     this.#certificates?.stop()
     this.resp?.close()
@@ -52,7 +55,7 @@ export class Doors {
   }
 }
 
-/** How the nodes prove to each other who they are. */
+/** Returns the credentials that the nodes authenticate each other with. */
 export function raftCredentials({
   tls,
   raftSecret,
@@ -66,10 +69,14 @@ export function raftCredentials({
   }
 }
 
-/** Logs whom the Raft port refuses, who refuses it, and problems with this node's own credentials. */
+/**
+ * Returns a callback that logs Raft transport warnings: refused connections in either direction, and problems with this
+ * node's credentials.
+ */
 export function raftWarnings(logger: Logger): (warning: string) => void {
   return (warning) => {
-    // The node itself logs, once, that a peer is down. Starting peers close connections too; a peer that refuses one says why.
+    // Skip plain disconnects. The node already logs once that a peer is down, starting peers close connections too, and
+    // a real refusal includes a reason.
     if (!/ was closed: (E[A-Z]+\b|the other side ended it)/.test(warning)) logger.warn({}, warning)
   }
 }

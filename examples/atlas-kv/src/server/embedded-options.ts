@@ -7,15 +7,15 @@ import type { Peer } from '../config/values.js'
 
 /** Options for one node's data. */
 export interface AtlasConfig {
-  /** Created if it is missing. No other node may use it. */
+  /** Data directory, created if missing. Must not be shared with another node. */
   readonly dataDir: string
   /** Memory limit for all keys and values, such as `100mb`. @defaultValue derived from the available memory */
   readonly maxMemory?: string | undefined
-  /** Largest value, from `64kb` to `7mb`. @defaultValue `7mb` */
+  /** Maximum value size, from `64kb` to `7mb`. @defaultValue `7mb` */
   readonly maxValue?: string | undefined
-  /** How fresh reads are: `linearizable`, `lease` or `local`. @defaultValue `linearizable` */
+  /** Read consistency level: `linearizable`, `lease` or `local`. @defaultValue `linearizable` */
   readonly readConsistency?: string | undefined
-  /** @defaultValue no log */
+  /** @defaultValue no logging */
   readonly logger?: Logger | undefined
 }
 
@@ -23,9 +23,9 @@ export interface AtlasConfig {
 export interface RaftConfig {
   /** False for a standalone node. @defaultValue true */
   readonly enabled?: boolean | undefined
-  /** Needed with peers. @defaultValue `node-1` */
+  /** This node's id; required if there are peers. @defaultValue `node-1` */
   readonly nodeId?: string | undefined
-  /** `host:port`, where the other nodes reach this one. @defaultValue `127.0.0.1:7000` */
+  /** This node's Raft address, as `host:port`. @defaultValue `127.0.0.1:7000` */
   readonly bindAddr?: string | undefined
   /** The log's directory. @defaultValue `raft` inside the data directory */
   readonly dataDir?: string | undefined
@@ -35,15 +35,20 @@ export interface RaftConfig {
   readonly electionTimeout?: string | undefined
   /** @defaultValue `100ms` */
   readonly heartbeatTimeout?: string | undefined
-  /** Entries between two snapshots. @defaultValue 10,000, more for a large state */
+  /** Number of entries between snapshots. @defaultValue 10,000, more for a large state */
   readonly snapshotThreshold?: number | undefined
-  /** A file with a secret that all nodes share, used to encrypt their traffic. Beyond loopback, this or certificates are required. */
+  /**
+   * File with the secret that all nodes share to encrypt their traffic. A non-loopback address requires this or `tls`.
+   */
   readonly secretFile?: string | undefined
   /** PEM files: this node's certificate, its key, and the cluster's certificate authority. */
   readonly tls?: { readonly cert: string; readonly key: string; readonly ca: string } | undefined
 }
 
-/** Throws UsageError with a line for each problem, which names the option. */
+/**
+ * Converts the embedded configuration to server options. Throws UsageError with one line per problem, each naming the
+ * option.
+ */
 export function embeddedOptions(config: AtlasConfig, raft: RaftConfig): AtlasOptions {
   const given: Readonly<Record<string, readonly [where: string, value: string | number | boolean | undefined]>> = {
     'data-dir': ['dataDir', config.dataDir],
@@ -69,6 +74,6 @@ export function embeddedOptions(config: AtlasConfig, raft: RaftConfig): AtlasOpt
     return value === undefined ? [] : [[name, { text: String(value), where }] as const]
   })
   const file: ConfigFile = { path: '', values: new Map(values), table: null, warnings: [], problems: [] }
-  // Without flags nothing asks for a text.
+  // The cast is safe: without flags, the result is never help or version text.
   return resolveAtlasOptions([], {}, file) as AtlasOptions
 }

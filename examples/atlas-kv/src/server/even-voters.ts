@@ -1,12 +1,12 @@
 // Warns about an even number of voters, which costs an extra node and tolerates no more failures than one voter fewer.
 import type { Configuration, Logger } from 'helios-raft'
 
-/** Takes each configuration in force, and warns once of those with an even number of voters. */
+/** Returns a configuration listener that warns once each time the number of voters changes to an even number. */
 export function evenVoters(logger: Pick<Logger, 'warn'>): (configuration: Configuration) => void {
   let seen = 0
   return ({ members, votersOutgoing }) => {
     const voters = members.filter(({ suffrage }) => suffrage === 'voter').length
-    // In the middle of a change the number is about to be another.
+    // Skip joint configurations, because the number of voters is about to change.
     if (votersOutgoing.length > 0 || voters === seen) return
     seen = voters
     if (voters === 0 || voters % 2 === 1) return

@@ -1,19 +1,21 @@
-// How this node entered its cluster, stored next to its data: the bootstrap member list, or the fact that it joined.
-// From then on the log knows the members, and different peers on the command line change nothing.
+// The bootstrap record in the data directory: the initial member list, or the fact that the node joined an existing
+// cluster. Once it exists, membership comes from the log and changing the peer flags has no effect on it.
 import { readFileSync } from 'node:fs'
 import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { StartError } from '../config/usage-error.js'
 import type { Peer } from '../config/values.js'
 
-/** In the data directory. */
+/** Name of the bootstrap record in the data directory. */
 export const FOUNDING_FILE = 'founding.json'
 const OWNER_ONLY = 0o600
 
-/** The founders, this node among them; null for a node that joined. */
+/** The initial members, including this node; null for a node that joined an existing cluster. */
 export type Founding = readonly Peer[] | null
 
-/** Undefined before the node was in a cluster, and for a file without content. Throws StartError for one that can't be read. */
+/**
+ * Reads the bootstrap record. Returns undefined if the file is missing or empty. Throws StartError if it is unreadable.
+ */
 export function readFounding(dataDirectory: string): Founding | undefined {
   const path = join(dataDirectory, FOUNDING_FILE)
   let text: string
@@ -21,11 +23,11 @@ export function readFounding(dataDirectory: string): Founding | undefined {
     text = readFileSync(path, 'utf8')
   } catch (error) {
     const code = error instanceof Error && 'code' in error ? error.code : undefined
-    // Any other problem of the directory is reported when it is made.
+    // Other problems with the directory are reported when it is created.
     if (code === 'ENOENT' || code === 'ENOTDIR') return undefined
     throw unreadable(path, error)
   }
-  // A power cut may leave the file empty or full of zeros. If the node was in a cluster, its log says so.
+  // A power failure can leave the file empty or zero-filled. The log still shows whether the node was in a cluster.
   if (text.replaceAll('\0', '').trim() === '') return undefined
   try {
     const { founders } = JSON.parse(text) as { readonly founders?: unknown }
@@ -37,7 +39,7 @@ export function readFounding(dataDirectory: string): Founding | undefined {
   throw unreadable(path, undefined)
 }
 
-/** Replaces the record as a whole, durably. */
+/** Atomically and durably replaces the bootstrap record. */
 export async function writeFounding(dataDirectory: string, founders: Founding): Promise<void> {
   const path = join(dataDirectory, FOUNDING_FILE)
   const file = await open(`${path}.tmp`, 'w', OWNER_ONLY)
@@ -51,7 +53,10 @@ export async function writeFounding(dataDirectory: string, founders: Founding): 
   await syncNames(dataDirectory)
 }
 
-/** Makes what was renamed in a directory durable. Windows can't open one, and keeps its renames by itself. */
+/**
+ * Fsyncs a directory to make renames in it durable. A no-op on Windows, which can't open directories and persists
+ * renames itself.
+ */
 export async function syncNames(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const names = await open(directory, 'r')

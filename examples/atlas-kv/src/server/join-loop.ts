@@ -1,9 +1,10 @@
-// Brings a node that was started with --raft-join into its cluster. It asks the given members in turn until the node is a
-// member, and waits for none that hangs. A node that has been a member asks nobody: its cluster tells it whether it still is one.
-//
-// The option `join` of RaftNode can't do this: it asks at the Raft port, which knows no passwords, and the only request over HTTP and
-// RESP that checks a new node's right to join is the one that adds it. Also, `join` needs a member's Raft address before the node is
-// made, while this node must start, and can be added by hand, even if none of the given members answers.
+// Joins a node started with --raft-join to its cluster. It asks the given members in turn until the node is a member,
+// without blocking on an unresponsive one. A node that has already been a member sends no requests; it learns from its
+// cluster whether it still is one.
+// RaftNode's `join` option can't be used here. It goes through the Raft port, which doesn't check passwords, and over
+// HTTP and RESP the only request that checks a node's permission to join is the one that adds it. `join` also needs a
+// member's Raft address before the node is constructed, whereas this node must start, so that it can be added manually,
+// even if none of the given members responds.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Logger, RaftNode } from 'helios-raft'
 import { formatAddress, type Address } from '../config/values.js'
@@ -12,14 +13,23 @@ import { type Joiner, joinFailure, requestJoin } from './join-request.js'
 
 const FIRST_DELAY_MS = 250
 const MAX_DELAY_MS = 5_000
-/** A member answers when the new node has caught up and votes. After this time it is asked again. */
+/**
+ * Timeout of a join request, after which it is retried. A member responds only once the new node has caught up and is a
+ * voter.
+ */
 const REQUEST_MS = 60_000
-/** The leader contacts a new member at once. Without a sign of it by then, the next member is asked as well. */
+/** The leader contacts a new member immediately. If it hasn't within this time, the next member is asked as well. */
 const PATIENCE_MS = 2_000
-/** The leader contacts a new member at once, unless it refuses the node's store. */
+/**
+ * Default wait for the leader to contact an existing member. It does so immediately, unless it rejects the node's
+ * store.
+ */
 const SETTLE_MS = 5_000
 const LOOK_MS = 50
-/** Marks the refusal sent when someone else has added this node, perhaps as localhost. A node that is already in needs no other address. */
+/**
+ * Matches the error returned when this node was already added under another address, such as localhost. That is
+ * harmless once the node is in the cluster.
+ */
 const OTHER_ADDRESS = /is already a member at /
 
 interface JoinLoopOptions {
@@ -28,22 +38,25 @@ interface JoinLoopOptions {
   readonly members: readonly Address[]
   readonly joiner: Joiner
   readonly logger: Logger
-  /** How long a node that is told that it is a member waits for the leader to contact it. @defaultValue 5000 */
+  /**
+   * How long to wait for the leader to make contact after being told that this node is already a member. @defaultValue
+   * 5000
+   */
   readonly settleMs?: number | undefined
-  /** How long a member may stay silent before the next one is asked as well. @defaultValue 2000 */
+  /** How long to wait for a member's response before also asking the next one. @defaultValue 2000 */
   readonly patienceMs?: number | undefined
 }
 
 export class JoinLoop {
   readonly #options: JoinLoopOptions
-  /** Also when the node has joined: requests that are still open end then. */
+  /** Aborted on `stop` or once the node has joined, which cancels in-flight requests. */
   readonly #ended = new AbortController()
 
   constructor(options: JoinLoopOptions) {
     this.#options = options
   }
 
-  /** Resolves when the node is a member and votes, or at `stop`. Never rejects. */
+  /** Resolves when the node is a voting member, or on `stop`. Never rejects. */
   async run(): Promise<void> {
     const { node, members, logger, joiner } = this.#options
     const { configuration, suffrage } = node.status()
@@ -70,7 +83,7 @@ export class JoinLoop {
       }
       await this.#pause(delayMs)
       delayMs = Math.min(MAX_DELAY_MS, 2 * delayMs)
-      // Somebody else may have added it.
+      // An operator may have added the node in the meantime.
       if (await this.#votes()) this.#finish()
     }
   }
@@ -79,7 +92,10 @@ export class JoinLoop {
     this.#ended.abort()
   }
 
-  /** Resolves when the member has answered or can't; the loop has ended then if the node has joined. Never rejects. */
+  /**
+   * Sends one join request, and ends the loop if the node has joined. Resolves on a response or a failure; never
+   * rejects.
+   */
   async #ask(member: Address, retryMs: number): Promise<void> {
     const { joiner, logger } = this.#options
     const { signal } = this.#ended
@@ -97,7 +113,10 @@ export class JoinLoop {
     }
   }
 
-  /** While it catches up, a node may see an old configuration in which an earlier member with its id voted. The read waits for the current one. */
+  /**
+   * Returns whether this node is a voter. Confirms it with a read, because a node that is catching up may see an old
+   * configuration in which a former member with its id was a voter.
+   */
   async #votes(): Promise<boolean> {
     const { node } = this.#options
     const isVoter = (): boolean => node.status().suffrage === 'voter'
@@ -112,7 +131,10 @@ export class JoinLoop {
     this.#ended.abort()
   }
 
-  /** Whether one of the requests has ended. While the leader contacts this node, it is catching up, and one of them will. */
+  /**
+   * Waits for any request to finish, and returns false on timeout. Keeps waiting while the leader is in contact,
+   * because the node is then catching up.
+   */
   async #hears(requests: readonly Promise<void>[]): Promise<boolean> {
     const { node, patienceMs = PATIENCE_MS } = this.#options
     const answered = Promise.race(requests).then(() => true)
@@ -123,7 +145,7 @@ export class JoinLoop {
     }
   }
 
-  /** Whether the cluster treats this node as the member that it is said to be. */
+  /** Waits for the leader to contact this node after it was reported to be a member. Returns false on timeout. */
   async #settles(from: string): Promise<boolean> {
     const { joiner, logger, settleMs = SETTLE_MS } = this.#options
     logger.info({ node: joiner.id, member: from }, 'Is a member already: waiting for the cluster')
@@ -134,18 +156,21 @@ export class JoinLoop {
     return this.#isInside()
   }
 
-  /** Ends early at `stop`. */
+  /** Sleeps for `ms`, or until `stop`. */
   #pause(ms: number): Promise<void> {
     return wait(ms, undefined, { signal: this.#ended.signal }).catch(() => {})
   }
 
-  /** Whether it knows the membership, which only its leader can have told it. */
+  /** Returns whether the node knows the membership, which it can only have learned from its leader. */
   #isInside(): boolean {
     return this.#options.node.status().configuration.members.length > 0
   }
 }
 
-/** The members send nothing to a store that they don't know, because it has lost its votes. */
+/**
+ * Returns advice for a node whose id is a member but that the cluster ignores. Members don't replicate to an unknown
+ * store, because it has lost its vote history.
+ */
 function strangerAdvice(id: string): string {
   return (
     `'${id}' is a member, but the cluster doesn't contact this node: the id is known with another store (was its disk lost?), ` +

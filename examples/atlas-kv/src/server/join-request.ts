@@ -1,5 +1,5 @@
-// One request to a member of a running cluster to add this node, over HTTP or RESP, whichever the address speaks. Where the
-// cluster has passwords it is signed. Asking twice does no harm: a member is told that it is one.
+// Asks a member of a running cluster to add this node, over HTTP or RESP, whichever the address serves. The request is
+// signed if the cluster has passwords. It is idempotent: an existing member is simply confirmed.
 import type { SigningKey } from '../access/access.js'
 import type { Address } from '../config/values.js'
 import { jsonIn, NodeClient } from '../doors/node-client.js'
@@ -12,27 +12,27 @@ const PASSWORD_MISSING =
   'the cluster has a password, and this node has none: start it with --requirepass-file FILE, as the others'
 const TLS_MISSING = 'it takes TLS only: start this node with --tls-cert, --tls-key and --tls-ca, as the others'
 
-/** The node that asks. */
+/** The joining node. */
 export interface Joiner {
   readonly id: string
-  /** Where the members dial it, `host:port`. */
+  /** Raft address of the joining node, as `host:port`. */
   readonly address: string
   readonly addresses: NodeAddresses
   /** The TLS settings for the request; null for none. @defaultValue null */
   readonly trust?: ((port: 'http' | 'resp') => Trust | null) | undefined
-  /** What it signs with; null without a password. @defaultValue null */
+  /** Returns the signing key, or null if there is no password. @defaultValue null */
   readonly key?: (() => Promise<SigningKey | null>) | undefined
 }
 
 /**
- * Resolves when its id belongs to a member. Rejects with what the member said, or why it could not be asked.
- * @returns `member` when it may have been a member before; RESP doesn't tell
+ * Resolves once the joiner's id is a member. Rejects with the member's error or a connection error.
+ * @returns `member` if the node may already have been a member; RESP doesn't distinguish the two cases
  */
 export async function requestJoin(member: Address, joiner: Joiner, signal: AbortSignal): Promise<'added' | 'member'> {
   try {
     return await askOverHttp(member, joiner, signal)
   } catch (error) {
-    // The parser complains: the answer was not HTTP. Or only the port for HTTP has TLS.
+    // Fall back to RESP if the response was not HTTP, or if the port is plaintext and only HTTP is configured for TLS.
     const isHttp = !codeOf(error).startsWith('HPE_') && !(isPlainServer(error) && joiner.trust?.('resp') === null)
     if (isHttp) throw error
   }
@@ -63,10 +63,10 @@ async function askOverHttp(member: Address, joiner: Joiner, signal: AbortSignal)
   throw new Error(`HTTP ${status}: ${String(error?.message ?? 'no reason given')}`)
 }
 
-/** In words, for a log line. */
+/** Describes a failed join request for the log. */
 export function joinFailure(error: unknown): string {
   const code = codeOf(error)
-  // A Raft port closes a connection that doesn't begin with Raft's hello.
+  // A Raft port closes connections that don't start with the Raft handshake.
   if (code === 'UND_ERR_SOCKET' || code === 'ECONNRESET')
     return `it closed the connection (${code}): name the HTTP or RESP port of a member, not its Raft port`
   const reason = tlsReason(error)
@@ -75,7 +75,7 @@ export function joinFailure(error: unknown): string {
   return errorText(error)
 }
 
-/** The system's code. */
+/** Returns the system error code, or an empty string. */
 function codeOf(error: unknown): string {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''
 }

@@ -1,14 +1,17 @@
-// The settings of a server, with those of the file that --config names.
+// Loads the server settings, including those in the --config file.
 import { type ConfigFile, parseConfigFile } from '../config/config-file.js'
 import { configPathOf, resolveAtlasOptions } from '../config/options.js'
 import { StartError } from '../config/usage-error.js'
 import { readWhole } from '../config/whole-file.js'
 import { reasonOf } from '../node/start-error.js'
 
-/** Thousands of lines. */
+/** Maximum size of a configuration file; enough for thousands of lines. */
 const MAX_BYTES = 64 * 1024
 
-/** What `resolveAtlasOptions` returns. Rejects with UsageError for wrong settings, with StartError for a file that can't be read. */
+/**
+ * Reads the configuration file and calls `resolveAtlasOptions`. Rejects with UsageError for invalid settings, or
+ * StartError for an unreadable file.
+ */
 export async function loadAtlasOptions(
   argv: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,

@@ -1,5 +1,5 @@
-// The Raft port of a node that another cluster may ask for. The library refuses that cluster's peers; this reports that they called. By
-// then they have authenticated as far as the port requires.
+// A Raft transport that reports connection attempts from another cluster, whose peers the library refuses. By then they
+// have passed whatever authentication the port requires.
 import { isRaftError, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 
@@ -7,7 +7,7 @@ export class NoticingTransport extends TcpTransport {
   readonly #onStranger: () => void
   readonly #connected = new Set<string>()
 
-  /** @param onStranger - a peer was refused because it is of another cluster */
+  /** @param onStranger - called when a peer is refused because it belongs to another cluster */
   constructor(options: ConstructorParameters<typeof TcpTransport>[0], onStranger: () => void) {
     super(options)
     this.#onStranger = onStranger
@@ -28,7 +28,7 @@ export class NoticingTransport extends TcpTransport {
       get storeId() {
         return local.storeId
       },
-      // It changes when the node joins a cluster.
+      // A getter, because the value changes when the node joins a cluster.
       get hello() {
         return local.hello
       },

@@ -1,28 +1,34 @@
-// The lifecycle of a server process: exit codes, signals, and the parent's exit. It exits with 2 for wrong usage, 1 for
-// any other failure, and 0 after a signal. A second signal ends it at once.
+// The lifecycle of a server process: exit codes, signals and parent exit. Exits with 2 for a usage error, 1 for any
+// other failure, and 0 after a signal. A second signal exits immediately.
 import type { Logger } from 'helios-raft'
 import { UsageError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
 import { neverWait } from '../log/line-writer.js'
 import { oneLine } from '../log/one-line.js'
 
-/** A longer shutdown is cut off. */
+/** Shutdown timeout, after which the process exits anyway. */
 const SHUTDOWN_MS = 4_500
 
 interface Service {
   start(): Promise<void>
   stop(): Promise<void>
-  /** Called on SIGHUP, which stops a service that lacks this method. On Windows SIGHUP means the console closed, and always stops it. */
+  /**
+   * Called on SIGHUP. Without this method, SIGHUP stops the service. On Windows it always does, because there it means
+   * that the console closed.
+   */
   reload?(): void
 }
 
-/** Ends the process with an error: a line on standard error, or one for each problem of a UsageError. Status 2 for that, else 1. */
+/**
+ * Prints the error to standard error and exits. A UsageError prints one line per problem and exits with 2; other errors
+ * exit with 1.
+ */
 export function exitWith(name: string, error: unknown): never {
   complain(name, error)
   process.exit(error instanceof UsageError ? 2 : 1)
 }
 
-/** Exiting must not wait for a stalled terminal. */
+/** Prints the error without blocking, so that a stalled terminal cannot delay the exit. */
 function complain(name: string, error: unknown): void {
   const text = errorText(error)
   const problems = error instanceof UsageError ? text.split('\n') : [text]
@@ -30,8 +36,8 @@ function complain(name: string, error: unknown): void {
 }
 
 /**
- * Runs a service until a signal comes, or until the parent closes its channel to this process. Ends the process.
- * @param create - makes the service; `fail` ends it and the process with status 1
+ * Runs a service until a signal arrives or the parent closes the IPC channel, then exits the process.
+ * @param create - creates the service; calling `fail` stops it and exits with status 1
  */
 export async function runService(
   name: string,
@@ -64,14 +70,14 @@ export async function runService(
     else if (!ending) service.reload()
   })
   process.on('disconnect', () => {
-    // The parent is gone, or closes the channel to end us. This is no second signal, because a terminal signals both
-    // processes.
+    // The parent exited or closed the channel to stop us. This doesn't count as a second signal, because a terminal
+    // signals both processes.
     if (!ending) onSignal()
   })
-  // A reader of our output that goes away must not end us.
+  // A closed output pipe must not crash the server.
   process.stdout.on('error', () => {})
   neverWait(process.stderr).on('error', () => {})
-  // The parent may have gone while this program was loaded. Without a channel to one there is no `send`.
+  // The parent may have exited while this program was loading. `send` is defined only if there is an IPC channel.
   if (process.send !== undefined && !process.connected) return onSignal()
   try {
     service = create((error) => {

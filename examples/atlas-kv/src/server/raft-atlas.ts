@@ -1,5 +1,6 @@
-// The replicated data of Atlas KV, without client ports: the node, its state machine, storage and transport, and the upkeep of expiry,
-// limits and versions. Programs get it from `create`, and the server is built on it. It never exits the process.
+// The replicated store of Atlas KV, without client ports: the Raft node, its state machine, storage and transport, and
+// the handling of expiry, limits and versions. Applications embed it with `create`, and the server is built on it. It
+// never exits the process.
 import { type DueTicker, type Instrumentation, LogClock, type Logger, RaftError, RaftNode } from 'helios-raft'
 import { MOST_VALUE_BYTES } from '../config/data-limits.js'
 import type { AtlasOptions } from '../config/options.js'
@@ -25,31 +26,37 @@ import { expiryTicker } from './expiry-ticker.js'
 import { NoticingTransport } from './noticing-transport.js'
 import { leaveUnusedCluster } from './unused-cluster.js'
 
-/** How long the node may take to hand over at the end, and to answer what is left. */
+/** Time allowed at shutdown for transferring leadership and finishing pending calls. */
 const TRANSFER_MS = 1_500
-/** What a session adds to a command in the log: an id of up to 128 bytes, and some numbers. */
+/** Session overhead per log command: an id of up to 128 bytes and a few numbers. */
 const SESSION_BYTES = 256
 const NO_CLIENTS: NodeAddresses = { resp: '', http: '' }
 const SILENT: Logger = { debug: () => {}, info: () => {}, warn: () => {}, error: () => {} }
 
 interface RaftAtlasOptions {
   readonly options: AtlasOptions
-  /** In `options.raftDirectory`. */
+  /** The stores in `options.raftDirectory`. */
   readonly storage: NodeStorage
-  /** For the node, and for what is around it. */
+  /** Logger for the Raft node. Everything else uses `logger`. */
   readonly raftLogger: Logger
   readonly logger: Logger
-  /** Of the node. @defaultValue none */
+  /** Instrumentation for the Raft node. @defaultValue none */
   readonly instrumentation?: readonly Instrumentation[]
   /** Whether each write has a trace of its own. @defaultValue false */
   readonly isTraced?: boolean
-  /** Whether the node has no cluster yet and waits to be added to one, whatever the options say. @defaultValue false */
+  /**
+   * Whether to wait to be added to a cluster instead of bootstrapping one, regardless of the options. @defaultValue
+   * false
+   */
   readonly isWaiting?: boolean
-  /** The node runs alone, nobody has written to it, and a member of another cluster asks for it. May be called again. */
+  /**
+   * Called when a member of another cluster contacts this node while it is standalone and has never been written to.
+   * May be called repeatedly.
+   */
   readonly onCalled?: () => void
 }
 
-/** As INFO shows them. */
+/** Raft statistics, named as in the INFO command. */
 export interface AtlasStats {
   /** `Leader`, `Follower` or `Candidate`. */
   readonly raft_state: string
@@ -59,9 +66,12 @@ export interface AtlasStats {
 }
 
 export class RaftAtlas {
-  /** For members, events, status and the rest of the library's API. Its commands are Atlas commands. */
+  /**
+   * The underlying Raft node, for membership, events, status and the rest of the library's API. It takes Atlas
+   * commands.
+   */
   readonly node: RaftNode<KvCommand, KvResult>
-  /** This and the following members are for the server. */
+  /** The state machine. This field and the following ones are for use by the server. */
   readonly machine: KvStateMachine = new KvStateMachine()
   readonly writer: Writer
   readonly clock: LogClock
@@ -75,8 +85,8 @@ export class RaftAtlas {
   #announcer: Announcer | null = null
 
   /**
-   * Starts a node. Resolves when it runs, perhaps without a leader yet: calls wait for one, for up to 5 seconds.
-   * @throws Error that names the option, the directory or the port, and says what to do
+   * Starts a node. Resolves once it is running, possibly before there is a leader; calls wait up to 5 seconds for one.
+   * @throws Error that names the offending option, directory or port, and how to fix it
    */
   static async create(config: AtlasConfig, raft: RaftConfig = { enabled: false }): Promise<RaftAtlas> {
     const options = embeddedOptions(config, raft)
@@ -94,7 +104,7 @@ export class RaftAtlas {
     }
   }
 
-  /** Opens nothing. Throws StartError for a record of its cluster that can't be read. */
+  /** Constructs the node without starting it. Throws StartError if the bootstrap record is unreadable. */
   constructor({ options, storage, raftLogger, logger, isWaiting = false, onCalled, ...more }: RaftAtlasOptions) {
     this.#options = options
     this.#logger = logger
@@ -130,7 +140,7 @@ export class RaftAtlas {
     this.#watch()
   }
 
-  /** Whether it belongs to a cluster, even a single-node one. */
+  /** Whether the node belongs to a cluster, including a single-node one. */
   get isMember(): boolean {
     return this.node.status().configuration.members.length > 0
   }
@@ -140,7 +150,10 @@ export class RaftAtlas {
     return this.#entry.isAlone(this.node)
   }
 
-  /** Whether it is a cluster of one that nobody has written to. False while it can't tell, as just after a start. */
+  /**
+   * Whether this is a single-node cluster that has never been written to. False while that is unknown, such as just
+   * after startup.
+   */
   get isUnused(): boolean {
     if (this.machine.isUsed || !this.node.isLeader || !this.isAlone) return false
     const { lastApplied, lastIndex } = this.node.status()
@@ -152,7 +165,7 @@ export class RaftAtlas {
     return this.#transport.hasPeers
   }
 
-  /** Starts the node. Rejects with a StartError; `close` is needed then, too. */
+  /** Starts the node. Rejects with a StartError, in which case `close` must still be called. */
   async open(): Promise<void> {
     const { raft, raftListen, raftDirectory } = this.#options
     await this.#transport.listen().catch((error: unknown) => {
@@ -182,13 +195,16 @@ export class RaftAtlas {
     this.#announcer?.change({ maxmemory: this.#limitsText })
   }
 
-  /** The value as UTF-8 text; null if there is no such key. On every node it sees all previously acknowledged writes. */
+  /**
+   * Returns the value as UTF-8 text, or null if the key doesn't exist. On any node, the read sees all previously
+   * acknowledged writes.
+   */
   async get(key: string): Promise<string | null> {
     const bytes = await this.getBytes(key)
     return bytes === null ? null : Buffer.from(bytes).toString()
   }
 
-  /** The same for binary values. */
+  /** Like `get`, but returns the raw bytes. */
   async getBytes(key: string): Promise<Uint8Array | null> {
     const { readConsistency } = this.#options
     const read = await this.node.read(() => this.machine.state.get(keyOf(key)), { consistency: readConsistency })
@@ -196,9 +212,9 @@ export class RaftAtlas {
   }
 
   /**
-   * Resolves when a majority has it on disk. Works on every node.
-   * @param ttlMs - how long the key lives; without it the key never expires
-   * @throws RaftError, whose `outcome` says whether the value may have been set anyway
+   * Sets a key, on any node. Resolves when the write is durable on a majority.
+   * @param ttlMs - time to live; if omitted, the key never expires
+   * @throws RaftError, whose `outcome` indicates whether the value may have been set anyway
    */
   async set(key: string, value: string | Uint8Array, { ttlMs }: { readonly ttlMs?: number } = {}): Promise<void> {
     if (ttlMs !== undefined && !(Number.isSafeInteger(ttlMs) && ttlMs > 0))
@@ -215,7 +231,7 @@ export class RaftAtlas {
     })
   }
 
-  /** Returns how many of the keys existed. */
+  /** Deletes the keys, and returns how many of them existed. */
   async del(...keys: readonly string[]): Promise<number> {
     return Number(await this.#write({ type: 'delete', keys: keys.map(keyOf) }))
   }
@@ -229,7 +245,7 @@ export class RaftAtlas {
     return { raft_state: raftState(role), raft_term: currentTerm, raft_leader: leader?.id ?? '' }
   }
 
-  /** A leader hands over first. Takes about 1.5 s at most. Idempotent. */
+  /** Stops the node, after transferring leadership if it is the leader. Takes about 1.5 s at most. Idempotent. */
   async close(): Promise<void> {
     this.#announcer?.stop()
     this.#ticker.stop()
@@ -261,12 +277,13 @@ export class RaftAtlas {
   }
 
   /**
-   * A newer state machine version is in force, but its commands are proposed only after an entry that shows it. So the leader appends one.
+   * Proposes a tick on the leader when the configuration enables a newer state machine version. That version's commands
+   * are proposed only after an entry has been applied under it.
    */
   #enterVersion(): void {
     const { stateVersion = 1 } = this.node.status().configuration
     if (!this.node.isLeader || stateVersion <= this.machine.versionInForce) return
-    // Without it the next write of a client does the same.
+    // A failure is harmless, because the next client write has the same effect.
     this.node.propose({ type: 'tick' }).catch(() => {})
   }
 }

@@ -1,16 +1,16 @@
-// Reloads settings on SIGHUP: it applies those that can change at runtime and logs the others. It never stops the server: if the new
-// settings are invalid, nothing changes and the log says why.
+// Reloads settings on SIGHUP: applies those that can change at runtime, and warns about changes that need a restart. It
+// never stops the server: if the new settings are invalid, the old ones stay and the error is logged.
 import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { SETTINGS } from '../config/settings.js'
 import { errorText } from '../log/error-text.js'
 
 interface SettingsReloadOptions {
-  /** Those that the server was started with. */
+  /** The options that the server was started with. */
   readonly options: AtlasOptions
-  /** Reads them again. */
+  /** Reloads the options. */
   readonly load: () => Promise<AtlasOptions>
-  /** Puts those that can change into force, or throws and changes nothing. */
+  /** Applies the settings that can change at runtime, or throws and changes nothing. */
   readonly apply: (options: AtlasOptions) => void
   readonly logger: Logger
 }
@@ -18,13 +18,13 @@ interface SettingsReloadOptions {
 interface Change {
   readonly name: string
   readonly isLive: boolean
-  /** Where the new value was set, or the old one if there is no new value. */
+  /** Source of the new value, or of the old value if the setting was removed. */
   readonly where: string
 }
 
 export class SettingsReload {
   readonly #sources: SettingsReloadOptions
-  /** In force, by the name of the setting. */
+  /** Raw values currently in effect, by setting name. */
   readonly #texts: Map<string, string>
   #warnings: readonly string[]
   #running: Promise<void> = Promise.resolve()
@@ -36,7 +36,7 @@ export class SettingsReload {
     this.#warnings = warnings
   }
 
-  /** One at a time. Never rejects. */
+  /** Reloads the settings. Concurrent calls are serialized. Never rejects. */
   run(): Promise<void> {
     this.#running = this.#running.then(() => this.#reload())
     return this.#running
@@ -59,7 +59,7 @@ export class SettingsReload {
       const next = given.get(name)
       if ((next?.text ?? usual) === (this.#texts.get(name) ?? usual)) return []
       const where = next?.where ?? this.#sources.options.given.get(name)?.where ?? `--${name}`
-      // Without a default there is no value to go back to.
+      // Removing a setting that has no default needs a restart, because there is no value to revert to.
       return [{ name, isLive: isLive === true && (next !== undefined || usual !== undefined), where }]
     })
   }

@@ -1,17 +1,18 @@
-// Settings that are valid on each node but wrong in combination. Every node sees them in the membership and logs a warning.
+// Detects settings that are valid on each node but inconsistent across the cluster. Every node checks the member
+// metadata and logs a warning.
 import type { Configuration, Logger, Member } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
-/** What a node announces about its passwords. An older release announces nothing. */
+/** Whether a node requires a password, as published in its metadata. Older releases don't publish it. */
 export type LoginFact = 'password' | 'none'
 
 interface UnlikeMembersOptions {
   readonly logger: Pick<Logger, 'warn'>
-  /** What this node does with writes that it can't perform itself. */
+  /** How this node handles writes when it is not the leader. */
   readonly followerWrites: 'forward' | 'reject' | 'moved'
 }
 
-/** Takes each configuration in force, and warns once of what is wrong with it. */
+/** Returns a configuration listener that warns once about each inconsistency. */
 export function unlikeMembers({
   logger,
   followerWrites,
@@ -25,7 +26,7 @@ export function unlikeMembers({
 }
 
 interface Warning {
-  /** What is wrong. It is logged again only when the problem changes, not for each new node. */
+  /** Deduplication key, so that the warning repeats only when the problem changes, not for each new node. */
   readonly about: string
   readonly text: string
 }
@@ -42,7 +43,7 @@ function openMembers(members: readonly Member[]): readonly Warning[] {
   return [{ about: `open ${open}`, text }]
 }
 
-/** Members that clients can't tell apart: a client redirected to the leader comes back to the same node. */
+/** Warns about members that advertise the same RESP address, which sends redirected clients back to the same node. */
 function namesakes(members: readonly Member[]): readonly Warning[] {
   const places = new Map<string, string[]>()
   for (const member of members) {

@@ -1,6 +1,7 @@
-// A node that ran alone may join another cluster, or bootstrap one with peers, if nobody ever wrote to it. Only its log decides that, and
-// the log is read while no node runs on it. The log is never deleted: one rename moves it aside, and the node starts with a new store, as
-// one that has never voted. After a crash in between, the next start finds either the whole old log or none.
+// Lets a standalone node join or bootstrap another cluster, provided it has never been written to. That is decided from
+// its log alone, read while the node is stopped. The log is never deleted: a single rename moves it aside, and the node
+// starts with a new store, as if it had never voted. After a crash, the next start finds either the whole old log or
+// none.
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { basename, dirname, join as pathOf, resolve } from 'node:path'
 import type { Logger, LogEntry, RaftStorage } from 'helios-raft'
@@ -14,7 +15,7 @@ import { kvCommandCodec } from '../state-machine/command-codec.js'
 import { FOUNDING_FILE, readFounding, syncNames } from './founding-record.js'
 
 const PAGE_BYTES = 1024 * 1024
-/** All that a node ever makes there. */
+/** The only entries that a node creates in its log directory. */
 const OWN_NAMES: readonly string[] = ['log', 'wal', 'snapshots', FOUNDING_FILE]
 
 type Place = Pick<
@@ -22,40 +23,50 @@ type Place = Pick<
   'join' | 'peers' | 'nodeId' | 'dataDirectory' | 'raftDirectory' | 'raftListen' | 'tls' | 'raftSecret' | 'insecure'
 >
 
-/** Before a start; only one with --raft-join or peers leaves. Throws StartError when the directory can't be read; changes nothing then. */
+/**
+ * Leaves an unused single-node cluster before startup, if --raft-join or peers are set. Throws StartError and changes
+ * nothing if the directory is unreadable.
+ */
 export async function leaveUnusedCluster(place: Place, logger: Logger): Promise<void> {
-  // With peers it creates no cluster until all of them are up with empty stores, so a peer that has data can't cause a second cluster.
+  // Bootstrapping waits until all peers are up with empty stores, so a peer that has data can't lead to a second
+  // cluster.
   if (place.join.length > 0 ? provesLeaders(place) : place.peers.length > 0) await leaveCluster(place, logger)
 }
 
-/** While no node runs there. Returns whether the node has no cluster any more. */
+/**
+ * Leaves the single-node cluster if it is unused; the node must be stopped. Returns whether the node is now without a
+ * cluster.
+ */
 export async function leaveCluster(place: Place, logger: Logger): Promise<boolean> {
   const { nodeId, dataDirectory, raftDirectory } = place
   const founders = readFounding(dataDirectory)
-  // A node that was bootstrapped with others, or has joined them, belongs to them.
+  // A node that bootstrapped with peers or joined a cluster never leaves it this way.
   if (founders === null || founders?.some(({ id }) => id !== nodeId) === true) return false
   const hasLog = (await logKindIn(raftDirectory).catch(() => 'unreadable')) !== null
   if (hasLog && !(await moveAside(raftDirectory, nodeId, logger))) return false
-  // In the same directory the record went with the log.
+  // If the directories are the same, the record was moved along with the log.
   if (founders === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
-  // Last, because without a log this record would make the node create a single-node cluster again.
+  // Remove the record last. Left without a log, it would make the node bootstrap a single-node cluster again.
   await rm(pathOf(dataDirectory, FOUNDING_FILE), { force: true })
   await syncNames(dataDirectory)
   return true
 }
 
-/** Whether a leader is authenticated by the time it is heard: merely reaching the port must not be enough to take over the node. */
+/**
+ * Returns whether a leader that contacts this node is authenticated. Merely reaching the port must not be enough to
+ * take over the node.
+ */
 export function provesLeaders({ raftListen, tls, raftSecret, insecure }: Place): boolean {
   return isLoopback(raftListen) || (!insecure && (tls?.ports.has('raft') === true || raftSecret !== null))
 }
 
-/** Whether the log is out of the way. */
+/** Renames the log directory if the log is unused. Returns whether it was moved. */
 async function moveAside(given: string, nodeId: string, logger: Logger): Promise<boolean> {
-  // With a trailing slash, the new path would be inside it.
+  // Strip any trailing slash, which would put the new path inside the directory.
   const directory = pathOf(dirname(given), basename(given))
   if (!(await isUnused(directory, nodeId))) return false
   if ((await lstat(directory)).isSymbolicLink()) {
-    // Only the link would move, and the new log would begin on another disk than the one that was chosen for it.
+    // Renaming would move only the symlink, and the new log would be created on the wrong disk.
     const text =
       "The unused log can't be moved aside, so the node stays alone: --raft-data-dir is a link, give its target"
     logger.warn({ directory }, text)
@@ -63,7 +74,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   }
   const other = (await readdir(directory)).find((name) => !OWN_NAMES.includes(name))
   if (other !== undefined) {
-    // It would go with the log, and certificates or passwords would be missing from then on.
+    // Unrelated files, such as certificates or passwords, would be moved with the log and go missing.
     const text =
       "The unused log can't be moved aside, so the node stays alone: there are other files in --raft-data-dir"
     logger.warn({ directory, other }, text)
@@ -76,7 +87,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
     logger.warn({ directory, reason: errorText(error) }, "The unused log can't be moved aside, so the node stays alone")
     return false
   }
-  // Another process may have begun to use it since it was read.
+  // Check again, because another process may have used the log since it was read.
   if (!(await isUnused(aside, nodeId))) {
     await rename(aside, directory)
     return false
@@ -86,14 +97,17 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
   return true
 }
 
-/** Whether the node has been the only member since the first entry, and no entry came from a client. False when in doubt. */
+/**
+ * Returns whether the node has always been the only member and the log has no client writes. Returns false when in
+ * doubt.
+ */
 async function isUnused(directory: string, nodeId: string): Promise<boolean> {
   let storage: RaftStorage | null = null
   try {
     storage = await storageIn(directory, '--raft-data-dir')
     const { logStore, snapshotStore } = storage
     const { firstIndex, lastIndex, configurations, identity } = await logStore.open()
-    // What a snapshot has replaced can't be looked at.
+    // Entries compacted into a snapshot can't be inspected.
     if (firstIndex !== 1 || configurations.length === 0 || (await snapshotStore.latest()) !== null) return false
     if (identity?.nodeId !== nodeId) return false
     for (let next = 1; next <= lastIndex; ) {
@@ -103,7 +117,7 @@ async function isUnused(directory: string, nodeId: string): Promise<boolean> {
     }
     return true
   } catch {
-    // It is in use or damaged: the start says so.
+    // The log is locked or corrupt. Startup will report that.
     return false
   } finally {
     await storage?.logStore.close().catch(() => {})
@@ -111,7 +125,7 @@ async function isUnused(directory: string, nodeId: string): Promise<boolean> {
   }
 }
 
-/** Whether the node has written that entry by itself, alone. */
+/** Returns whether the entry is one that a standalone node writes on its own, without any client or peer. */
 function isOwn({ type, data }: LogEntry, nodeId: string): boolean {
   if (type === 'noop') return true
   if (type === 'command') return kvCommandCodec.decode(data).type === 'tick'

@@ -1,7 +1,7 @@
 // The version of this package.
 import { readFileSync } from 'node:fs'
 
-/** As in package.json. */
+/** Read from package.json. */
 export const VERSION: string = (
   JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')) as { version: string }
 ).version

@@ -1,5 +1,5 @@
-// Sends an operator's request to one node over HTTP, and turns a refusal into one line. Answers are validated before they are trusted:
-// something else may be listening at that address.
+// Sends admin requests to one node over HTTP, and turns error responses into one-line messages. Responses are
+// validated, because something else may be listening at the address.
 import type { IncomingMessage } from 'node:http'
 import type { SigningKey } from '../access/access.js'
 import { signingKeyOf } from '../access/signing-key.js'
@@ -14,9 +14,9 @@ import { reasonOf } from '../node/start-error.js'
 import { askOverResp, NODES_QUESTION, type Question, STATUS_QUESTION } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
 
-/** A node reports its status at once, or after asking its leader for up to a second. */
+/** Timeout for status requests. A node responds immediately, or after querying its leader for up to a second. */
 export const LOOK_MS = 5_000
-/** For everything else. Long, because a change waits until the new node has caught up. */
+/** Timeout for all other requests. Long, because adding a member waits for it to catch up. */
 const CHANGE_MS = 150_000
 
 /** The fields of `GET /admin/nodes` that are used here. */
@@ -24,7 +24,7 @@ export interface NodesAnswer {
   readonly leader: string | null
   readonly term: number
   readonly commitIndex: number
-  /** Id of the node whose view it is. */
+  /** Id of the node that produced this view. */
   readonly seenBy: string
   readonly isJoint: boolean
   readonly nodes: readonly MemberRow[]
@@ -41,20 +41,20 @@ export interface MemberRow {
   readonly replication: string | null
   readonly lag: number | null
   readonly lastContactMs: number | null
-  /** A leader of an older release doesn't tell. */
+  /** Missing if the leader runs an older release. */
   readonly roundTripMs?: number | null
 }
 
-/** The problem of a node that says nothing at all. */
+/** Problem text for a node that doesn't respond at all. */
 export const SILENT = 'does not answer'
 
-/** Which node is asked, and how. */
+/** The node to contact, and the credentials to use. */
 interface Asked {
   readonly node: Address
   readonly login?: Login | undefined
 }
 
-/** What a member says, or what it does instead, such as 'does not answer'. */
+/** A member's response, or a description of the failure, such as 'does not answer'. */
 type Glance = { readonly answer: unknown } | { readonly problem: string }
 
 type RespGlance = { readonly text: string } | { readonly problem: string }
@@ -63,7 +63,7 @@ export interface AdminRequest {
   readonly method: string
   readonly path: string
   readonly body?: object | undefined
-  /** Stops waiting; what was asked for may still happen. */
+  /** Aborts the wait. The requested operation may still complete. */
   readonly signal?: AbortSignal | undefined
 }
 
@@ -83,7 +83,7 @@ export class AdminClient {
     this.address = formatAddress(this.node)
   }
 
-  /** Reads the files of the password and the authority. Rejects with StartError. */
+  /** Reads the password and CA files, and creates a client. Rejects with StartError. */
   static async open(asked: Asked): Promise<AdminClient> {
     const { user, password, trust } = await credentialsOf(asked.login)
     const key = password === null ? null : await signingKeyOf(password)
@@ -92,12 +92,13 @@ export class AdminClient {
   }
 
   /**
-   * The answer as JSON; null for another one. Rejects with StartError that holds what the node said, or the signal's
-   * reason once that is aborted.
+   * Returns the parsed JSON response, or null if it is not JSON. Rejects with a StartError that contains the node's
+   * error, or with the signal's reason if aborted.
    */
   async ask(request: AdminRequest): Promise<unknown> {
     const { signal, method, path } = request
-    // A key may be large, and its node may wait for a leader and then say so.
+    // Key reads get the long timeout: a value may be large, and the node may wait for a leader before it reports an
+    // error.
     const limitMs = method === 'GET' && path.startsWith('/admin/') ? LOOK_MS : CHANGE_MS
     const timeout = AbortSignal.timeout(limitMs)
     const own = { ...request, signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]) }
@@ -108,7 +109,7 @@ export class AdminClient {
     throw this.refusal(status, text)
   }
 
-  /** Another member's answer from its own address, or why there is none, phrased to follow its name. */
+  /** Queries another member directly. Returns its response, or a problem phrased to follow the member's name. */
   async glance(member: Target, path: string, timeoutMs: number): Promise<Glance> {
     const request = { method: 'GET', path, signal: AbortSignal.timeout(timeoutMs) }
     try {
@@ -122,7 +123,7 @@ export class AdminClient {
     }
   }
 
-  /** The same over RESP, of a member without HTTP: the lines of RAFT STATUS. */
+  /** Like `glance`, but over RESP for a member without HTTP. Returns the fields of RAFT STATUS. */
   async glanceOverResp(member: Target, timeoutMs: number): Promise<ReadonlyMap<string, string> | string> {
     const told = await this.#overResp(member, STATUS_QUESTION, timeoutMs)
     if ('problem' in told) return told.problem
@@ -130,14 +131,14 @@ export class AdminClient {
     return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]))
   }
 
-  /** The text of RAFT NODES. */
+  /** Returns the output of RAFT NODES. */
   membersOverResp(member: Target, timeoutMs: number): Promise<RespGlance> {
     return this.#overResp(member, NODES_QUESTION, timeoutMs)
   }
 
   async #overResp(member: Target, question: Question, timeoutMs: number): Promise<RespGlance> {
     const key = this.#key
-    // RESP may have no TLS where HTTP has it. What is signed can be asked and answered there as well.
+    // The RESP port may be plaintext even if HTTP has TLS. Signed requests are safe to send there too.
     const trust = this.#trust === null || key === null ? this.#trust : { ...this.#trust, takesPlain: true }
     try {
       return { text: await askOverResp(member, question, { trust, key, signal: AbortSignal.timeout(timeoutMs) }) }
@@ -150,16 +151,16 @@ export class AdminClient {
     const refusal = error instanceof Error ? error.message : ''
     if (isTlsOnly(refusal)) return 'takes TLS only'
     if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
-    // An older release knows no signed request over RESP.
+    // Older releases don't support signed requests over RESP.
     return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : silenceOf(error)
   }
 
-  /** An answer that is too large to be held. Rejects like `ask`, and as `use` does. */
+  /** Streams a response that is too large to buffer. Rejects like `ask`, or with the error from `use`. */
   stream<T>(path: string, signal: AbortSignal, use: (response: IncomingMessage) => Promise<T>): Promise<T> {
     return this.#client.stream({ address: this.node, id: null }, { method: 'GET', path, signal }, use)
   }
 
-  /** Why a response is not a usable answer. */
+  /** Builds the error for an unsuccessful response. */
   refusal(status: number, text: string): StartError {
     const { error } = (jsonIn(text) ?? {}) as {
       readonly error?: { readonly message?: unknown; readonly outcome?: unknown }
@@ -195,7 +196,7 @@ export class AdminClient {
   }
 }
 
-/** What a member does that gives no answer. */
+/** Describes why a member gave no usable response. */
 function silenceOf(error: unknown): string {
   if (isPlainServer(error)) return 'speaks no TLS'
   const reason = error instanceof UnprovenAnswer ? error.message : tlsReason(error)

@@ -1,5 +1,5 @@
-// A quick-start node that outlives the program that starts it. A file next to its data holds its process id. RESP is used to check that the
-// process is still the node: after a reboot the id may belong to any other program.
+// A quick-start node that runs as a detached background process, with a pid file next to its data. The pid is verified
+// over RESP, because after a reboot it may belong to another program.
 import { spawn } from 'node:child_process'
 import { closeSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,9 +11,9 @@ import { type LocalNode, nodeFlags, QUICK_START } from './local-cluster.js'
 
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url))
 const POLL_MS = 100
-/** For an answer to INFO on loopback. */
+/** Timeout for an INFO reply on loopback. */
 const ANSWER_MS = 2_000
-/** A node ends within five seconds, or cuts itself off. */
+/** Timeout for a node to exit. It shuts down within five seconds, or forces its own exit. */
 const END_MS = 10_000
 const TAIL_LINES = 5
 
@@ -21,7 +21,7 @@ export class BackgroundNode {
   readonly #node: LocalNode
   readonly #directory: string
 
-  /** @param directory - of the cluster */
+  /** @param directory - the cluster's directory */
   constructor(node: LocalNode, directory: string) {
     this.#node = node
     this.#directory = directory
@@ -35,13 +35,16 @@ export class BackgroundNode {
     return join(this.#directory, `${this.#node.id}.pid`)
   }
 
-  /** The process that this program started, if it still serves clients; else null. */
+  /** Returns the recorded pid if that process is still serving clients, or null. */
   async runningPid(): Promise<number | null> {
     const pid = this.#recordedPid()
     return pid !== null && isAlive(pid) && (await this.#servingPid()) === pid ? pid : null
   }
 
-  /** Resolves with its process id when it can read and write, which needs a majority. Rejects with StartError when it ends instead. */
+  /**
+   * Starts the node and resolves with its pid once it is ready, which requires a majority. Rejects with StartError if
+   * it exits first.
+   */
   async start(): Promise<number> {
     const pid = (await this.runningPid()) ?? this.#spawn()
     while (!(await this.#isReady())) {
@@ -52,7 +55,7 @@ export class BackgroundNode {
     return pid
   }
 
-  /** Resolves with false when it didn't run. Rejects with StartError when it doesn't end. */
+  /** Stops the node. Resolves to false if it wasn't running, and rejects with StartError if it doesn't exit. */
   async stop(): Promise<boolean> {
     const pid = await this.runningPid()
     if (pid === null) return false

@@ -1,5 +1,5 @@
-// Backup files. A backup is fetched from a node, verified as it is written, and gets its final name only once all of it
-// is durable. It is restored into a data directory. The library defines its format.
+// Creates and restores backup files. A backup is fetched from a node, verified as it is written, and renamed into place
+// only once it is fully durable. It is restored into a data directory. The library defines the format.
 import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { type FileHandle, open, rename, rm, stat } from 'node:fs/promises'
@@ -21,15 +21,15 @@ const READ_BYTES = 256 * 1024
 const REFUSAL_CHARACTERS = 4_096
 
 export interface BackupSummary {
-  /** Of the state in it. */
+  /** Log index of the backed-up state. */
   readonly index: number
   readonly term: number
   readonly sizeBytes: number
 }
 
 /**
- * Asks a node for a backup. Throws StartError; after any failure `file` is as it was, and no other file is left.
- * @param stdout - where it goes without a file; what came before a failure has to be thrown away
+ * Fetches a backup from a node. Throws StartError; after any failure `file` is unchanged and no temporary file remains.
+ * @param stdout - the destination if there is no file; partial output must be discarded after a failure
  */
 export async function fetchBackup(
   command: BackupCommand,
@@ -71,7 +71,7 @@ export async function verifyBackup(file: string): Promise<BackupSummary> {
   }
 }
 
-/** At the reader's pace. */
+/** Verifies a backup while piping it to a stream, with backpressure. */
 async function passOn(body: AsyncIterable<Uint8Array>, to: Writable): Promise<BackupSummary> {
   let fail: (error: Error) => void = () => {}
   const failed = new Promise<never>((_resolve, reject) => {
@@ -84,7 +84,7 @@ async function passOn(body: AsyncIterable<Uint8Array>, to: Writable): Promise<Ba
   return await Promise.race([checked(body, write), failed]).finally(() => to.off('error', fail))
 }
 
-/** Leaves no other file behind, whatever happens. */
+/** Saves a backup atomically through a temporary file, which is removed on failure. */
 async function saveAs(
   body: AsyncIterable<Uint8Array>,
   { file, force }: { readonly file: string; readonly force: boolean },
@@ -105,7 +105,7 @@ async function saveAs(
   }
 }
 
-/** Makes the data directory of a new node. Throws StartError when nothing was restored. */
+/** Restores a backup into a new node's data directory. Throws StartError if nothing was restored. */
 export async function restoreFile({ file, raftDirectory, store, nodeId, raft }: RestoreCommand): Promise<SnapshotMeta> {
   const handle = await openToRead(file)
   try {
@@ -142,7 +142,7 @@ async function save(body: AsyncIterable<Uint8Array>, handle: FileHandle): Promis
   return summary
 }
 
-/** Hands on each piece while the library checks it. Rejects as either does. */
+/** Passes each chunk to `write` while the library verifies the backup. Rejects if either fails. */
 async function checked(
   body: AsyncIterable<Uint8Array>,
   write: (piece: Uint8Array) => Promise<void>,
@@ -160,7 +160,7 @@ async function checked(
   return { index: lastIncludedIndex, term: lastIncludedTerm, sizeBytes }
 }
 
-/** Empty stores that forget everything: restoring into them only checks a backup. */
+/** Returns no-op stores. Restoring into them only verifies the backup. */
 function nowhere(): { readonly logStore: LogStore; readonly snapshotStore: SnapshotStore } {
   const nothing = async (): Promise<void> => {}
   const hardState = { currentTerm: 0, votedFor: null }

@@ -1,5 +1,6 @@
-// `atlasctl bench`: how many writes, and then reads, one node answers in a second, and how long each takes. Each connection sends its
-// next request when the last one is answered, so the latencies are those of this load, and of no higher one.
+// `atlasctl bench`: measures one node's throughput and latency for writes, then for reads. The benchmark is
+// closed-loop: each connection waits for a reply before sending its next request, so the latencies apply only to this
+// load.
 import { randomBytes } from 'node:crypto'
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
 import type { BenchCommand } from '../config/data-options.js'
@@ -18,14 +19,14 @@ const NS_PER_MS = 1e6
 interface Run {
   readonly operation: 'SET' | 'GET'
   readonly seconds: number
-  /** Ns of each that succeeded. */
+  /** Latencies of successful requests, in ns. */
   readonly latencies: RecordableHistogram
   errors: number
-  /** The first of them. */
+  /** The first error message. */
   error: string | null
 }
 
-/** What to print, and whether everything was answered. Rejects with StartError. */
+/** Runs the benchmark. Returns the report, and whether every request succeeded. Rejects with StartError. */
 export async function bench(command: BenchCommand, signal: AbortSignal): Promise<{ text: string; isHealthy: boolean }> {
   const clients = await connect(command)
   const prefix = `atlasctl-bench:${randomBytes(6).toString('hex')}`

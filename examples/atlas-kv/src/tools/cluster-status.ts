@@ -1,4 +1,5 @@
-// A cluster as its members see it: each one's own status, over HTTP or RESP, the leader's view of it, and a verdict.
+// Collects the cluster's status: each member's own status over HTTP or RESP, the leader's view of each member, and an
+// overall verdict.
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
@@ -7,23 +8,23 @@ import type { AdminClient, MemberRow, NodesAnswer } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
 import { askForNodesAnyhow } from './nodes-over-resp.js'
 
-/** A member that takes longer counts as one that doesn't answer. */
+/** Timeout after which a member counts as unresponsive. */
 export const ANSWER_MS = 2_000
 
-/** Of Atlas KV, unless somebody sets another one. */
+/** The default heartbeat interval of Atlas KV. */
 const HEARTBEAT_MS = 100
 const MOST_LOOKS = 4
 
 type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> &
   FaultToleranceFields & {
     readonly role: string
-    /** Whether it has noticed that states differ. */
+    /** Whether the member has detected state divergence. */
     readonly isDiverged: boolean
-    /** All that it says, over HTTP. */
+    /** The member's full status; available only over HTTP. */
     readonly status?: unknown
   }
 
-/** A member, and what it says of itself; null where it says nothing. */
+/** A member and its self-reported status; `told` is null if it reported none. */
 export interface MemberState extends MemberRow {
   readonly told: Told | null
 }
@@ -33,27 +34,33 @@ export interface ClusterState {
   readonly term: number
   readonly isJoint: boolean
   readonly members: readonly MemberState[]
-  /** How many more voters may fail; null unless the leader says so, which it does over HTTP. */
+  /**
+   * Number of further voter failures that the cluster tolerates. Null unless the leader reports it, which requires
+   * HTTP.
+   */
   readonly faultTolerance: number | null
-  /** What is wrong, in words; empty for a healthy cluster. */
+  /** Descriptions of the problems found; empty for a healthy cluster. */
   readonly problems: readonly string[]
-  /** Whether all members have committed and applied the same entries, with the same outcome. */
+  /** Whether all members have the same commit and applied indexes, and none has diverged. */
   readonly isConsistent: boolean
 }
 
 /**
- * A member's status, or why there is none, phrased to follow its name. Null for an embedded node, which has no port to ask, as long as the
- * leader hears from it.
+ * A member's status, or a problem phrased to follow its name. Null for an embedded node, which has no client port, as
+ * long as the leader is in contact with it.
  */
 type Answer = Told | string | null
 
-/** The members, and what each of them says, in the same order. */
+/** The members and their responses, in the same order. */
 export interface Inquiry {
   readonly cluster: NodesAnswer
   readonly told: readonly Answer[]
 }
 
-/** @param client - of any member. Rejects with StartError when it doesn't answer */
+/**
+ * Queries the member list and each member's status. Rejects with StartError if the first node doesn't respond.
+ * @param client - a client for any member
+ */
 export async function askMembers(client: AdminClient): Promise<Inquiry> {
   return await inquire(client, await askForNodes(client))
 }
@@ -63,9 +70,10 @@ async function inquire(client: AdminClient, cluster: NodesAnswer): Promise<Inqui
 }
 
 /**
- * Followers learn with the next heartbeat what is committed, so a sound cluster in which somebody has just written is looked at again.
- * @param client - of any member. Rejects with StartError when it doesn't answer
- * @param resp - of the same member, in case it has no HTTP
+ * Returns the cluster's state. Polls again if a healthy cluster's indexes differ, because followers learn the commit
+ * index only with the next heartbeat. Rejects with StartError if the first node doesn't respond.
+ * @param client - a client for any member
+ * @param resp - the same member's RESP address, in case it has no HTTP port
  */
 export async function clusterState(client: AdminClient, resp?: Address): Promise<ClusterState> {
   for (let looks = 1; ; looks++) {
@@ -110,7 +118,7 @@ async function statusOf(client: AdminClient, member: MemberRow): Promise<Answer>
   return { ...answer, isDiverged: (answer.divergence ?? null) !== null, status: answer }
 }
 
-/** Data from another node may be anything. */
+/** Parses an address reported by another node, which is untrusted. Returns null if it is invalid. */
 function addressIn(text: string): Address | null {
   try {
     return addressOf(text, 'the address')
@@ -132,7 +140,7 @@ async function overResp(
     commitIndex: number('raft_commit_index'),
     lastApplied: number('raft_last_applied'),
     quorumOk: lines.get('raft_quorum_ok') === '1',
-    // An older release doesn't say it.
+    // Older releases don't report `raft_ready`.
     ready: (lines.get('raft_ready') ?? lines.get('raft_quorum_ok')) === '1',
     isDiverged: lines.get('raft_diverged') === '1',
   }

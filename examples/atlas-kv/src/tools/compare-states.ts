@@ -1,9 +1,12 @@
-// Whether two states hold the same: every key of every database, with its whole value and its expiry.
+// Compares two states: every key of every database, including its full value and expiry.
 import type { KvState } from '../state-machine/kv-state.js'
 import { PARTS } from '../state-machine/key-table.js'
 import { type KvEntry, valueBytes } from '../state-machine/stored-value.js'
 
-/** Moves both to the later log time, because a key that has expired since is no difference. */
+/**
+ * Returns the key count and the keys that differ. First advances both states to the later log time, so that expired
+ * keys don't count as differences.
+ */
 export function compareStates(
   one: KvState,
   other: KvState,

@@ -1,4 +1,4 @@
-// The credentials that atlasctl presents and the authority it trusts, read from the files that the flags name.
+// Loads the credentials that atlasctl presents and the CA that it trusts, from the files given by its flags.
 import { readFile } from 'node:fs/promises'
 import { readSecretFile } from '../access/secret-file.js'
 import type { Login } from '../config/login-options.js'
@@ -10,11 +10,11 @@ import { reasonOf } from '../node/start-error.js'
 interface Credentials {
   readonly user: string
   readonly password: string | null
-  /** Null for no TLS. */
+  /** TLS trust settings; null for plaintext. */
   readonly trust: Trust | null
 }
 
-/** Rejects with StartError. */
+/** Reads the password and CA files. Rejects with StartError. */
 export async function credentialsOf({ user, password, ca }: Login = NOBODY): Promise<Credentials> {
   return {
     user,

@@ -3,7 +3,7 @@ import type { DataCommand } from '../config/data-options.js'
 import { AdminClient } from './admin-client.js'
 import { askFor } from './node-answer.js'
 
-/** What to print, and whether the key was there. Rejects with StartError. */
+/** Runs the command. Returns the output, and whether the key existed. Rejects with StartError. */
 export async function accessData(command: DataCommand): Promise<{ text: Buffer; isThere: boolean }> {
   const client = await AdminClient.open(command)
   const path = `/kv/${encodeURIComponent(command.key)}`

@@ -1,9 +1,9 @@
-// The three processes of demo-app.ts, and the mails that they report.
+// Runs the three demo-app.ts processes, and collects the mails that they report sending.
 import { EventEmitter, once } from 'node:events'
 import { freeNodes } from './local-cluster.js'
 import { NodeProcess } from './node-process.js'
 
-/** Lines of output that are kept, to be shown when something fails. */
+/** Number of recent output lines kept to show on failure. */
 const KEPT_LINES = 20
 
 interface Mail {
@@ -16,7 +16,7 @@ interface Mail {
 export class DemoApps {
   /** Shorter than the default, to keep the demo short. */
   readonly aliveMs = 2_000
-  /** Rejects when a process ends that the demo didn't kill; never resolves. */
+  /** Rejects if a process exits unexpectedly; never resolves. */
   readonly failure: Promise<never>
   readonly #directory: string
   readonly #running = new Map<string, NodeProcess>()
@@ -69,7 +69,7 @@ export class DemoApps {
     this.#lines.push(line)
     if (this.#lines.length > KEPT_LINES) this.#lines.shift()
     const [, number] = /^sends mail (\d+)$/.exec(text) ?? []
-    // The pipe of a killed process may still hold a line.
+    // Ignore a line that was still buffered in a killed process's pipe.
     if (number !== undefined && this.#running.has(id)) this.#events.emit('mail', { id, number: Number(number), line })
   }
 }

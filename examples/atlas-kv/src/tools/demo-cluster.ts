@@ -1,5 +1,5 @@
-// The Atlas KV cluster of the demo: its processes, a connection to each, and their statuses. It waits by polling INFO, as any
-// client could.
+// The demo's Atlas KV cluster: its processes, a connection to each, and their statuses. Waits by polling INFO, like any
+// other client.
 import { setTimeout as wait } from 'node:timers/promises'
 import { dial } from '../doors/outbound.js'
 import type { LocalCluster, LocalNode } from './local-cluster.js'
@@ -9,7 +9,7 @@ import type { Reply } from '../resp/resp-client.js'
 import { RespClient } from '../resp/resp-client.js'
 
 const POLL_MS = 25
-/** Lines of output that are kept, to be shown when something fails. */
+/** Number of recent output lines kept to show on failure. */
 const KEPT_LINES = 40
 type Info = ReadonlyMap<string, string>
 
@@ -17,7 +17,7 @@ export class DemoCluster {
   readonly nodes: readonly LocalNode[]
   readonly directory: string
   readonly #cluster: LocalCluster
-  /** Rejects when a node ends that the demo didn't kill; never resolves. */
+  /** Rejects if a node exits unexpectedly; never resolves. */
   readonly failure: Promise<never>
   readonly #processes = new Map<string, NodeProcess>()
   readonly #clients = new Map<string, RespClient>()
@@ -32,7 +32,7 @@ export class DemoCluster {
     this.failure = new Promise<never>((_resolve, reject) => {
       this.#fail = reject
     })
-    // The demo races against it. Without that race its rejection must not end the process.
+    // Avoid an unhandled rejection while the demo isn't racing against this promise.
     this.failure.catch(() => {})
   }
 
@@ -61,7 +61,7 @@ export class DemoCluster {
     await process.kill()
   }
 
-  /** The reply of one node. Rejects when its connection is lost; the next call opens another. */
+  /** Sends a command to one node. Rejects if the connection is lost; the next call reconnects. */
   async call(id: string, ...args: readonly string[]): Promise<Reply> {
     const client = await this.#client(id)
     try {
@@ -72,7 +72,7 @@ export class DemoCluster {
     }
   }
 
-  /** Waits until all nodes name the same leader and are in contact with it. */
+  /** Waits until all nodes report the same leader and are in contact with it. */
   async agreedLeader(): Promise<string> {
     const infos = await this.#poll((all) => {
       const leaders = new Set(all.map((info) => info.get('raft_leader')))
@@ -114,7 +114,7 @@ export class DemoCluster {
     }
   }
 
-  /** Null while it can't be reached. */
+  /** Returns the node's INFO raft fields, or null if it is unreachable. */
   async #info(id: string): Promise<Info | null> {
     try {
       const reply = await this.call(id, 'INFO', 'raft')

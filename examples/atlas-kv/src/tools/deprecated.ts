@@ -1,9 +1,9 @@
-// The former field names in the JSON of `atlasctl`, which scripts and older nodes still use.
+// Deprecated field names in atlasctl's JSON, which scripts and older nodes still use.
 import type { RaftStatus } from 'helios-raft'
 
 export type FaultToleranceFields = Pick<RaftStatus, 'faultTolerance' | 'lossesBorne'>
 
-/** An older node reports only the former name. */
+/** Returns the fault tolerance, falling back to the deprecated field that older nodes report. */
 export function faultToleranceOf(status: FaultToleranceFields | null | undefined): number | null {
   const reported = status?.faultTolerance ?? status?.lossesBorne
   return typeof reported === 'number' ? reported : null

@@ -1,4 +1,5 @@
-// Finds what is wrong with a cluster from its members' statuses, combined by `diagnose`, and from which members don't answer.
+// `atlasctl doctor`: diagnoses a cluster by passing its members' statuses to `diagnose` and checking which members
+// don't respond.
 import { diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
@@ -8,33 +9,38 @@ import type { DiskRoom } from '../node/disk-room.js'
 import { type AdminClient, SILENT } from './admin-client.js'
 import { ANSWER_MS, askMembers, type Inquiry } from './cluster-status.js'
 
-/** A disk with less free than that, and less than its share, is nearly full. */
+/** A disk is nearly full if its free space is below both this size and `WORRYING_SHARE` of its capacity. */
 const MOST_WORRYING_BYTES = 5_000_000_000
 const MOST_WORRYING_INODES = 10_000
 const WORRYING_SHARE = 0.05
-/** How long after a client was turned away a warning is still shown. */
+/** How long the warning about a refused client is still shown. */
 const CROWDED_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
-/** `unanswered`: the cluster hears the node, and an operator doesn't. `crowded`: it has turned clients away. */
+/**
+ * A finding, with two extra kinds. `unanswered`: the cluster can reach the node but atlasctl can't. `crowded`: the node
+ * has refused clients.
+ */
 export type Complaint = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
   readonly kind: Finding['kind'] | 'unanswered' | 'crowded'
 }
 
 interface Examination {
-  /** The worst first. */
+  /** Sorted by severity, worst first. */
   readonly findings: readonly Complaint[]
   readonly isHealthy: boolean
 }
 
 /**
- * @param client - of any node. Rejects with StartError when it doesn't answer
- * @param others - nodes that may not be among the members, or not where the members think
+ * Diagnoses the cluster. Rejects with StartError if the first node doesn't respond.
+ * @param client - a client for any node
+ * @param others - additional nodes, which may not be members or may have a different address than the cluster has
+ * recorded
  */
 export async function examine(client: AdminClient, others: readonly Address[] = []): Promise<Examination> {
   const { cluster, told } = await askMembers(client)
   const statuses = told.flatMap((each) => (typeof each !== 'string' && isStatus(each?.status) ? [each?.status] : []))
-  // A node that belongs elsewhere, or nowhere, is not among the members.
+  // The contacted node isn't in the member list if it belongs to another cluster or to none.
   if (!statuses.some(({ id }) => id === cluster.seenBy)) {
     const own = await client.ask({ method: 'GET', path: '/admin/status' })
     if (isStatus(own)) statuses.push(own)
@@ -42,7 +48,7 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
   const unanswered: Complaint[] = []
   for (const [place, glance] of await glances(client, others)) {
     if ('problem' in glance) {
-      // A member is asked anyway, and what is wrong with it is said by its name.
+      // Members are queried separately, and their problems are reported by id.
       if (!cluster.nodes.some(({ http }) => http === place)) unanswered.push(silenceAt(place, glance.problem))
     } else if (isStatus(glance.answer)) {
       const { answer } = glance
@@ -65,8 +71,8 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
 }
 
 /**
- * The first of these nodes that answers: an operator who names all nodes of a broken cluster may begin with the one that is down. If none
- * does, one that refuses, because it can say why. Throws StartError when all are silent.
+ * Returns the first node that responds, because the first address an operator lists may be down. Failing that, returns
+ * one that refuses the request, because its error explains why. Throws StartError if none responds at all.
  */
 export async function entranceAmong(client: AdminClient, nodes: readonly [Address, ...Address[]]): Promise<Address> {
   if (nodes.length === 1) return nodes[0]
@@ -81,7 +87,7 @@ export async function entranceAmong(client: AdminClient, nodes: readonly [Addres
 
 type Glances = readonly (readonly [place: string, glance: Awaited<ReturnType<AdminClient['glance']>>])[]
 
-/** In the order of the addresses. */
+/** Queries each address for its status, and returns the results in the same order. */
 function glances(client: AdminClient, addresses: readonly Address[]): Promise<Glances> {
   return Promise.all(
     addresses.map(async (address) => {
@@ -96,7 +102,7 @@ function silenceAt(place: string, problem: string): Complaint {
   return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, fix, members: [] }
 }
 
-/** A member that never reached the others hasn't announced where it can be asked. */
+/** Adds a hint to pass the member's address with --addr, if it never reached the others and so never announced one. */
 function withHint(found: Complaint, { nodes }: Inquiry['cluster']): Complaint {
   const isUnknown = nodes.some(({ id, http, resp }) => found.members.includes(id) && http === null && resp === null)
   if (found.kind !== 'down' || !isUnknown) return found
@@ -104,7 +110,7 @@ function withHint(found: Complaint, { nodes }: Inquiry['cluster']): Complaint {
   return { ...found, fix: `${found.fix} ${hint}` }
 }
 
-/** An older release doesn't report refusals. */
+/** Warns if the node recently refused clients. Older releases don't report refusals. */
 function crowding(status: RaftStatus): readonly Complaint[] {
   const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
   if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= CROWDED_MS) return []
@@ -115,11 +121,12 @@ function crowding(status: RaftStatus): readonly Complaint[] {
   return [{ kind: 'crowded', severity: 'warning', cause, fix, members: [status.id] }]
 }
 
-/** A node whose disk is full stops and can't report it, so the warning comes earlier. */
+/** Warns about a nearly full disk in advance, because a node with a full disk stops and can't report it. */
 function disk(status: RaftStatus): readonly Complaint[] {
   const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
   const space = fewBytes(status.id, room)
-  // A file system that makes inodes as it needs them has few once its space is gone.
+  // Report inodes only if space is fine, because a file system that allocates inodes dynamically runs low on both
+  // together.
   return space.length > 0 ? space : fewInodes(status.id, room)
 }
 
@@ -145,19 +152,21 @@ function megabytes(bytes: number): number {
   return Math.floor(bytes / 1_000_000)
 }
 
-/** Why a member says nothing that could be examined; null if it does, or has no HTTP and is well. */
+/**
+ * Returns why a member gave no usable status. Returns null if it gave one, or has no HTTP port and is otherwise fine.
+ */
 function problemOf(told: Inquiry['told'][number] | undefined): string | null {
   if (typeof told === 'string') return told
   const isStrange = told?.status !== undefined && !isStatus(told.status)
   return isStrange ? 'does not answer like a node of Atlas KV' : null
 }
 
-/** Advice is given only for a healthy cluster. */
+/** Returns whether the finding makes the cluster unhealthy. Advice doesn't. */
 export function isWrong({ severity }: Pick<Complaint, 'severity'>): boolean {
   return severity !== 'advice'
 }
 
-/** Another release may have answered, or something that is no node at all. */
+/** Validates a status response, which may come from another release or from something other than an Atlas KV node. */
 function isStatus(answer: unknown): answer is RaftStatus {
   if (typeof answer !== 'object' || answer === null) return false
   const { id, role, configuration, peers } = answer as Partial<Record<keyof RaftStatus, unknown>>

@@ -1,6 +1,6 @@
-// `atlasctl drill`: checks that a backup is usable. It restores it into a separate directory, starts a server there on free loopback ports,
-// backs that up, and compares the two key by key. It cleans up afterwards, and the original cluster sees nothing more than a backup
-// request.
+// `atlasctl drill`: tests that a backup can be restored. It restores the backup into a temporary directory, starts a
+// server there on free loopback ports, backs that server up, and compares the two backups key by key. It cleans up
+// afterwards. The original cluster sees only a backup request.
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -24,10 +24,10 @@ import { NodeProcess } from './node-process.js'
 const ID = 'drill'
 const HOST = '127.0.0.1'
 const POLL_MS = 50
-/** For the new server to serve, ms: it restores the state first. */
+/** Startup timeout for the new server, in ms. Includes restoring the state. */
 const START_MS = 300_000
 
-/** What to print, and whether all is the same. Rejects with StartError. */
+/** Runs the drill. Returns the report, and whether all keys match. Rejects with StartError. */
 export async function drill(command: DrillCommand, signal: AbortSignal): Promise<{ text: string; isSame: boolean }> {
   const directory = await mkdtemp(join(tmpdir(), 'atlas-drill-'))
   try {
@@ -59,7 +59,7 @@ export async function drill(command: DrillCommand, signal: AbortSignal): Promise
   }
 }
 
-/** Starts a server on the backup, and takes another from it. Returns how long the start took. */
+/** Starts a server from the backup and takes a second backup from it. Returns the startup time in ms. */
 async function serve(file: string, directory: string, again: string, signal: AbortSignal): Promise<number> {
   const [ports] = await freeNodes()
   if (ports === undefined) throw new Error('there are no ports')
@@ -101,7 +101,7 @@ async function serve(file: string, directory: string, again: string, signal: Abo
   }
 }
 
-/** What a backup holds: a node without disk and network reads it. */
+/** Loads a backup into a state machine, using a node with in-memory storage and transport. */
 async function stateIn(file: string): Promise<KvStateMachine> {
   const machine = new KvStateMachine()
   const storage = memoryStorage()

@@ -1,4 +1,4 @@
-// An entry of the log in one line: index, term, type, time, bytes of payload, and what it does. It shows keys, but
+// Formats a log entry as one line: index, term, type, time, payload size and a description. Keys are always shown,
 // values only on request. Pure.
 import type { LogEntry, Member } from 'helios-raft'
 import { decodeSessionEntry } from 'helios-raft'
@@ -8,11 +8,11 @@ import type { ExpiryTime, KvCommand, SetCommand, TransactionCommand } from '../s
 import type { ByteString } from '../state-machine/byte-string.js'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
 
-/** Keys of a command that are listed; the others are only counted. */
+/** Maximum number of keys listed per command. The rest are only counted. */
 const MAX_KEYS = 8
 const text = new TextDecoder('utf-8', { fatal: true })
 
-/** Without a line end. */
+/** Formats the entry without a trailing newline. */
 export function entryLine(entry: LogEntry, values: boolean): string {
   const { index, term, type, timestamp, data } = entry
   const facts = [index, term, type, dateText(timestamp), data.byteLength]
@@ -45,7 +45,10 @@ function configurationOf(data: Uint8Array): string {
     : `${named(members)}; until it is done also ${named(votersOutgoing)}`
 }
 
-/** The log of another program has other commands, which is not damage. */
+/**
+ * Describes a command. An undecodable one isn't treated as corruption, because the log may belong to another
+ * application.
+ */
 function commandOf(data: Uint8Array, values: boolean): string {
   try {
     return describe(kvCommandCodec.decode(data), values)
@@ -118,7 +121,7 @@ function timeOf(time: ExpiryTime): string {
   return 'inMs' in time ? `in ${time.inMs} ms` : `at ${dateText(time.atMs)}`
 }
 
-/** A time in ms can be out of range for a date. */
+/** Formats a timestamp as an ISO date, or as raw ms if it is out of range for a Date. */
 function dateText(ms: number): string {
   const date = new Date(ms)
   return Number.isNaN(date.getTime()) ? `${ms} ms` : date.toISOString()
@@ -137,7 +140,7 @@ function shown(key: ByteString): string {
   return bytesShown(Buffer.from(key, 'latin1'))
 }
 
-/** As text in quotes; in hexadecimal digits if it isn't UTF-8. */
+/** Formats bytes as quoted text, or as hex if they aren't valid UTF-8. */
 function bytesShown(bytes: Uint8Array): string {
   try {
     return JSON.stringify(text.decode(bytes))

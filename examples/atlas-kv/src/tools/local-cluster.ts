@@ -1,4 +1,4 @@
-// Three nodes on this machine: who they are, where they listen, and their flags.
+// Defines a local three-node cluster: the node ids, ports and flags.
 import { createServer } from 'node:net'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ export const QUICK_START: readonly LocalNode[] = [
   { id: 'node-3', resp: 6381, raft: 7002, http: 8280 },
 ]
 
-/** The same three nodes on ports that are free now. */
+/** Returns the quick-start nodes with currently free ports. */
 export async function freeNodes(): Promise<readonly LocalNode[]> {
   const ports = await freePorts(3 * QUICK_START.length)
   return QUICK_START.map(({ id }, i) => ({
@@ -32,18 +32,18 @@ export async function freeNodes(): Promise<readonly LocalNode[]> {
   }))
 }
 
-/** Three nodes, and what they have in common. */
+/** Three nodes and their shared settings. */
 export interface LocalCluster {
   readonly nodes: readonly LocalNode[]
-  /** Each node has its own in it. */
+  /** Parent directory of the nodes' data directories. */
   readonly directory: string
-  /** Null: each node decides by itself. */
+  /** Log store type; null to let each node use its default. */
   readonly store: LogKind | null
-  /** Null: no TLS and no password. */
+  /** TLS and password setup; null for neither. */
   readonly security: LocalSecurity | null
 }
 
-/** The flags of one of them. */
+/** Returns the command-line flags for one node. */
 export function nodeFlags(node: LocalNode, { nodes, directory, store, security }: LocalCluster): readonly string[] {
   const peers = nodes.filter(({ id }) => id !== node.id).map(({ id, raft }) => `${id}:${HOST}:${raft}`)
   return [
@@ -58,7 +58,7 @@ export function nodeFlags(node: LocalNode, { nodes, directory, store, security }
   ]
 }
 
-/** They are all held open at the same time, so that they differ. */
+/** Finds free ports. Holds them all open at the same time, so that they are distinct. */
 async function freePorts(count: number): Promise<readonly number[]> {
   const servers = Array.from({ length: count }, () => createServer())
   await Promise.all(servers.map((server) => new Promise<void>((resolve) => server.listen(0, HOST, resolve))))

@@ -1,5 +1,5 @@
-// What protects a cluster on this machine: certificates by helios-certs, and a password, in the cluster's own directory.
-// What is there already stays.
+// Secures a local cluster: generates certificates with helios-certs and a password in the cluster's directory. Existing
+// files are reused.
 import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
@@ -16,15 +16,15 @@ const PASSWORD_BYTES = 18
 export const SECURE_FLAG: FlagSpec = booleanFlag('secure', 'TLS on every port, and a password (default false)')
 
 export interface LocalSecurity {
-  /** Holds ca.crt, and a .crt and a .key for each node. */
+  /** Directory with ca.crt, and a .crt and .key file for each node. */
   readonly certificates: string
   readonly passwordFile: string
   readonly password: string
-  /** PEM. */
+  /** The CA certificate in PEM format. */
   readonly authority: string
 }
 
-/** Rejects with StartError. */
+/** Generates any missing certificates and password. Rejects with StartError. */
 export async function secure(directory: string, nodes: readonly string[]): Promise<LocalSecurity> {
   const certificates = join(directory, 'certs')
   const passwordFile = join(directory, 'password')
@@ -46,7 +46,7 @@ export async function secure(directory: string, nodes: readonly string[]): Promi
   }
 }
 
-/** The flags of a node. */
+/** Returns the TLS and password flags for one node. */
 export function securityFlags(id: string, { certificates, passwordFile }: LocalSecurity): readonly string[] {
   const file = (name: string): string => join(certificates, name)
   return [
@@ -57,7 +57,7 @@ export function securityFlags(id: string, { certificates, passwordFile }: LocalS
   ]
 }
 
-/** Commands that read the greeting of the demo, to be pasted into a shell. */
+/** Returns shell commands that read the demo's greeting, for the user to paste. */
 export function clientLines(
   { resp, http }: { readonly resp: number; readonly http: number },
   security: LocalSecurity | null,

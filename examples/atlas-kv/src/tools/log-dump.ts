@@ -1,13 +1,14 @@
-// Prints the entries of a log, page by page, as fast as they are read.
+// Prints the entries of a log page by page, at the pace of the consumer.
 import type { DumpCommand } from '../config/log-options.js'
 import { StartError } from '../config/usage-error.js'
 import { entryLine } from './entry-line.js'
 import { entriesOf, withLog } from './log-reader.js'
 
 /**
- * @param write - takes whole lines; resolves with false when nobody reads them any more, which ends the dump without an
+ * Prints the requested range of entries.
+ * @param write - writes whole lines; resolves to false if the reader has gone away, which ends the dump without an
  * error
- * @param warn - receives notes that are not entries
+ * @param warn - receives messages that are not entries
  */
 export async function dumpLog(
   { directory, from, to, values }: DumpCommand,

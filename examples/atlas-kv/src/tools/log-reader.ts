@@ -1,5 +1,5 @@
-// Reads the log of a stopped node in pages. It opens the log as a start would: that takes its lock, cuts off what a
-// crash left unfinished, and notes at the end that it was closed. Term, vote and entries stay as they are.
+// Reads the log of a stopped node in pages. It opens the log as a node would: it takes the lock, truncates any
+// incomplete write left by a crash, and records a clean close at the end. The term, vote and entries are unchanged.
 import type { LogEntry, RestoredLog } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
 import { logKindIn } from 'helios-raft/files'
@@ -8,7 +8,7 @@ import { StartError } from '../config/usage-error.js'
 import { type NodeStorage, storageIn } from '../node/storage.js'
 
 const PAGE_BYTES = 1024 * 1024
-/** Between two reports of progress. */
+/** Interval between progress reports. */
 const PROGRESS_MS = 2_000
 
 export interface OpenLog {
@@ -18,8 +18,8 @@ export interface OpenLog {
 }
 
 /**
- * Opens the log in a data directory, or in the directory of the log itself, lets `use` read it, and closes it. Throws
- * StartError, also if the directory is in use or damage keeps the log from opening.
+ * Opens the log in a data directory or log directory, passes it to `use`, and closes it. Throws StartError, for example
+ * if the directory is locked or the log is too corrupt to open.
  */
 export async function withLog<T>(directory: string, use: (open: OpenLog) => Promise<T>): Promise<T> {
   const place = await placeOfLog(directory)
@@ -36,13 +36,17 @@ export async function withLog<T>(directory: string, use: (open: OpenLog) => Prom
   }
 }
 
-/** A server keeps its log in a folder of its data directory; other programs keep it right in theirs. */
+/**
+ * Locates the log. A server keeps it in a subdirectory of its data directory; other programs keep it at the top level.
+ */
 async function placeOfLog(directory: string): Promise<string> {
   const folder = raftDirectoryIn(directory)
   return (await logKindIn(directory)) === null && (await logKindIn(folder)) !== null ? folder : directory
 }
 
-/** The entries `first..last`, in order. Rejects with the store's error for damage, and if an entry is missing. */
+/**
+ * Yields the entries `first..last` in order, a page at a time. Rejects if the store is corrupt or an entry is missing.
+ */
 export async function* entriesOf(
   { storage }: OpenLog,
   { first, last }: { readonly first: number; readonly last: number },
@@ -55,7 +59,7 @@ export async function* entriesOf(
   }
 }
 
-/** Reports on standard error how far a long run has come. */
+/** Reports the progress of a long operation on standard error. */
 export class Progress {
   readonly #count: number
   readonly #now: () => number

@@ -1,12 +1,15 @@
-// Whether a node could start on its directory, and what that holds. It reads every entry of the log and every byte of
-// the snapshot. The library's messages say where damage is and what to do.
+// Checks whether a node could start from its directory, and summarizes the contents. Reads every log entry and the
+// whole snapshot. The library's errors locate any corruption and explain how to fix it.
 import type { Configuration, LogEntry, RestoredLog } from 'helios-raft'
 import { decodeConfiguration } from 'helios-raft/core'
 import { errorText } from '../log/error-text.js'
 import { oneLine } from '../log/one-line.js'
 import { entriesOf, type OpenLog, Progress, withLog } from './log-reader.js'
 
-/** @returns what to print, and whether all is well. Throws StartError if the log can't be opened at all */
+/**
+ * Verifies the log and the snapshot. Throws StartError if the log can't be opened.
+ * @returns the report, and whether no problems were found
+ */
 export async function verifyLog(directory: string): Promise<{ readonly text: string; readonly isHealthy: boolean }> {
   return await withLog(directory, async (open) => {
     const entries = await verifyEntries(open)
@@ -54,7 +57,7 @@ async function verifyEntries(open: OpenLog): Promise<Findings> {
   return { lines, problems }
 }
 
-/** Problems that no store can know of: entries that are intact, but can't follow each other. */
+/** Detects problems that the store can't: entries that are intact but invalid or out of sequence. */
 function problemOf(entry: LogEntry, before: LogEntry | null): string | null {
   if (entry.type === 'configuration' && decodeConfiguration(entry.data) === null) return 'holds no configuration'
   if (before === null) return null

@@ -1,18 +1,18 @@
-// Tells the answers of an Atlas KV node from those of any other server, which may return 200 for everything.
+// Distinguishes an Atlas KV node's responses from those of another server, which may return 200 for everything.
 import { StartError } from '../config/usage-error.js'
 import type { AdminClient, AdminRequest, NodesAnswer } from './admin-client.js'
 
 type AskOptions = Pick<AdminRequest, 'body' | 'signal'>
 type Fields = Readonly<Record<string, unknown>>
 
-/** For each request, the field that every node includes in its answer. */
+/** A request, and the field that a node's response to it always includes. */
 export interface Expected {
   readonly method: string
   readonly path: string
   readonly field: string
 }
 
-/** Throws StartError also for an answer without the field. */
+/** Sends the request and returns the response. Throws StartError on failure, or if the expected field is missing. */
 export async function askFor(
   client: AdminClient,
   { method, path, field }: Expected,
@@ -23,7 +23,7 @@ export async function askFor(
   throw stranger(client, field)
 }
 
-/** The members as that node sees them. Throws StartError. */
+/** Returns the node's view of the members. Throws StartError. */
 export async function askForNodes(client: AdminClient, options: AskOptions = {}): Promise<NodesAnswer> {
   const answer = await askFor(client, { method: 'GET', path: '/admin/nodes', field: 'nodes' }, options)
   const { nodes } = answer

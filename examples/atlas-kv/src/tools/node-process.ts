@@ -1,5 +1,5 @@
-// A helios-atlasd in a process of its own, for the programs that run a whole cluster. It ends with its parent, however
-// the parent ends: the channel between them closes, and the child shuts down.
+// Runs helios-atlasd as a child process, for the programs that run a whole cluster. The child never outlives its
+// parent: it shuts down when the IPC channel closes, however the parent exited.
 import type { ChildProcess } from 'node:child_process'
 import { fork } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -14,17 +14,17 @@ interface Exit {
 }
 
 interface NodeProcessOptions {
-  /** Another program that ends when the channel closes. @defaultValue helios-atlasd */
+  /** The program to run, which must exit when the IPC channel closes. @defaultValue helios-atlasd */
   readonly program?: URL
   readonly args: readonly string[]
-  /** @defaultValue that of this process */
+  /** @defaultValue this process's environment */
   readonly env?: NodeJS.ProcessEnv
-  /** Each line of its standard output and error. */
+  /** Called with each line of the child's standard output and standard error. */
   readonly onLine: (line: string) => void
 }
 
 export class NodeProcess {
-  /** Resolves when the process has ended; never rejects. */
+  /** Resolves when the process has exited; never rejects. */
   readonly exited: Promise<Exit>
   readonly #child: ChildProcess
   #hasExited = false
@@ -56,13 +56,16 @@ export class NodeProcess {
     return this.#hasExited
   }
 
-  /** At once, as a crash would. */
+  /** Kills the process with SIGKILL, simulating a crash. */
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.exited
   }
 
-  /** Lets it shut down: by closing the channel, because a terminal may have sent it a signal already. */
+  /**
+   * Shuts the process down gracefully by closing the IPC channel. A signal could count as its second one, if the
+   * terminal has already sent one.
+   */
   async end(): Promise<void> {
     if (this.#child.connected) this.#child.disconnect()
     const timer = setTimeout(() => this.#child.kill('SIGKILL'), GRACE_MS)

@@ -1,12 +1,13 @@
-// The members of a cluster whose nodes have no HTTP, from RAFT STATUS and RAFT NODES of one of them.
+// Builds the member list for a cluster without HTTP ports, from one node's RAFT STATUS and RAFT NODES.
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
 import { type AdminClient, LOOK_MS, type MemberRow, type NodesAnswer, SILENT } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
 
 /**
- * Over HTTP; over RESP if the address turns out to speak that, or if nobody listens there and `resp` is given. Throws StartError.
- * @param resp - where Redis clients reach the same node
+ * Fetches the member list over HTTP. Falls back to RESP if the address turns out to be a RESP port, or if the
+ * connection is refused and `resp` is given. Throws StartError.
+ * @param resp - the same node's RESP address
  */
 export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Promise<NodesAnswer> {
   try {
@@ -14,7 +15,7 @@ export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Pr
   } catch (error) {
     const cause = error instanceof Error ? error.cause : null
     const code = cause instanceof Error && 'code' in cause ? String(cause.code) : ''
-    // The HTTP parser rejects anything that isn't HTTP.
+    // The HTTP parser fails with an HPE_ code if the port isn't HTTP.
     const address = code.startsWith('HPE_') ? client.node : code === 'ECONNREFUSED' ? resp : undefined
     if (address === undefined) throw error
     const answer = await nodesOverResp(client, address)
@@ -23,7 +24,7 @@ export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Pr
   }
 }
 
-/** Or what the node does instead of answering. */
+/** Returns the member list, or a description of why the node didn't provide it. */
 async function nodesOverResp(client: AdminClient, address: Address): Promise<NodesAnswer | string> {
   const target = { id: null, address }
   const status = await client.glanceOverResp(target, LOOK_MS)
@@ -40,7 +41,7 @@ async function nodesOverResp(client: AdminClient, address: Address): Promise<Nod
   }
 }
 
-/** Of a line of RAFT NODES. An empty field is one that the node doesn't know. */
+/** Parses one line of RAFT NODES. An empty field means that the value is unknown. */
 function rowOf(line: string): MemberRow {
   const fields = new Map(line.split(' ').map((field) => field.split('=') as [string, string]))
   const text = (name: string): string | null => fields.get(name) || null

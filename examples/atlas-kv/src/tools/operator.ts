@@ -1,4 +1,4 @@
-// What atlasctl asks of a running cluster over HTTP, and how it shows the answers.
+// Runs atlasctl's admin commands against a cluster over HTTP, and formats the responses.
 import type { OperatorCommand } from '../config/operator-options.js'
 import { StartError } from '../config/usage-error.js'
 import { formatAddress } from '../config/values.js'
@@ -10,8 +10,9 @@ import { askFor, askForNodes } from './node-answer.js'
 import { findingsText, membersText, statusText } from './status-text.js'
 
 /**
- * @param signal - stops waiting for the answer; a requested change continues, and the error says so
- * @returns what to print, and whether all is well. Throws StartError
+ * Runs an admin command. Throws StartError.
+ * @param signal - aborts the wait for the response; a requested change continues, and the error says so
+ * @returns the output, and whether the cluster is healthy
  */
 export async function runOperatorCommand(
   command: OperatorCommand,
@@ -26,7 +27,10 @@ export async function runOperatorCommand(
   }
 }
 
-/** A cluster finishes what it has begun, even if the client goes away. */
+/**
+ * Describes what may still happen after an interrupt, because the cluster finishes a change even if the client
+ * disconnects.
+ */
 function whatGoesOn(command: OperatorCommand): string {
   const addr = `--addr ${formatAddress(command.node)}`
   switch (command.command) {

@@ -1,4 +1,5 @@
-// Makes a stopped survivor of a lost quorum the only voter, or shows what it holds. The library does the work.
+// `atlasctl recover`: after quorum loss, makes a stopped surviving node the only voter, or shows its state in a dry
+// run. A thin wrapper around the library.
 import { recoverCluster } from 'helios-raft'
 import type { RecoverCommand } from '../config/recover-options.js'
 import { StartError } from '../config/usage-error.js'
@@ -7,7 +8,10 @@ import { oneLine } from '../log/one-line.js'
 import { storageIn } from '../node/storage.js'
 import { startLine } from './start-line.js'
 
-/** @returns what to print. Throws StartError when nothing was changed */
+/**
+ * Recovers the directory. Throws StartError if it fails, in which case nothing was changed.
+ * @returns the text to print
+ */
 export async function recoverDirectory(command: RecoverCommand): Promise<string> {
   const { raftDirectory, nodeId, raft, dryRun } = command
   const name = JSON.stringify(raftDirectory)

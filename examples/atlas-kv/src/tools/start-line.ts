@@ -1,12 +1,12 @@
-// The command that starts a node on a directory that atlasctl has made or repaired. Like the guides, it starts the node
-// from the clone and with HTTP, so that others can join. Pure.
+// Builds the command that starts a node from a directory that atlasctl has restored or recovered. As in the guides, it
+// runs from the repository clone and enables HTTP, so that other nodes can join. Pure.
 import type { RestoreCommand } from '../config/backup-options.js'
 import { raftDirectoryIn } from '../config/store.js'
 import { addressOf, isLoopback } from '../config/values.js'
 
 const HTTP = '127.0.0.1:8080'
 
-/** A shell can take the words as they are. */
+/** Returns the command, quoted so that it can be pasted into a shell. */
 export function startLine({
   dataDirectory,
   raftDirectory,
@@ -16,7 +16,7 @@ export function startLine({
   const words = ['npx helios-atlasd', `--data-dir ${quoted(dataDirectory)}`]
   if (raftDirectory !== raftDirectoryIn(dataDirectory)) words.push(`--raft-data-dir ${quoted(raftDirectory)}`)
   words.push(`--raft-node-id ${nodeId}`, `--raft-addr ${raft}`)
-  // A server that is open to the network doesn't start without it.
+  // A server with an unencrypted, non-loopback Raft address refuses to start without --insecure.
   if (!isLoopback(addressOf(raft, '--raft-addr'))) words.push('--insecure')
   return [...words, `--http ${HTTP}`].join(' ')
 }

@@ -1,4 +1,4 @@
-// The state of a cluster and its members as text: a table for people, a few lines for each node, or JSON for programs. Pure.
+// Formats the state of a cluster and its members as a table, as a few lines per node, or as JSON. Pure.
 import type { OutputForm } from '../config/output-form.js'
 import { oneLine, visibleJson } from '../log/one-line.js'
 import { findingWithDeprecatedNames, statusWithDeprecatedNames } from './deprecated.js'
@@ -32,7 +32,7 @@ export function membersText({ nodes }: NodesAnswer, form: OutputForm): string {
   return formatTable(['node', 'address', 'suffrage', 'role', 'lag', 'resp', 'http'], rows)
 }
 
-/** Two lines for each finding, the cause and the fix; only one of them with `simple`. */
+/** Formats each finding as two lines, the cause and the fix. The `simple` format shows only the cause. */
 export function findingsText(findings: readonly Complaint[], form: OutputForm): string {
   if (form === 'json')
     return jsonText({ healthy: !findings.some(isWrong), findings: findings.map(findingWithDeprecatedNames) })
@@ -46,7 +46,7 @@ export function jsonText(value: object): string {
   return visibleJson(JSON.stringify(value, null, 2))
 }
 
-/** Without a majority the verdict says what is wrong. */
+/** Describes how many more voters may fail. Omitted without a majority, because the verdict reports that. */
 function marginOf({ faultTolerance: more }: ClusterState): readonly string[] {
   if (more === null || more < 0) return []
   return [`${['no voter', 'one more voter'][more] ?? `${more} more voters`} may fail`]
@@ -86,7 +86,7 @@ function row(member: MemberState): readonly string[] {
     shown(told?.currentTerm),
     shown(told?.commitIndex),
     shown(told?.lastApplied),
-    // The member gets the state first, and then the entries after it.
+    // The member is sent a snapshot first, then the entries after it.
     replication === 'snapshot' ? `${shown(lag)} (snapshot)` : shown(lag),
     lastContactMs === null ? '-' : `${lastContactMs} ms`,
     typeof roundTripMs === 'number' ? `${roundTripMs} ms` : '-',

@@ -1,8 +1,8 @@
-// Rows of text under a line of titles, in columns.
+// Formats rows of text as aligned columns under a header.
 
 import { oneLine } from '../log/one-line.js'
 
-/** Each row is one line, whatever its texts are. */
+/** Formats a table. Each row stays on one line, even if a cell contains line breaks. */
 export function formatTable(titles: readonly string[], given: readonly (readonly string[])[]): string {
   const rows = given.map((row) => row.map(oneLine))
   const widths = titles.map((title, i) => Math.max(title.length, ...rows.map((row) => row[i]?.length ?? 0)))

@@ -1,4 +1,5 @@
-// Traces over OTLP, by the SDK of OpenTelemetry: it takes the address, headers, sampler and the rest from its standard variables.
+// Exports traces over OTLP with the OpenTelemetry SDK, which reads the endpoint, headers, sampler and other settings
+// from its standard environment variables.
 import { context, diag, DiagLogLevel, propagation, ROOT_CONTEXT } from '@opentelemetry/api'
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto'
 import { defaultResource, detectResources, envDetector, resourceFromAttributes } from '@opentelemetry/resources'
@@ -6,27 +7,27 @@ import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace
 import type { Instrumentation, Logger } from 'helios-raft'
 import { openTelemetryInstrumentation } from 'helios-raft/opentelemetry'
 
-/** How the traces leave this server, and what joins them. */
+/** Trace export and context propagation for a server. */
 export interface Tracing {
-  /** For the node. */
+  /** Instrumentation to pass to the Raft node. */
   readonly instrumentation: Instrumentation
-  /** Makes what `call` does a part of the client's trace, if the headers of its request name one. */
+  /** Runs `call` in the client's trace context, if the request headers carry one. */
   within<T>(headers: Readonly<Record<string, string>>, call: () => T): T
-  /** Sends what is left, if that is quick. Never rejects. */
+  /** Flushes the remaining spans, with a short timeout. Never rejects. */
   close(): Promise<void>
 }
 
 export interface TracingOptions {
   readonly nodeId: string
   readonly version: string
-  /** Also a span for each message between the nodes. */
+  /** Whether to also create a span for each message between nodes. */
   readonly tracesMessages: boolean
   readonly logger: Logger
 }
 
-/** For the last spans at the end of the process, ms. */
+/** Timeout for flushing the last spans at shutdown, in ms. */
 const FAREWELL_MS = 800
-/** Between two log lines about traces that can't be delivered, ms. */
+/** Minimum interval between log lines about export failures, in ms. */
 const COMPLAINT_MS = 60_000
 
 export class OtlpTracing implements Tracing {
@@ -38,14 +39,14 @@ export class OtlpTracing implements Tracing {
     environment: Readonly<Record<string, string | undefined>>,
   ) {
     const own = { 'service.name': 'atlas-kv', 'service.version': version, 'service.instance.id': nodeId }
-    // The later ones win: OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES.
+    // Merged last, so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
     const given = detectResources({ detectors: [envDetector] })
     complainTo(logger)
     this.#provider = new NodeTracerProvider({
       resource: defaultResource().merge(resourceFromAttributes(own)).merge(given),
       spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
     })
-    // Carries the trace of a client from its request to the proposal.
+    // Installs the context manager that propagates a client's trace from the request to the proposal.
     this.#provider.register()
     const tracer = this.#provider.getTracer('helios-raft', version)
     this.instrumentation = openTelemetryInstrumentation({ tracer, perMessage: tracesMessages })
@@ -67,7 +68,7 @@ export class OtlpTracing implements Tracing {
   }
 }
 
-/** A collector that is away must not fill the log. */
+/** Routes SDK warnings to the logger, rate-limited so that an unreachable collector can't flood the log. */
 function complainTo(logger: Logger): void {
   let saidAt = Number.NEGATIVE_INFINITY
   const complain = (text: string): void => {
@@ -80,7 +81,7 @@ function complainTo(logger: Logger): void {
   diag.setLogger(own, { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true })
 }
 
-/** The SDK writes errors as JSON, with their stacks. */
+/** Extracts the message from an SDK error, which is logged as JSON with a stack trace. */
 function messageOf(text: string): string {
   try {
     const { message } = JSON.parse(text) as { readonly message?: unknown }

@@ -1,5 +1,5 @@
-// Whether this server is traced: only when a standard variable of OpenTelemetry says where the traces go, so that no default address is
-// ever contacted. The SDK is loaded only then.
+// Enables tracing only if a standard OpenTelemetry variable sets an endpoint, so that no default address is ever
+// contacted. The SDK is loaded only in that case.
 import { UsageError } from '../config/usage-error.js'
 import type { Tracing, TracingOptions } from './otlp-tracing.js'
 
@@ -9,7 +9,10 @@ const ENDPOINTS = ['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT', 'OTEL_EXPORTER_OTLP_END
 const PROTOCOLS = ['OTEL_EXPORTER_OTLP_TRACES_PROTOCOL', 'OTEL_EXPORTER_OTLP_PROTOCOL'] as const
 const PROTOCOL = 'http/protobuf'
 
-/** Null if tracing isn't requested. @param environment - the process environment, which the SDK reads too. Throws UsageError. */
+/**
+ * Starts tracing, or returns null if it isn't configured. Throws UsageError.
+ * @param environment - the process environment, which the SDK reads too
+ */
 export async function openTracing(environment: Environment, options: TracingOptions): Promise<Tracing | null> {
   if (!isWanted(environment)) return null
   const { OtlpTracing } = await import('./otlp-tracing.js')
@@ -21,7 +24,7 @@ function isWanted(environment: Environment): boolean {
   const endpoint = ENDPOINTS.find((name) => valueOf(name) !== '')
   const isOff = valueOf('OTEL_SDK_DISABLED').toLowerCase() === 'true' || valueOf('OTEL_TRACES_EXPORTER') === 'none'
   if (endpoint === undefined || isOff) return false
-  // The value is not shown: it may hold a password.
+  // Don't print the value, because it may contain a password.
   if (!/^https?:\/\/[^/]/i.test(valueOf(endpoint)) || !URL.canParse(valueOf(endpoint)))
     throw new UsageError(`${endpoint} is not a URL: give one such as http://127.0.0.1:4318`)
   const protocol = PROTOCOLS.find((name) => valueOf(name) !== '')
