@@ -20,7 +20,7 @@ type Reply = (writer: ReplyWriter) => void
 
 interface Subcommand {
   readonly name: string
-  /** Both words counted. */
+  /** Minimum number of arguments, including `RAFT` and the subcommand name. */
   readonly minArguments: number
   readonly maxArguments: number
   readonly usage: string
@@ -180,7 +180,10 @@ export const RAFT_COMMANDS: readonly CommandSpec[] = [
   },
 ]
 
-/** Clients with read access are told that there is no such subcommand. */
+/**
+ * Returns the permission that a subcommand requires. Unknown subcommands require `read`, so that readers get the
+ * "unknown subcommand" error.
+ */
 function neededFor(subcommand: string): Needs {
   return SUBCOMMANDS.find(({ name }) => name === subcommand)?.needs ?? 'read'
 }
@@ -209,7 +212,7 @@ function consistency(args: Arguments, host: RespHost, session: Session): Step {
   })
 }
 
-/** Answers at once, as Redis does; LASTSAVE shows when it is done. */
+/** Starts a snapshot and replies immediately, as Redis does. LASTSAVE shows when it has finished. */
 function backgroundSave(args: Arguments, { host }: Session): Step {
   if (args.length > 2 || (args.length === 2 && wordAt(args, 1) !== 'SCHEDULE')) throw new CommandError(SYNTAX_ERROR)
   return answer((writer) => {
@@ -220,7 +223,9 @@ function backgroundSave(args: Arguments, { host }: Session): Step {
   })
 }
 
-/** The usage tells how many arguments there may be: a word in brackets may be left out. */
+/**
+ * Defines a subcommand. Its argument counts are derived from the usage string, in which a word in brackets is optional.
+ */
 function subcommand(name: string, needs: Needs, usage: string, help: string, step: Subcommand['step']): Subcommand {
   const words = usage.split(' ')
   const minArguments = words.filter((word) => !word.startsWith('[')).length
@@ -231,7 +236,7 @@ function answer(reply: Reply): Step {
   return { kind: 'answer', reply }
 }
 
-/** Answered with OK unless `reply` says otherwise. */
+/** Creates a step that runs an admin operation. Replies with OK unless a custom `reply` is given. */
 function call<T>(
   host: RespHost,
   ask: (admin: Administration) => Promise<T>,
@@ -253,7 +258,10 @@ function call<T>(
   }
 }
 
-/** The first word says what is known of the outcome. The rest are the library's own words, which say what to do. */
+/**
+ * Returns the error line for a failed admin operation. The first word indicates what is known about the outcome; the
+ * rest is usually the library's message, which explains what to do.
+ */
 function errorLine(error: unknown): string {
   if (error instanceof HttpError)
     return error.outcome === 'unknown' ? `UNKNOWN ${error.message}` : `ERR ${error.message}`
@@ -281,7 +289,7 @@ function writeHelp(writer: ReplyWriter): void {
   for (const line of lines) writer.simple(line)
 }
 
-/** Answers a signed request with the text and its signature. */
+/** Creates a handler that verifies a signed request and replies with the text and its signature. */
 function signedText({ parts }: Question, textOf: (host: RespHost) => string | Promise<string>): Subcommand['step'] {
   return (args, host, session) => ({
     kind: 'call',

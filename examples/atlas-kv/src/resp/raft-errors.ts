@@ -1,15 +1,16 @@
-// A RaftError as a line of RESP. `CLUSTERDOWN`, `LOADING` and `BUSY` mean that nothing was applied. `TIMEOUT` and
-// `UNKNOWN` mean that the outcome is unknown, and say so (H36). It reads the code of an error, never its text.
+// Maps a RaftError to a RESP error line. `CLUSTERDOWN`, `LOADING` and `BUSY` mean that nothing was applied. `TIMEOUT`
+// and `UNKNOWN` mean that the outcome is unknown, and their text states that (H36). The mapping uses the error's code,
+// never its message.
 import type { RaftError } from 'helios-raft'
 import { isRaftError } from 'helios-raft'
 
-/** Redis's text. */
+/** Same error text as Redis. */
 export const NO_MEMORY = "OOM command not allowed when used memory > 'maxmemory'."
 export const BUSY = 'BUSY proposal queue is full'
 export const NO_LEADER = 'CLUSTERDOWN No raft leader'
 export const LOADING = 'LOADING the node is starting and has not read its log yet'
 
-/** The error line for a failed read or write, without the leading `-`. */
+/** Returns the error line for a failed read or write, without the leading `-`. */
 export function raftErrorLine(error: unknown): string {
   if (!isRaftError(error)) return 'ERR internal error; see the log of this node'
   return error.outcome === 'unknown' ? unknownLine(error) : rejectedLine(error)

@@ -1,5 +1,5 @@
-// How the reads of RESP clients get to the state, as the Writer's writes get into the log. No read holds the event loop for long: what
-// doesn't fit into a turn is left for the next one.
+// Executes the reads of RESP clients against the state; the counterpart of Writer. No read blocks the event loop for
+// long: work that doesn't fit in one turn continues in the next.
 import type { RaftNode, ReadOptions } from 'helios-raft'
 import { SharedCalls } from '../node/shared-calls.js'
 import { SharedTurns } from '../node/shared-turns.js'
@@ -16,9 +16,9 @@ interface ReaderOptions {
   readonly node: Pick<RaftNode, 'read'>
   readonly machine: { readonly state: KvState }
   readonly turns: TurnBudget
-  /** Log time now, ms. */
+  /** Returns the current log time, in ms. */
   readonly logTime: () => number
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
 }
 
@@ -27,7 +27,8 @@ type Found = ReadValue | KeySurvey
 export class Reader {
   readonly #options: ReaderOptions
   /**
-   * Linearizable reads, by connection. Those of one turn would share its round anyway, and one call of the node costs less.
+   * Batches linearizable reads, with one request per connection. Reads in the same turn would share a round anyway, and
+   * a single call to the node is cheaper.
    */
   readonly #sharedReads: SharedCalls<readonly ReadStep[], readonly Found[]>
 
@@ -39,7 +40,11 @@ export class Reader {
     })
   }
 
-  /** Values are in order. It may read only the first steps, at least one, if they have large values. @throws RaftError */
+  /**
+   * Runs the read steps and returns their values in order. If the values are large, it may run only the first steps,
+   * but always at least one.
+   * @throws RaftError
+   */
   read(steps: readonly ReadStep[], session: Session): Promise<readonly ReadValue[]> {
     const consistency = session.readConsistency ?? session.host.settings.readConsistency
     if (consistency !== 'linearizable') return this.#readAlone(steps, session, consistency)
@@ -53,14 +58,17 @@ export class Reader {
     session: Session,
     consistency: 'lease' | 'local',
   ): Promise<readonly ReadValue[]> {
-    // A connection sees its own writes, even if it reads what this node has.
+    // `minIndex` ensures that a connection sees its own writes, even with local reads.
     const options =
       consistency === 'local' ? { consistency, minIndex: session.lastWriteIndex } : ({ consistency } as const)
     const [values = []] = await this.#read([steps], options)
     return this.#settled(values)
   }
 
-  /** Others that were read in the same round don't wait for a survey. */
+  /**
+   * Completes any KEYS scans among the values. This happens after the shared read, so other connections in the same
+   * round don't wait for the scan.
+   */
   async #settled(values: readonly Found[]): Promise<readonly ReadValue[]> {
     const { turns } = this.#options
     const settled: ReadValue[] = []
@@ -84,7 +92,7 @@ export class Reader {
     return values
   }
 
-  /** Values of the first steps, at least one: as many as one connection may hold, and as there is time for. */
+  /** Evaluates steps, at least one, until the connection's memory limit or the turn's time budget is reached. */
   #valuesOf(steps: readonly ReadStep[], now: number): readonly Found[] {
     const { machine, turns } = this.#options
     const values: Found[] = []
@@ -104,8 +112,8 @@ export class Reader {
 }
 
 /**
- * KEYS over a whole database. It captures the keys at one moment, which costs nothing, and scans them over many event loop turns while
- * writes continue.
+ * KEYS over a whole database. Takes a point-in-time view of the keys, which copies no data, and scans it over many
+ * event loop turns while writes continue.
  */
 class KeySurvey {
   readonly #parts: readonly KeyPart[]

@@ -1,22 +1,22 @@
-// Parses RESP2 replies from a stream, for the client. The other side may not be a Redis server at all, so every length is checked before it
-// is trusted, each byte is read once, and the size of a reply is limited.
+// Client-side parser for a stream of RESP2 replies. The peer may not be a Redis server at all, so every length is
+// validated before use, each byte is read once, and the size of a reply is limited.
 
-/** An error reply is a value here, because only the caller knows what it means. */
+/** A parsed reply. An error reply is returned as a value, because only the caller can interpret it. */
 export type Reply = string | number | null | Error | readonly Reply[]
 
-/** A status, an error, a number or a length. */
+/** Maximum length of a line that holds a status, an error, a number or a length. */
 const MAX_LINE_BYTES = 64 * 1024
-/** As large as the largest reply of a server, with some room for the lengths in it. */
+/** Maximum reply size: the server's reply limit, plus headroom for the framing. */
 const MAX_REPLY_BYTES = 65 * 1024 * 1024
-/** Values in one reply. An empty one costs its sender four bytes and us much more. */
+/** Maximum number of values in one reply. An empty value costs the sender four bytes, but the parser much more. */
 const MAX_VALUES = 64 * 1024
 const MAX_DEPTH = 8
 const FIRST_BYTES = 4 * 1024
-/** Of a line that isn't RESP, in the error. */
+/** Maximum bytes of a non-RESP line that are quoted in the error. */
 const SHOWN_BYTES = 80
 const [CR, LF] = [13, 10]
 
-/** An array that is not complete. */
+/** An array whose items have not all arrived yet. */
 interface OpenArray {
   readonly items: Reply[]
   readonly count: number
@@ -27,15 +27,18 @@ export class ReplyParser {
   /** Received bytes that haven't been consumed are between `#start` and `#end`. */
   #start = 0
   #end = 0
-  /** No line ends before it. */
+  /** Offset at which the search for a line ending resumes. */
   #searched = 0
-  /** Of the string that is being received; null while a line is. */
+  /** Length of the bulk string being received, or null while a line is being received. */
   #stringBytes: number | null = null
   readonly #open: OpenArray[] = []
   #replyBytes = 0
   #values = 0
 
-  /** The replies that are now complete, in order. Throws if the input isn't RESP2 or is too large; the parser is unusable after that. */
+  /**
+   * Consumes a chunk and returns the replies that it completes, in order. Throws if the input isn't RESP2 or is too
+   * large; the parser is unusable after that.
+   */
   push(chunk: Buffer): readonly Reply[] {
     this.#append(chunk)
     const replies: Reply[] = []
@@ -50,7 +53,10 @@ export class ReplyParser {
     return replies
   }
 
-  /** Doubles the buffer when it is full, so that a value that comes byte by byte is not copied for each of them. */
+  /**
+   * Appends a chunk, doubling the buffer when it is full, so that a value that arrives byte by byte isn't copied for
+   * every byte.
+   */
   #append(chunk: Buffer): void {
     const length = this.#end - this.#start
     if (this.#end + chunk.length > this.#buffer.length) {
@@ -65,7 +71,7 @@ export class ReplyParser {
     this.#end += chunk.length
   }
 
-  /** The next value, or the beginning of an array; undefined until it is here whole. */
+  /** Parses the next value or array header. Returns undefined until it has fully arrived. */
   #next(): Reply | OpenArray | undefined {
     if (this.#stringBytes !== null) return this.#string(this.#stringBytes)
     const lineEnd = this.#lineEnd()
@@ -110,16 +116,16 @@ export class ReplyParser {
     return text
   }
 
-  /** -1 until the line has ended. */
+  /** Returns the offset of the current line's CRLF, or -1 if it hasn't arrived yet. */
   #lineEnd(): number {
     const at = this.#buffer.subarray(0, this.#end).indexOf('\r\n', Math.max(this.#start, this.#searched))
     const length = (at < 0 ? this.#end : at) - this.#start
-    // Somebody who speaks another protocol may end lines in another way, or never.
+    // Fail early: a peer that speaks another protocol may never send a CRLF.
     const isResp = length === 0 || '+-:$*'.includes(String.fromCharCode(this.#buffer[this.#start] ?? 0))
     if (!isResp || length > MAX_LINE_BYTES) {
       throw notResp(this.#buffer.toString('latin1', this.#start, this.#start + Math.min(length, MAX_LINE_BYTES)))
     }
-    // A CR at the end may have its LF in the next piece.
+    // The last byte may be a CR whose LF is in the next chunk.
     if (at < 0) this.#searched = this.#end - 1
     return at
   }
@@ -129,7 +135,10 @@ export class ReplyParser {
     this.#replyBytes += bytes
   }
 
-  /** Puts a value where it belongs. Returns the reply that this completes; undefined while an array still lacks values. */
+  /**
+   * Adds a value to the innermost open array, if any. Returns the reply that the value completes, or undefined while an
+   * array is still incomplete.
+   */
   #placed(value: Reply | OpenArray): Reply | undefined {
     this.#values += 1
     if (this.#values > MAX_VALUES) throw tooLarge()
@@ -153,7 +162,7 @@ function isOpen(value: Reply | OpenArray): value is OpenArray {
   return typeof value === 'object' && value !== null && 'items' in value
 }
 
-/** -1 means nil; returns null if the text isn't a length. */
+/** Parses a length, where -1 means nil. Returns null if the text isn't a valid length. */
 function lengthOf(text: string): number | null {
   return text === '-1' ? -1 : /^\d{1,9}$/.test(text) ? Number(text) : null
 }

@@ -1,12 +1,12 @@
-// Replies in RESP2 or RESP3, as the connection asked for. It gathers many, so that a pipeline is answered with one
-// write. It gathers them in a byte string: most replies are short, and joining a few strings costs less than memory for
-// each.
+// Encodes replies in RESP2 or RESP3, whichever the connection has negotiated. Replies are buffered, so that a pipeline
+// is answered with one socket write. The buffer is a byte string: most replies are short, and concatenating a few
+// strings is cheaper than allocating a buffer for each.
 import { oneLine } from '../log/one-line.js'
 import { byteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
 
 export class ReplyWriter {
-  /** 2 or 3; what maps and nulls look like. */
+  /** RESP version. Determines how maps and nulls are encoded. */
   protocol: 2 | 3 = 2
   #gathered: ByteString = ''
   readonly #onError: ((text: string, count: number) => void) | undefined
@@ -16,7 +16,7 @@ export class ReplyWriter {
     this.#onError = onError
   }
 
-  /** Bytes. */
+  /** Number of buffered bytes. */
   get length(): number {
     return this.#gathered.length
   }
@@ -36,7 +36,10 @@ export class ReplyWriter {
     this.#add(`+${framed(text)}\r\n`)
   }
 
-  /** @param count - commands in a row that it answers */
+  /**
+   * Writes an error reply.
+   * @param count - number of consecutive commands that get this error
+   */
   error(text: string, count = 1): void {
     this.#onError?.(text, count)
     this.#add(`-${framed(text)}\r\n`.repeat(count))
@@ -50,17 +53,17 @@ export class ReplyWriter {
     this.#add(`$${value.length}\r\n${typeof value === 'string' ? value : byteString(value)}\r\n`)
   }
 
-  /** A bulk string of UTF-8. */
+  /** Writes text as a UTF-8 bulk string. */
   string(text: string): void {
     this.bulk(Buffer.from(text))
   }
 
-  /** Text for people: RESP3's verbatim string. */
+  /** Writes human-readable text, as a verbatim string in RESP3. */
   verbatim(text: string): void {
     this.formatted({ format: 'txt', text: byteString(Buffer.from(text)) })
   }
 
-  /** A verbatim string in any format; only the first three letters of the format are used. */
+  /** Writes a verbatim string with the given format. Only the first three letters of the format are used. */
   formatted({ format, text }: { readonly format: ByteString; readonly text: ByteString }): void {
     if (this.protocol === 2) return this.bulk(text)
     const [letters = ''] = format.slice(0, 3).split('\0')
@@ -72,7 +75,10 @@ export class ReplyWriter {
     this.#add(`,${digits}\r\n`)
   }
 
-  /** @param digits - as a script gave them, so any text */
+  /**
+   * Writes a big number.
+   * @param digits - supplied by a script, so it may be arbitrary text
+   */
   bigNumber(digits: ByteString): void {
     const line = digits.replace(/[\r\n]/g, ' ')
     if (this.protocol === 2) return this.bulk(line)
@@ -83,7 +89,7 @@ export class ReplyWriter {
     this.#add(this.protocol === 3 ? '_\r\n' : '$-1\r\n')
   }
 
-  /** What EXEC answers when a watched key has changed. */
+  /** Writes a null array, which EXEC returns when a watched key has changed. */
   nullArray(): void {
     this.#add(this.protocol === 3 ? '_\r\n' : '*-1\r\n')
   }
@@ -92,7 +98,7 @@ export class ReplyWriter {
     this.#add(`*${count}\r\n`)
   }
 
-  /** A map of `count` pairs; in RESP2 an array of twice as many. */
+  /** Writes the header of a map with `count` pairs. In RESP2 this is an array with twice as many items. */
   map(count: number): void {
     this.#add(this.protocol === 3 ? `%${count}\r\n` : `*${2 * count}\r\n`)
   }
@@ -107,8 +113,8 @@ export class ReplyWriter {
 }
 
 /**
- * Replaces what would break the framing: line ends, as Redis does, and characters above latin1, because a byte of them
- * may look like one. Other control characters become visible.
+ * Replaces characters that would break the framing: CR and LF, as Redis does, and characters above latin1, whose low
+ * byte may equal CR or LF. Other control characters are escaped.
  */
 function framed(text: string): ByteString {
   return oneLine(text.replace(/[\r\n\u0100-\uffff]/g, ' '))

@@ -1,12 +1,12 @@
-// A small client of RESP2 for the demo: one connection, with answers in the order of the calls. For production use
-// ioredis or node-redis, which reconnect.
+// A minimal RESP2 client for the demo: one connection, with replies in call order. In production, use ioredis or
+// node-redis, which reconnect.
 import type { Socket } from 'node:net'
 import { dial } from '../doors/outbound.js'
 import { type Reply, ReplyParser } from './reply-parser.js'
 
 export type { Reply }
 
-/** Calls that may wait for their replies. */
+/** Maximum number of calls awaiting a reply. */
 const MAX_CALLS = 1024
 
 interface Call {
@@ -32,12 +32,12 @@ export class RespClient {
     return RespClient.over(dial(null, { address: { host, port }, id: null }))
   }
 
-  /** Over a connection that is opened already, perhaps with TLS. */
+  /** Creates a client on an existing connection, which may use TLS. */
   static async over(socket: Promise<Socket>): Promise<RespClient> {
     return new RespClient(await socket)
   }
 
-  /** Rejects when the connection is lost before the answer. */
+  /** Sends a command and resolves with its reply. Rejects if the connection is lost before the reply arrives. */
   call(...args: readonly string[]): Promise<Reply> {
     if (this.#error !== null) return Promise.reject(this.#error)
     if (this.#calls.length >= MAX_CALLS) return Promise.reject(new Error(`more than ${MAX_CALLS} calls are open`))
@@ -61,7 +61,7 @@ export class RespClient {
         call.resolve(reply)
       }
     } catch (error) {
-      // Replies and calls no longer belong together.
+      // Replies can no longer be matched to calls.
       this.#fail(error instanceof Error ? error : new Error(String(error)))
       this.#socket.destroy()
     }

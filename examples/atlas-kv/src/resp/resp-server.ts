@@ -1,5 +1,5 @@
-// The RESP listener: it creates a connection for each client, within the limits, and closes them. It creates their shared state, and takes
-// no part in any command.
+// The RESP listener. Accepts clients up to the connection limits, creates their connections and shared state, and
+// closes them. It plays no part in executing commands.
 import type { AddressInfo, Server, Socket } from 'node:net'
 import { createServer } from 'node:net'
 import type { RaftNode } from 'helios-raft'
@@ -23,7 +23,7 @@ import { Reader } from './reader.js'
 import { newCounters, type RespHost, type RespSettings, type Session } from './session.js'
 import { Transaction } from './transaction.js'
 
-/** The calls of RaftNode that commands become. */
+/** The subset of RaftNode that commands use. */
 type KvNode = Pick<RaftNode<KvCommand, KvResult>, 'read' | 'replicas' | 'status' | 'isLeader' | 'leader'>
 
 export interface RespServerOptions {
@@ -36,28 +36,30 @@ export interface RespServerOptions {
   readonly followerWrites: RespSettings['followerWrites']
   /** @defaultValue true */
   readonly isRaftEnabled?: boolean
-  /** TLS in front of it. */
+  /** TLS termination in front of this server. */
   readonly door?: Door | null | undefined
-  /** Shared with the other ports. @defaultValue no limit */
+  /** File descriptor budget, shared with the other ports. @defaultValue no limit */
   readonly descriptors?: ClientDescriptors | undefined
   readonly version: string
-  /** Log time now, ms. TTLs are counted from it. */
+  /** Returns the current log time, in ms. TTLs are relative to it. */
   readonly logTime: () => number
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
-  /** Largest command of the log. @defaultValue COMMAND_BYTES */
+  /** Maximum size of a command in the log. @defaultValue COMMAND_BYTES */
   readonly commandBytes?: number
   /** @defaultValue 10,000 */
   readonly maxConnections?: number
-  /** How long the first command that needs a newer version of the data may wait for it, ms. @defaultValue RISE_MS */
+  /**
+   * How long the first command that needs a newer data version may wait for the upgrade, in ms. @defaultValue RISE_MS
+   */
   readonly riseMs?: number
   /** Receives client faults. @defaultValue not reported */
   readonly faults?: ClientFaults
-  /** Takes unexpected errors. Never throws. */
+  /** Reports an unexpected error. Must not throw. */
   readonly report: (error: unknown) => void
 }
 
-/** As the server has it, which alone changes it. */
+/** The mutable view of RespHost. Only the server modifies it. */
 type OwnHost = RespHost & { settings: RespSettings; isLoading: boolean }
 
 export class RespServer {
@@ -92,7 +94,7 @@ export class RespServer {
     })
   }
 
-  /** Answers LOADING until `serve`. Rejects with the system's error. */
+  /** Starts listening. Clients get LOADING until `serve` is called. Rejects with the system error. */
   listen(address: Address): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#server.once('error', reject)
@@ -100,42 +102,42 @@ export class RespServer {
       this.#server.listen({ port, backlog: BACKLOG, exclusive: true, ...(host === '' ? {} : { host }) }, () => {
         this.#server.off('error', reject)
         this.#host.settings = { ...this.#host.settings, port: (this.#server.address() as AddressInfo).port }
-        // From here on an error means that a connection could not be accepted (too many open files), and concerns only
-        // that one.
+        // From now on, an error means that a connection could not be accepted (too many open files), and affects only
+        // that connection.
         this.#server.on('error', (error) => this.#options.report(error))
         resolve()
       })
     })
   }
 
-  /** From now on commands are run. */
+  /** Leaves the loading state and starts executing commands. */
   serve(): void {
     this.#host.isLoading = false
   }
 
-  /** Stops listening, answers the commands that have arrived, and closes. Idempotent. */
+  /** Stops listening, replies to the commands already received, and closes all connections. Idempotent. */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()))
     await Promise.all([...this.#connections].map((connection) => connection.drain()))
     await closed
   }
 
-  /** Ends what `close` still waits for. */
+  /** Force-closes the connections that `close` is still waiting for. */
   destroy(): void {
     for (const connection of this.#connections) connection.destroy()
   }
 
-  /** The port that it listens on. */
+  /** The port that the server listens on. */
   get port(): number {
     return this.#host.settings.port
   }
 
-  /** What commands and metrics see of it. */
+  /** The view of this server that commands and metrics use. */
   get host(): RespHost {
     return this.#host
   }
 
-  /** Clients whose password is revoked have to reconnect with their current one. */
+  /** Disconnects clients whose password was revoked, so that they must reconnect with a current one. */
   #endWithdrawn(): void {
     for (const connection of this.#connections) {
       const { identity } = connection.session
@@ -143,7 +145,10 @@ export class RespServer {
     }
   }
 
-  /** Closes the oldest connection that has only occupied a slot, or is unauthenticated; false if there is none. */
+  /**
+   * Frees a slot by closing the oldest connection that has sent no command or is unauthenticated. Returns false if
+   * there is none.
+   */
   #makePlace(): boolean {
     for (const connection of this.#connections) {
       const { lastCommand, connectedAt, identity } = connection.session
@@ -219,16 +224,19 @@ function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnect
   }
 }
 
-/** The server is full: tells the client why, and releases the socket whether or not the client does. */
+/**
+ * Rejects a client because the server is full. Sends the error, and releases the socket even if the client doesn't
+ * close it.
+ */
 function turnAway(socket: Socket): void {
   socket.on('error', () => socket.destroy())
   socket.setTimeout(FAREWELL_MS, () => socket.destroy())
-  // What was sent has to be read, or its end is never seen.
+  // Discard incoming data, or the socket never emits `end`.
   socket.resume()
   socket.end('-ERR max number of clients reached\r\n')
 }
 
-/** Unauthenticated clients must not take all slots. */
+/** Closes the connection unless it authenticates in time, so that unauthenticated clients can't occupy all slots. */
 function endStranger(connection: RespConnection, socket: Socket): void {
   const timer = setTimeout(() => {
     if (connection.session.identity === null) void connection.drain()
@@ -236,7 +244,10 @@ function endStranger(connection: RespConnection, socket: Socket): void {
   socket.on('close', () => clearTimeout(timer))
 }
 
-/** An end of a connection as Redis shows it. A server on all interfaces sees 10.0.0.1 as ::ffff:10.0.0.1. */
+/**
+ * Formats a socket address as Redis shows it. A server that listens on all interfaces sees 10.0.0.1 as ::ffff:10.0.0.1,
+ * so that prefix is stripped.
+ */
 function endOf(host = '?', port = 0): string {
   return formatAddress({ host: host.replace(/^::ffff:(?=[\d.]+$)/, ''), port })
 }

@@ -1,5 +1,5 @@
-// EVAL and its relatives, and SCRIPT. A script goes into the log with its text, even with EVALSHA: this node knows the text, but others may
-// have forgotten it.
+// EVAL and its variants, and SCRIPT. The log entry always contains the script's source, even for EVALSHA: this node has
+// it cached, but other nodes may have evicted it.
 import { may } from '../access/rights.js'
 import { editionOf } from '../lua/edition.js'
 import { luaProgram } from '../lua/lua-programs.js'
@@ -73,14 +73,14 @@ function evaluateKnown(args: Arguments, session: Session, mayWrite: boolean): St
   return evaluate([argument(args, 0), text, ...args.slice(2)], session, mayWrite)
 }
 
-/** It may have been loaded on another node just now, as seen from here. */
+/** Catches up with the log and looks the script up again, because it may have just been loaded through another node. */
 async function lookAgain(
   sha: string,
   args: Arguments,
   session: Session,
 ): Promise<((writer: ReplyWriter) => void) | Again> {
   const { host, transaction } = session
-  // Without a leader the client sends the text, and learns it then.
+  // Ignore failures: without a leader, the client gets NOSCRIPT, resends the source, and sees the real error then.
   await host.catchUp().catch(() => {})
   if (host.machine.scripts.find(sha) !== null) return { again: args }
   const step = errorStep(NO_SCRIPT)
@@ -109,7 +109,7 @@ function evaluate(args: Arguments, session: Session, mayWrite: boolean): Step {
   return writeStep(command, session, (writer, result) => writeResult(writer, result, 'eval'))
 }
 
-/** Like any read, it needs the log only within a transaction. */
+/** Creates the step for a read-only script. Like any read, it goes through the log only inside a transaction. */
 function readingStep(command: ScriptCommand, session: Session): ReadStep {
   const { database, host, transaction } = session
   if (transaction.isOpen) requireVersion(versionOf(command), session.host)
@@ -119,9 +119,11 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
     query: (state, logTime) => {
       const { scripts } = host.machine
       const { inForce } = host.dataVersion
-      // By the rules of the scripts that have written, so that both make the same names of keys. Before version 3 none has.
+      // Use the same edition as the scripts that wrote the data, so that both compute the same key names. Before
+      // version 3, no script can have written.
       const version = inForce < versionOf(command) ? NEWEST_VERSION : inForce
-      // Log time alone is late by as long as the cluster was down. TIME is never earlier than a script in the log has seen it.
+      // Log time alone lags by however long the cluster was down. Taking the maximum ensures that TIME is never earlier
+      // than what a script in the log has seen.
       const present = { logTime, wallTime: Math.max(logTime, Date.now()) }
       return askScript(command, { state, number: database, version, present, scripts }) as ReadValue
     },

@@ -1,4 +1,4 @@
-// TIME and ROLE: the clock of this node, and who replicates whom.
+// TIME and ROLE: this node's clock and its replication role.
 import { endpointOf } from '../node/addresses.js'
 import type { CommandSpec } from './command-spec.js'
 import type { ReplyWriter } from './reply-writer.js'
@@ -23,7 +23,7 @@ export const SERVER_COMMANDS: readonly CommandSpec[] = [
   },
 ]
 
-/** Whole seconds since 1970, and microseconds. */
+/** Writes the Unix time as whole seconds and microseconds. */
 function writeTime(writer: ReplyWriter): void {
   const ms = Date.now()
   writer.array(2)
@@ -31,7 +31,7 @@ function writeTime(writer: ReplyWriter): void {
   writer.string(String((ms % 1000) * 1000))
 }
 
-/** Offsets are indexes of the log. */
+/** Writes the ROLE reply. Replication offsets are log indexes. */
 function writeRole(writer: ReplyWriter, host: RespHost): void {
   const { role, lastIndex, lastApplied, quorumOk, leader, peers, configuration } = host.status()
   if (role !== 'leader') {

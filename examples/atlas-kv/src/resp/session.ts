@@ -1,5 +1,5 @@
-// A connection's state apart from its socket (id, name, protocol), and the view of the server that its commands get.
-// Nothing of it is replicated.
+// A connection's state apart from its socket (id, name, protocol), and the view of the server that its commands use.
+// None of it is replicated.
 import type { CallOptions, LogIndex, RaftStatus, ReadConsistency } from 'helios-raft'
 import type { Access } from '../access/access.js'
 import type { Identity } from '../access/rights.js'
@@ -15,25 +15,25 @@ export interface Session {
   /** `host:port` of the client and of this server. */
   readonly address: string
   readonly localAddress: string
-  /** Whether the client came by TLS. */
+  /** Whether the client connected over TLS. */
   readonly isEncrypted: boolean
-  /** Ms of the server's monotonic clock. */
+  /** Connection time on the server's monotonic clock, in ms. */
   readonly connectedAt: number
-  /** Latin-1, like everything that clients send. */
+  /** The client's name. Latin-1, like everything that clients send. */
   name: string
   libraryName: string
   libraryVersion: string
   lastCommand: string
   protocol: 2 | 3
-  /** Set by QUIT: the connection ends when its replies are sent. */
+  /** Set by QUIT: the connection closes once its replies have been sent. */
   isClosing: boolean
-  /** Level of this connection's reads; null for the server's. */
+  /** Read consistency of this connection, or null for the server's default. */
   readConsistency: ReadConsistency | null
-  /** Index of its last acknowledged write; 0 before the first. */
+  /** Log index of the connection's last acknowledged write, or 0 before the first. */
   lastWriteIndex: LogIndex
-  /** Who the client is, as of the last parsed command; null until it authenticates. */
+  /** The client's identity as of the last parsed command, or null until it authenticates. */
   identity: Identity | null
-  /** Memory of what the connection holds for its client, about: input that waits, and replies. */
+  /** Approximate memory that the connection holds in pending input and replies. */
   heldBytes: number
   /** The database that SELECT chose, as of the last parsed command. */
   database: number
@@ -41,7 +41,7 @@ export interface Session {
   readonly host: RespHost
 }
 
-/** The view of the server that a connection's commands get. */
+/** The view of the server that commands use. */
 export interface RespHost {
   readonly version: string
   readonly settings: RespSettings
@@ -52,17 +52,17 @@ export interface RespHost {
   readonly access: Access
   /** Verifies signed requests. */
   readonly gatekeeper: Gatekeeper
-  /** Whether the node is still starting, and serves nothing yet. */
+  /** Whether the node is still starting up and not serving yet. */
   readonly isLoading: boolean
-  /** Ms of a monotonic clock. */
+  /** Returns monotonic time, in ms. */
   readonly now: () => number
   status(): RaftStatus
-  /** Resolves when this node has applied all that was answered anywhere before the call. @throws RaftError */
+  /** Resolves when this node has applied every write that any node acknowledged before the call. @throws RaftError */
   catchUp(): Promise<void>
-  /** How many voters hold an index durably, this node included. @throws RaftError */
+  /** Resolves with the number of voters that have durably stored an index, including this node. @throws RaftError */
   replicas(index: LogIndex, count: number, options: CallOptions): Promise<number>
   sessions(): Iterable<Session>
-  /** Takes an error that should not have happened. Never throws. */
+  /** Reports an unexpected error. Never throws. */
   report(error: unknown): void
   readonly counters: RespCounters
 }
@@ -71,9 +71,9 @@ export interface RespSettings {
   readonly port: number
   readonly readConsistency: ReadConsistency
   readonly followerWrites: 'forward' | 'reject' | 'moved'
-  /** False for a node that was told to stay alone. */
+  /** False for a node that is configured to run standalone. */
   readonly isRaftEnabled: boolean
-  /** Largest command of the log, bytes. */
+  /** Maximum size of a command in the log, in bytes. */
   readonly commandBytes: number
   /** Maximum connections served; HTTP clients count against it when file descriptors are scarce. */
   readonly maxClients: number
@@ -83,28 +83,28 @@ export interface RespCounters {
   connectionsReceived: number
   connectionsRejected: number
   commandsProcessed: number
-  /** Closed because all connections held too much. */
+  /** Clients disconnected because total client memory exceeded its limit. */
   clientsEvicted: number
-  /** Closed because they didn't take their replies. */
+  /** Clients disconnected because they didn't read their replies. */
   clientsStalled: number
-  /** Those in a WAIT now. */
+  /** Clients currently blocked in WAIT. */
   clientsBlocked: number
-  /** Closed because they sent invalid RESP. */
+  /** Clients disconnected because they sent invalid RESP. */
   protocolErrors: number
   readonly errors: ErrorCounts
 }
 
 /**
- * How many commands failed because the cluster or this node couldn't run them at the time, by the error's first word. Client mistakes
- * aren't counted.
+ * Counts of commands that failed because the cluster or this node couldn't run them at the time, keyed by error prefix.
+ * Client errors aren't counted.
  */
 interface ErrorCounts {
-  /** More writes than can be committed in time. */
+  /** Rejected because there were more writes than could be committed in time. */
   BUSY: number
-  /** The memory is full. */
+  /** Rejected because memory was full. */
   OOM: number
   CLUSTERDOWN: number
-  /** The outcome is unknown after these two. */
+  /** TIMEOUT and UNKNOWN both leave the outcome unknown. */
   TIMEOUT: number
   UNKNOWN: number
 }
@@ -122,6 +122,6 @@ export const newCounters = (): RespCounters => ({
 
 export function countError({ errors }: RespCounters, text: string, count: number): void {
   const word = text.slice(0, text.indexOf(' '))
-  // A script may answer with any word.
+  // A script can return an error with any prefix.
   if (Object.hasOwn(errors, word)) errors[word as keyof ErrorCounts] += count
 }

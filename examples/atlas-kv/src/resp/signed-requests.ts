@@ -1,5 +1,5 @@
-// RESP requests from nodes and atlasctl, which never send the password: they sign each request with a challenge from this node, like HTTP
-// requests between nodes. Both the sending and the verifying side are here.
+// Signed RESP requests from nodes and atlasctl. They never send the password: each request is signed using a challenge
+// from the receiving node, like HTTP requests between nodes. Contains both the sending and the verifying side.
 import type { MemberSpec } from 'helios-raft'
 import type { SigningKey } from '../access/access.js'
 import { may, type Right } from '../access/rights.js'
@@ -11,7 +11,7 @@ import { endpointIn } from '../node/addresses.js'
 import { RespClient } from './resp-client.js'
 import type { RespHost, Session } from './session.js'
 
-/** As an HTTP request names its method. */
+/** Stands in for the HTTP method in the signature. */
 const METHOD = 'RESP'
 const WRONG_PASSWORD = 'WRONGPASS the password is wrong, or the request was changed on its way'
 const REFUSALS = {
@@ -20,17 +20,17 @@ const REFUSALS = {
   astray: 'ERR the request is for another node',
 } as const
 
-/** A subcommand of RAFT that can be asked with a signature. */
+/** A RAFT subcommand that can be sent as a signed request. */
 export interface Question {
-  /** Its name without a signature, and with one. */
+  /** Names of the unsigned and the signed form of the subcommand. */
   readonly names: readonly [plain: string, signed: string]
   readonly args: readonly string[]
   readonly parts: SignedParts
-  /** Whether to also ask a release that doesn't support challenges. */
+  /** Whether to fall back to the unsigned form for an older release that doesn't support challenges. */
   readonly isForOlder: boolean
 }
 
-/** Of a node that asks to be added. */
+/** Builds the request with which a node asks to be added to the cluster. */
 export function joinQuestion({ id, address }: Pick<MemberSpec, 'id' | 'address'>): Question {
   const parts = { method: METHOD, path: 'RAFT ADD', body: Buffer.from(JSON.stringify([id, address])) }
   return { names: ['ADD', 'JOIN'], args: [id, address], parts, isForOlder: true }
@@ -52,12 +52,15 @@ export const NODES_QUESTION: Question = {
 
 interface Asker {
   readonly trust: Trust | null
-  /** Null without a password. */
+  /** The signing key, or null if no password is configured. */
   readonly key: SigningKey | null
   readonly signal: AbortSignal
 }
 
-/** The text of the answer. Rejects with the system's error, the node's refusal, the signal's reason, or UnprovenAnswer. */
+/**
+ * Sends the request and resolves with the reply text. Rejects with the system error, the node's error reply, the
+ * signal's reason, or UnprovenAnswer.
+ */
 export async function askOverResp(target: Target, question: Question, { trust, key, signal }: Asker): Promise<string> {
   const { args, parts, isForOlder } = question
   const [plain, signed] = question.names
@@ -67,7 +70,7 @@ export async function askOverResp(target: Target, question: Question, { trust, k
   try {
     const challenge = key === null ? '' : await client.call('RAFT', 'CHALLENGE')
     if (challenge instanceof Error && (!isForOlder || isTlsOnly(challenge.message))) throw challenge
-    // A node without passwords has none.
+    // A node without passwords issues no challenge.
     if (key === null || typeof challenge !== 'string' || challenge === '') {
       const reply = await client.call('RAFT', plain, ...args)
       if (reply instanceof Error) throw reply
@@ -76,7 +79,7 @@ export async function askOverResp(target: Target, question: Question, { trust, k
     const proof = prove(key, target.id, challenge, parts)
     const reply = await client.call('RAFT', signed, formatProof(proof), ...args)
     if (reply instanceof Error) throw reply
-    // A signature by itself means OK.
+    // A reply that consists of only a signature means OK.
     const [text = '', signature = ''] = Array.isArray(reply) ? reply.map(String) : ['OK', String(reply)]
     if (!isSame(signature, signAnswer(key.key, proof.mac, 200, Buffer.from(text)))) throw new UnprovenAnswer()
     return text
@@ -89,13 +92,13 @@ export async function askOverResp(target: Target, question: Question, { trust, k
 }
 
 interface SignedRequest {
-  /** The signature as it came. */
+  /** The signature, as received. */
   readonly text: string
   readonly parts: SignedParts
   readonly needed: Right
 }
 
-/** Who signs the answer, or the line of the error. */
+/** Verifies a signed request. Resolves with the signer for the reply, or with an error line. */
 export async function judgeSigned(
   host: RespHost,
   session: Session,

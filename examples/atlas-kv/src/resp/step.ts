@@ -1,6 +1,6 @@
-// What a connection's command becomes: a write for the log, a read of the state, or an answer that needs neither. A
-// batch runs adjacent steps of one kind together (one append, one round of reads) and answers in order. An
-// administrative call runs alone.
+// Steps are parsed commands: a write for the log, a read of the state, or an immediate reply (`answer`) that needs
+// neither. A batch runs adjacent steps of the same kind together (one append, one read round) and replies in order. An
+// administrative call runs on its own.
 import type { TypedAnswer } from '../lua/lua-values.js'
 import { byteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
@@ -23,24 +23,30 @@ import type { ReplyWriter } from './reply-writer.js'
 export interface WriteStep {
   readonly kind: 'write'
   readonly command: KvCommand
-  /** What comes after it is read when it has run, because it may change the connection. */
+  /** Whether later commands are parsed only after this write has run, because it may change the connection's state. */
   readonly isLastOfBatch?: boolean
   reply(writer: ReplyWriter, result: KvResult): void
 }
 
 export interface ReadStep {
   readonly kind: 'read'
-  /** The same for the log, in a transaction. Without it the step can't be in one. */
+  /** The read as a log command, for use in a transaction. Without it, the step is not allowed in a transaction. */
   readonly command?: SimpleCommand | WithinCommand
-  /** Runs between two applies. Its result is encoded later, so it must not change. @param now - log time now, ms */
+  /**
+   * Reads the state between two applies. The result is encoded later, so it must be immutable.
+   * @param now - the current log time, in ms
+   */
   query(state: KvState, now: number): ReadValue
-  /** Takes the place of `query` where the answer may take many turns. */
+  /** Used instead of `query` for KEYS, which may take many event loop turns. */
   readonly survey?: SurveyQuery
-  /** An iterable writes a long reply in parts, and the connection sends in between. */
+  /**
+   * Writes the reply. A long reply returns an iterable that writes it in parts, so that the connection can flush in
+   * between.
+   */
   reply(writer: ReplyWriter, value: ReadValue): Iterable<unknown> | undefined
 }
 
-/** Where KEYS looks. */
+/** The database and pattern of a KEYS command. */
 export interface SurveyQuery {
   readonly database: number
   readonly pattern: ByteString
@@ -50,56 +56,60 @@ export type ReadValue = QueryValue
 
 interface AnswerStep {
   readonly kind: 'answer'
-  /** How many commands in a row are answered with that error. */
+  /** An error line, and the number of consecutive commands that are rejected with it. */
   readonly refusals?: { readonly line: string; count: number }
-  /** Nothing after it is run: the connection ends with it. */
+  /** Whether the connection closes after this step, so that no later command runs. */
   readonly isLast?: true
-  /** Runs in its turn, because it may change the connection. */
+  /** Writes the reply. Called in command order, because it may change the connection's state. */
   reply(writer: ReplyWriter): void
 }
 
 export interface CallStep {
   readonly kind: 'call'
-  /** It may end with `Again`. It is not the command itself, so no transaction queues it. */
+  /**
+   * Marks a step that only prepares for the command, and may resolve to `Again`. It is never queued in a transaction.
+   */
   readonly isPreparation?: true
-  /** Runs in its turn, and later commands wait for it. Never rejects: a failure is a reply, too. */
+  /** Runs in command order, and later commands wait for it. Never rejects: a failure becomes an error reply. */
   run(client: ClientPresence): Promise<((writer: ReplyWriter) => void) | Again>
 }
 
 /**
- * A command can come too early to be made into a step. Then its step is a call that only waits, and ends with this instead of a reply.
- * A call is the last of its batch, so the command goes back into the inbox, and the next batch begins with it as if it had just come.
- * The client sees nothing of it. There are two cases:
- * - The command needs a newer version of the data than is in force, just after a start or during a rolling upgrade. `requireVersion`
- *   throws `NotYet`, and `commandStep` makes the call of that. Once waiting is in vain, it throws `TooOld` instead, which is an error.
- * - EVALSHA names a script that was loaded on another node a moment ago. The call catches up with the log, and looks again.
+ * A request to retry a command that arrived too early to be parsed into a step. Such a command becomes a call that only
+ * waits, and resolves to this instead of a reply. A call always ends its batch, so the command is put back in the inbox
+ * and starts the next batch as if it had just arrived. This is invisible to the client. There are two cases:
+ * - The command needs a newer data version than the one in effect, just after startup or during a rolling upgrade.
+ *   `requireVersion` throws `NotYet`, which `commandStep` turns into the call. Once waiting is pointless, it throws
+ *   `TooOld` instead, which becomes an error reply.
+ * - EVALSHA refers to a script that was just loaded through another node. The call catches up with the log and looks
+ *   the script up again.
  */
 export interface Again {
   readonly again: Arguments
 }
 
-/** Whether somebody still waits for the answer. */
+/** Signals that indicate whether the client is still waiting for the reply. */
 export interface ClientPresence {
-  /** The client sends nothing more, or is gone. */
+  /** Aborted when the client has finished sending or has disconnected. */
   readonly ended: AbortSignal
-  /** The client is gone. */
+  /** Aborted when the client has disconnected. */
   readonly closed: AbortSignal
 }
 
 export type Step = WriteStep | ReadStep | AnswerStep | CallStep
 
-/** A step that answers with an error. */
+/** Creates a step that replies with an error. */
 export function errorStep(text: string): AnswerStep {
   return { kind: 'answer', reply: (writer) => writer.error(text) }
 }
 
-/** Like `errorStep`, for one or more commands. */
+/** Like `errorStep`, but for one or more consecutive commands. */
 export function refusalStep(line: string, count: number): AnswerStep {
   const refusals = { line, count }
   return { kind: 'answer', refusals, reply: (writer) => writer.error(line, refusals.count) }
 }
 
-/** What the reply of a value takes, bytes, before it is made. */
+/** Estimates the size of a value's reply, in bytes, without encoding it. */
 export function answerBytes(value: ReadValue | KvResult): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length + HEADER_BYTES
   if (typeof value === 'object' && value !== null && 'form' in value) return answerBytes(value.parts)
@@ -108,10 +118,10 @@ export function answerBytes(value: ReadValue | KvResult): number {
   return bytes
 }
 
-/** The type, the length and the ends of lines. */
+/** Framing overhead of one value: the type byte, the length and the line endings. */
 const HEADER_BYTES = 12
 
-/** Returns the rest of a long reply. */
+/** Writes a value. For an array, returns an iterable that writes the reply in parts. */
 export function writeValue(writer: ReplyWriter, value: ReadValue): Iterable<unknown> | undefined {
   if (value === null) writer.null()
   else if (typeof value === 'number') writer.integer(value)
@@ -129,7 +139,10 @@ function* writeItems(writer: ReplyWriter, items: readonly ReadValue[]): Iterable
   }
 }
 
-/** @param name - of the command, for errors */
+/**
+ * Writes the result of a command.
+ * @param name - the command name, for error messages
+ */
 export function writeResult(writer: ReplyWriter, result: KvResult, name: string): void {
   if (result === 'OK') writer.ok()
   else if (typeof result === 'bigint') writer.integer(result)

@@ -1,4 +1,4 @@
-// Commands that are made of subcommands, as Redis has them: who may call which, and HELP.
+// Builds Redis-style commands that consist of subcommands, with per-subcommand permissions and HELP.
 import type { Right } from '../access/rights.js'
 import type { Arguments } from './arguments.js'
 import { unknownSubcommand, wordAt } from './arguments.js'
@@ -8,19 +8,19 @@ import type { Session } from './session.js'
 import type { Step } from './step.js'
 
 export interface Subcommand {
-  /** Lower case. */
+  /** Subcommand name, in lower case. */
   readonly name: string
-  /** As in the command table, both words counted. */
+  /** Arity as in the command table, counting both the command and the subcommand name. */
   readonly arity: number
   /** @defaultValue read */
   readonly needs?: Right
-  /** Lines of HELP: its arguments, then what it does. */
+  /** Lines for HELP: the arguments, followed by a description. */
   readonly help: readonly [usage: string, ...text: string[]]
-  /** Throws CommandError. */
+  /** Parses the arguments into a step. Throws CommandError. */
   step(args: Arguments, session: Session): Step
 }
 
-/** A subcommand that answers at once. */
+/** Creates a subcommand that replies immediately. */
 export function answering(
   facts: Omit<Subcommand, 'step'>,
   reply: (args: Arguments, session: Session) => (writer: ReplyWriter) => void,
@@ -28,7 +28,10 @@ export function answering(
   return { ...facts, step: (args, session) => ({ kind: 'answer', reply: reply(args, session) }) }
 }
 
-/** The command with that name. HELP is added automatically. @param flags - of each subcommand */
+/**
+ * Creates a command from its subcommands. HELP is added automatically.
+ * @param flags - the flags of each subcommand
+ */
 export function commandOf(name: string, given: readonly Subcommand[], flags: readonly string[]): CommandSpec {
   const help = answering({ name: 'help', arity: 2, help: ['', 'Prints this help.'] }, () => (writer) => {
     const title = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`

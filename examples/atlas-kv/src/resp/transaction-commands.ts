@@ -20,7 +20,7 @@ export const TRANSACTION_COMMANDS: readonly CommandSpec[] = [
     return session.transaction.watch(keysFrom(args, 1), session)
   }),
   command('unwatch', 1, [0, 0, 0], (_args, session) => {
-    // In a transaction it comes too late to change anything.
+    // Inside a transaction, UNWATCH would run too late to have any effect.
     if (!session.transaction.isOpen) session.transaction.unwatch()
     return ok()
   }),
@@ -31,7 +31,10 @@ function command(name: string, arity: number, keys: CommandSpec['keys'], step: C
   return { name, arity, keys, flags, needs: 'read', step }
 }
 
-/** If it is refused, so is everything up to EXEC: clients send it all at once, and are told that nothing was done. */
+/**
+ * Handles MULTI. If MULTI is rejected, so is everything up to EXEC, because clients pipeline the whole transaction and
+ * are told that nothing was applied.
+ */
 function multi(_args: unknown, session: Session): Step {
   const { transaction } = session
   if (transaction.isOpen && !transaction.isRefused) return errorStep('ERR MULTI calls can not be nested')

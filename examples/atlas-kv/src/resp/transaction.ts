@@ -1,5 +1,5 @@
-// A connection's state between MULTI and EXEC, and the keys that it watches. Commands are parsed, and so queued, before earlier ones are
-// answered: the versions of watched keys are filled in later, and read when EXEC runs.
+// A connection's state between MULTI and EXEC, and its watched keys. Commands are parsed, and therefore queued, before
+// earlier ones have completed, so the versions of watched keys are filled in later and read when EXEC runs.
 import type {
   KvCommand,
   SimpleCommand,
@@ -15,14 +15,14 @@ import type { ReadStep, ReadValue, Step, WriteStep } from './step.js'
 import { errorStep, writeResult } from './step.js'
 
 const ABORTED = 'EXECABORT Transaction discarded because of previous errors.'
-/** Redis's text. */
+/** Same error text as Redis. */
 const NOT_ALLOWED = 'ERR Command not allowed inside a transaction'
-/** What a queued command that needs no data is counted with, bytes. */
+/** Bytes counted for a queued command that accesses no data. */
 const ANSWER_COST = 64
-/** No key ever has that modification index, so a transaction that watches it changes nothing. */
+/** A modification index that no key ever has, so a transaction that watches it is always aborted. */
 const NEVER_MATCHES = Number.MAX_SAFE_INTEGER
 
-/** The part of a connection that SELECT, and the end of a transaction, change. */
+/** The part of the connection's state that SELECT and the end of a transaction modify. */
 interface Selection {
   database: number
 }
@@ -31,9 +31,9 @@ interface Queue {
   /** The database that was selected at MULTI. */
   readonly database: number
   readonly steps: Step[]
-  /** Of the commands for the log, encoded. */
+  /** Total encoded size of the queued commands. */
   bytes: number
-  /** Why no further command is queued; EXEC runs none then. */
+  /** Error with which all further commands are rejected, or null. If it is set, EXEC runs nothing. */
   refusal: string | null
   isSpoilt: boolean
 }
@@ -43,7 +43,7 @@ export class Transaction {
   #queue: Queue | null = null
   #watched: { -readonly [Name in keyof WatchedKey]: WatchedKey[Name] }[] = []
 
-  /** @param maxBytes - of all its commands */
+  /** @param maxBytes - maximum total size of the transaction's commands */
   constructor(maxBytes: number = COMMAND_BYTES) {
     this.#maxBytes = maxBytes
   }
@@ -52,27 +52,30 @@ export class Transaction {
     return this.#queue !== null
   }
 
-  /** Memory of what is queued, about. */
+  /** Approximate memory used by the queued commands. */
   get heldBytes(): number {
     return this.#queue?.bytes ?? 0
   }
 
-  /** Whether MULTI was refused. What follows it must not run. */
+  /** Whether MULTI was rejected, in which case the commands that follow must not run. */
   get isRefused(): boolean {
     return this.#queue !== null && this.#queue.refusal !== null
   }
 
-  /** @param refusal - for all commands up to EXEC; null if they are queued */
+  /**
+   * Opens a transaction.
+   * @param refusal - the error for every command up to EXEC, or null to queue them
+   */
   begin({ database }: Selection, refusal: string | null): void {
     this.#queue = { database, steps: [], bytes: 0, refusal, isSpoilt: refusal !== null }
   }
 
-  /** A command couldn't be queued, so EXEC must run none. */
+  /** Marks the transaction as failed because a command couldn't be queued. EXEC then runs nothing. */
   spoil(): void {
     if (this.#queue !== null) this.#queue.isSpoilt = true
   }
 
-  /** Queues what a command would do. */
+  /** Queues a step, and returns the step that replies to the client now. */
   add(step: Step): Step {
     const queue = this.#queue
     if (queue === null) return step
@@ -93,7 +96,7 @@ export class Transaction {
     return { kind: 'answer', reply: (writer) => writer.simple('QUEUED') }
   }
 
-  /** Ends the transaction and the watches. Returns what EXEC does. */
+  /** Ends the transaction, clears the watches, and returns the step for EXEC. */
   run(session: Selection): Step {
     const queue = this.#queue
     const watched = this.#watched
@@ -115,7 +118,7 @@ export class Transaction {
     let command: TransactionCommand | null = null
     return {
       kind: 'write',
-      // Later commands need to know whether SELECT was run.
+      // Later commands can't be parsed until it is known whether the queued SELECT ran.
       isLastOfBatch: selected !== session.database,
       get command() {
         command ??= { type: 'transaction', watched, commands }
@@ -125,19 +128,19 @@ export class Transaction {
     }
   }
 
-  /** Forgets the commands and the watches. */
+  /** Discards the queued commands and the watches. */
   discard(session: Selection): void {
     if (this.#queue !== null) session.database = this.#queue.database
     this.#queue = null
     this.#watched = []
   }
 
-  /** Forgets the watches. */
+  /** Clears the watches. */
   unwatch(): void {
     this.#watched = []
   }
 
-  /** Watches keys as they are when the step runs. */
+  /** Returns a step that watches the keys, recording their versions when it runs. */
   watch(keys: readonly string[], { database }: Selection): ReadStep {
     const watched = keys.map((key) => ({ database, key, index: NEVER_MATCHES }))
     this.#watched.push(...watched)
@@ -167,7 +170,7 @@ function writeAll(writer: ReplyWriter, steps: readonly Step[], results: readonly
     const result = results[at++] ?? null
     if (step.kind === 'write') step.reply(writer, result)
     else if (isFailure(result)) writeResult(writer, result, '')
-    // All answers of a transaction together are short enough to be written at once.
+    // A transaction's replies are small enough in total to be written without pausing.
     else for (const _ of step.reply(writer, result as ReadValue) ?? []);
   }
 }

@@ -1,6 +1,6 @@
-// WAIT: resolves when so many other voters hold this connection's last write on disk, or when the time is up. It
-// answers how many they are, which is never too high. This node isn't counted, as Redis leaves out the master, and
-// learners aren't either.
+// WAIT: blocks until the given number of other voters have this connection's last write on disk, or until the timeout.
+// Replies with the number of such voters, which is never an overestimate. This node isn't counted, just as Redis
+// doesn't count the master, and neither are learners.
 import { isRaftError } from 'helios-raft'
 import { MAX_DURATION_MS } from '../config/values.js'
 import { parseInteger } from '../state-machine/integer.js'
@@ -11,15 +11,15 @@ import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
 import type { ClientPresence } from './step.js'
 
-/** For the answer to WAIT 0, which waits for no voter, ms. */
+/** Timeout for WAIT 0, which waits for no voter, in ms. */
 const ASK_MS = 1_000
-/** More than any cluster has. */
+/** Cap on the requested count, larger than any cluster. */
 const MANY = 1_000_000
 
 interface Wanted {
-  /** How many other voters. */
+  /** Number of other voters to wait for. */
   readonly count: number
-  /** 0: no timeout. */
+  /** 0 means no timeout. */
   readonly timeoutMs: number
 }
 
@@ -46,11 +46,12 @@ async function wait(
   const isEndless = timeoutMs === 0 && others > 0
   host.counters.clientsBlocked += 1
   try {
-    // Before the first write it counts the voters that were heard: a voter that holds no entry was not.
+    // Before the first write, wait for index 1, which counts the voters that have responded: a voter with no entries
+    // hasn't.
     const held = await host.replicas(Math.max(1, lastWriteIndex), others + own, {
       timeoutMs: isEndless ? Number.POSITIVE_INFINITY : Math.min(timeoutMs || ASK_MS, MAX_DURATION_MS),
-      // An endless wait ends when the client closes its side, because nobody else could end it. A client that does so
-      // during any other wait still gets its answer.
+      // A wait without timeout ends when the client half-closes, because nothing else might end it. A client that
+      // half-closes during any other wait still gets its reply.
       signal: isEndless ? ended : closed,
     })
     return (writer) => writer.integer(Math.max(0, held - own))
@@ -70,7 +71,7 @@ function errorLine(error: unknown): string {
   return raftErrorLine(error)
 }
 
-/** With Redis's texts. */
+/** Parses the timeout argument, with Redis's error texts. */
 function timeoutAt(args: Arguments, at: number): number {
   const value = parseInteger(argument(args, at))
   if (value === null) throw new CommandError('ERR timeout is not an integer or out of range')

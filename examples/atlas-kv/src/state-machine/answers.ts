@@ -1,13 +1,13 @@
-// Size limits for answers. Every node keeps a session's answers until they are acknowledged.
+// Size limits for command results. Every node keeps a session's results until they are acknowledged.
 import { isTyped, type KvCommand, type KvResult } from './command.js'
 
 /**
- * Bytes of values in the answers of one transaction. Past them, a command that would answer with another isn't run. With one more
- * answer it is still less than a session can keep.
+ * Maximum bytes of values in the results of one transaction. Once it is exceeded, further commands that return a value
+ * aren't run. Even with one more result, the total is less than a session can store.
  */
 export const ANSWER_BYTES: number = 7 * 1024 * 1024
 
-/** Whether the answer may be as large as a value. */
+/** Returns whether the command's result may be as large as a value. */
 export function answersWithValue(command: KvCommand): boolean {
   switch (command.type) {
     case 'set':
@@ -29,7 +29,7 @@ export function answersWithValue(command: KvCommand): boolean {
   }
 }
 
-/** Of the values and keys in a result. */
+/** Returns the total size of the values and keys in a result. */
 export function bytesIn(result: KvResult): number {
   if (result instanceof Uint8Array) return result.length
   if (isTyped(result)) return bytesIn(result.parts)

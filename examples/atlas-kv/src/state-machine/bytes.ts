@@ -1,34 +1,37 @@
-// Reads and writes the binary formats of this package: varints, byte strings, fixed integers. The reader trusts
-// nothing: it checks each length against what is left before it allocates anything (H91), and accepts only one encoding
-// of a number. What it returns is a copy of its input, unless a method is named a view (H96).
+// Reads and writes this package's binary formats: varints, byte strings and fixed-width integers. The reader treats its
+// input as untrusted: it checks each length against the remaining bytes before allocating (H91), and accepts only the
+// canonical encoding of a number. Methods return copies of the input, unless their name contains "view" (H96).
 import { RaftError } from 'helios-raft'
 
-/** What Buffer's `toString('latin1')` calls. It takes any array of bytes, where `toString` would need a Buffer for each. */
+/**
+ * The internal method behind Buffer's `toString('latin1')`. It accepts any Uint8Array, whereas `toString` would need a
+ * Buffer to be created for each call.
+ */
 interface Latin1Reader {
   latin1Slice(this: Uint8Array, start: number, end: number): string
 }
 const { latin1Slice } = Buffer.prototype as Buffer & Latin1Reader
 
-/** One character per byte. */
+/** Converts bytes to a string with one character per byte. */
 export function byteString(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
   return latin1Slice.call(bytes, start, end)
 }
 
-/** The bytes of a byte string, in memory of their own. */
+/** Converts a byte string to a newly allocated array. */
 export function bytesOf(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length)
   for (let i = 0; i < text.length; i++) bytes[i] = text.charCodeAt(i)
   return bytes
 }
 
-/** A copy in memory of its own, whatever `bytes` is a view of. */
+/** Returns a copy that shares no memory with `bytes` or its underlying buffer. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   const copy = new Uint8Array(bytes.length)
   copy.set(bytes)
   return copy
 }
 
-/** Bytes that a varint of `value` takes. */
+/** Returns the size of `value` as a varint, in bytes. */
 export function varintSize(value: number): number {
   let size = 1
   for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size += 1
@@ -36,8 +39,8 @@ export function varintSize(value: number): number {
 }
 
 /**
- * Writes into one array whose size was computed before. Small arrays share memory, because they are soon copied and
- * dropped.
+ * Writes into a single array of precomputed size. Small arrays come from Node's shared buffer pool, because they are
+ * soon copied and discarded.
  */
 export class ByteWriter {
   readonly bytes: Buffer
@@ -51,7 +54,7 @@ export class ByteWriter {
     return this.#at === this.bytes.length
   }
 
-  /** Bytes that were written. */
+  /** Number of bytes written. */
   get length(): number {
     return this.#at
   }
@@ -68,7 +71,10 @@ export class ByteWriter {
     this.bytes[this.#at++] = value
   }
 
-  /** Seven bits a byte, lowest first. No bitwise operators: they would cut the value to 32 bits (H102). */
+  /**
+   * Writes a varint: seven bits per byte, least significant first. Avoids bitwise operators, which would truncate the
+   * value to 32 bits (H102).
+   */
   varint(value: number): void {
     let rest = value
     while (rest >= 128) {
@@ -137,7 +143,7 @@ export class ByteReader {
     return new DataView(this.#bytes.buffer, this.#bytes.byteOffset, this.#bytes.byteLength).getBigInt64(at)
   }
 
-  /** A view of the input, for callers that copy what they keep. */
+  /** Reads length-prefixed bytes as a view of the input. Callers must copy whatever they keep. */
   sizedView(): Uint8Array {
     const length = this.varint()
     const at = this.#take(length)
@@ -155,7 +161,10 @@ export class ByteReader {
     return byteString(this.#bytes, at, at + length)
   }
 
-  /** A count of items of at least `itemBytes` each, so that the input is as long as the array made for them. */
+  /**
+   * Reads an item count, and checks that the remaining input can hold that many items of at least `itemBytes` each.
+   * This bounds the array allocated for them.
+   */
   count(itemBytes: number): number {
     const count = this.varint()
     if (count * itemBytes > this.#bytes.length - this.#at) throw this.corrupt(`it can't hold ${count} items`)

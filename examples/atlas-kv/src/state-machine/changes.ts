@@ -1,4 +1,5 @@
-// Reports what entries change in database 0, as it happens, to watchers. All nodes report the same changes for an entry.
+// Change notifications for watchers, emitted as log entries modify database 0. All nodes report the same changes for an
+// entry.
 import type { ByteString } from './byte-string.js'
 import type { ExpiryBranch } from './expiry-tree.js'
 import type { KvEntry } from './stored-value.js'
@@ -6,20 +7,22 @@ import type { KvEntry } from './stored-value.js'
 export type Change =
   | { readonly type: 'put'; readonly key: ByteString; readonly entry: KvEntry }
   | { readonly type: 'delete'; readonly key: ByteString }
-  /** All keys of the branch, however many. It never changes again. */
+  /** Every key in the branch has expired, however many there are. The branch is immutable from now on. */
   | { readonly type: 'expire'; readonly branch: ExpiryBranch }
-  /** Of all keys. */
+  /** All keys were deleted. */
   | { readonly type: 'flush' }
 
-/** Its methods run while an entry is applied, so they must be quick, and never throw. */
+/**
+ * Receives changes. Its methods are called while an entry is being applied, so they must be fast and must not throw.
+ */
 export interface ChangeFollower {
   changed(change: Change): void
-  /** How many changes the entry that is being applied has made. */
+  /** Number of changes made so far by the entry being applied. */
   readonly changes: number
   /** Undoes all changes after the first `count`. */
   takeBack(count: number): void
-  /** The changes since the last call were those of this entry. */
+  /** Marks the changes since the previous call as belonging to the entry at `index`. */
   applied(index: number): void
-  /** The whole state was replaced by that of this index. */
+  /** Reports that the whole state was replaced by a snapshot taken at `index`. */
   replaced(index: number): void
 }

@@ -1,6 +1,6 @@
-// The encoding of a command in the log: a byte for the type, then the fields, with varints for lengths. It adds at most
-// 32 bytes to a command and a few to each item, and refuses what it did not write itself (H91, H96, H102). The byte of
-// a type never gets another meaning, because logs outlive versions. The types up to 9 are those of version 1.
+// The log encoding of commands: a type byte followed by the fields, with varint lengths. The overhead is at most 32
+// bytes per command and a few bytes per item. The decoder rejects anything that the encoder would not have written
+// (H91, H96, H102). A type byte is never reassigned, because logs outlive releases. Types up to 9 belong to version 1.
 import type { Codec } from 'helios-raft'
 import { ByteReader, ByteWriter, varintSize } from './bytes.js'
 import type {
@@ -44,13 +44,16 @@ const EXPIRE_CONDITIONS: readonly ExpireCondition[] = [
   'presentLess',
 ]
 const CONDITION_INDEX = 3
-/** SHA-256. */
+/** Size of a SHA-256 digest. */
 const DIGEST_BYTES = 32
 
-/** The codec of RaftNode's commands. Values of a decoded command are views of the log: the state copies what it keeps. */
+/**
+ * The command codec for RaftNode. Values in a decoded command are views of the log entry, so the state copies whatever
+ * it keeps.
+ */
 export const kvCommandCodec: Codec<KvCommand> = { encode: encodeCommand, decode: decodeCommand }
 
-/** Encoded size in bytes, without encoding. The limit of a command is compared with it. */
+/** Returns a command's encoded size in bytes, without encoding it. The command size limit applies to this number. */
 export function commandSize(command: KvCommand): number {
   switch (command.type) {
     case 'once':
@@ -190,7 +193,10 @@ function decodeBody(reader: ByteReader): KvCommand {
   return type === TYPE.transaction ? decodeTransaction(reader) : decodePlaced(reader, type)
 }
 
-/** A command that may be in a transaction. @param type - the byte that was read */
+/**
+ * Decodes a command that is allowed inside a transaction.
+ * @param type - the type byte, already read
+ */
 function decodePlaced(reader: ByteReader, type: number): SimpleCommand | WithinCommand {
   if (type !== TYPE.within) return decodeSimple(reader, type)
   const database = decodeDatabase(reader)

@@ -1,5 +1,5 @@
-// The encoding of the commands that came after version 1: for each a byte for the type, and its fields in order. The byte of a type and
-// the order of fields never change, because logs outlive versions.
+// Table-driven encoding of the commands added after version 1: a type byte followed by the fields in order. Type bytes
+// and field order must never change, because logs outlive releases.
 import { type ByteReader, type ByteWriter, varintSize } from './bytes.js'
 import type { CommandOfVersion2, CommandOfVersion3, ExpiryTime } from './command.js'
 import type { ByteString } from './byte-string.js'
@@ -8,7 +8,7 @@ import { DATABASES } from './kv-state.js'
 import type { ExpiryForm } from './queries.js'
 
 interface Field<Value> {
-  /** Encoded, bytes. */
+  /** Returns the encoded size, in bytes. */
   size(value: Value): number
   write(writer: ByteWriter, value: Value): void
   read(reader: ByteReader): Value
@@ -119,7 +119,7 @@ const BY_NUMBER: ReadonlyMap<number, readonly [type: string, fields: readonly An
   [...BY_TYPE].map(([type, [id, fields]]) => [id, [type, fields]]),
 )
 
-/** Encoded size, bytes. */
+/** Returns the encoded size of a command, in bytes. */
 export function laidOutSize(command: LaidOutCommand): number {
   const fields = BY_TYPE.get(command.type)?.[1] ?? []
   return fields.reduce((sum, [name, field]) => sum + field.size((command as AnyCommand)[name]), 1)
@@ -131,7 +131,10 @@ export function encodeLaidOut(writer: ByteWriter, command: LaidOutCommand): void
   for (const [name, field] of fields) field.write(writer, (command as AnyCommand)[name])
 }
 
-/** Null when there is no such type. @param id - the byte that was read */
+/**
+ * Decodes a command, or returns null if the type is unknown.
+ * @param id - the type byte, already read
+ */
 export function decodeLaidOut(reader: ByteReader, id: number): LaidOutCommand | null {
   const layout = BY_NUMBER.get(id)
   if (layout === undefined) return null

@@ -1,20 +1,22 @@
-// What goes into the log and what comes out of it: plain data, no behaviour. Keys are byte strings (one character per
-// byte, latin1), so that they may hold any byte and work as keys of a Map (H103). There is no clock reading of a client
-// or follower in it: relative times stay relative until apply adds the entry's timestamp (H74).
+// The commands stored in the log and their results, as plain data with no behaviour. Keys are byte strings (latin1, one
+// character per byte), so that they can contain any byte and still be used as Map keys (H103). Commands contain no
+// clock readings from clients or followers: relative times stay relative until apply adds the entry's timestamp (H74).
 import type { TypedAnswer } from '../lua/lua-values.js'
 import type { ByteString } from './byte-string.js'
 import type { KvQuery } from './queries.js'
 
-/** When a value goes away: relative to the entry's timestamp or at a time since 1970, both in ms. */
+/** An expiry time in ms: either relative to the entry's timestamp, or absolute since the Unix epoch. */
 export type ExpiryTime = { readonly inMs: number } | { readonly atMs: number }
 
-/** `null` removes an expiry, `keep` leaves the one that the key has. */
+/** The expiry option of a SET: `null` removes the key's expiry, and `keep` preserves it. */
 export type SetExpiry = ExpiryTime | 'keep' | null
 
-/** When a SET takes effect; `{ index }` is the modification index that the key must still have. */
+/**
+ * The condition under which a SET takes effect. `{ index }` requires that the key still has that modification index.
+ */
 export type SetCondition = 'always' | 'absent' | 'present' | { readonly index: number }
 
-/** When an EXPIRE takes effect, like the options NX, XX, GT and LT of Redis. */
+/** The condition under which an EXPIRE takes effect, corresponding to Redis's NX, XX, GT and LT options. */
 export type ExpireCondition = 'always' | 'absent' | 'present' | 'greater' | 'less' | 'presentGreater' | 'presentLess'
 
 export interface SetCommand {
@@ -23,7 +25,7 @@ export interface SetCommand {
   readonly value: Uint8Array
   readonly condition: SetCondition
   readonly expiry: SetExpiry
-  /** Answer with the previous value instead of OK or nil. */
+  /** Whether to return the previous value instead of OK or nil. */
   readonly returnPrevious: boolean
 }
 
@@ -34,10 +36,10 @@ export interface ExpireCommand {
   readonly condition: ExpireCondition
 }
 
-/** The write of a request with an Idempotency-Key, with a digest that reveals another request under the same key. */
+/** The write of a request with an Idempotency-Key. The digest detects a different request that reuses the same key. */
 export interface OnceCommand {
   readonly type: 'once'
-  /** 32 bytes. */
+  /** Digest of the request, 32 bytes. */
   readonly digest: Uint8Array
   readonly command: SetCommand | DeleteCommand
 }
@@ -47,12 +49,15 @@ export interface DeleteCommand {
   readonly keys: readonly ByteString[]
 }
 
-/** Adds to the end of a value. */
+/** Appends to a value. */
 interface AppendCommand {
   readonly type: 'append'
   readonly key: ByteString
   readonly value: Uint8Array
-  /** Longest value that may come of it: the limit of the node that proposes it, because all must decide alike. */
+  /**
+   * Maximum length of the resulting value. Carries the proposing node's limit, so that all nodes reach the same
+   * decision.
+   */
   readonly maxBytes: number
 }
 
@@ -60,7 +65,7 @@ interface RenameCommand {
   readonly type: 'rename'
   readonly key: ByteString
   readonly to: ByteString
-  /** Whether `to` may exist. If not, the answer is 1 or 0 instead of OK. */
+  /** Whether an existing `to` may be overwritten. If not, the result is 1 or 0 instead of OK. */
   readonly replace: boolean
 }
 
@@ -68,7 +73,7 @@ interface CopyCommand {
   readonly type: 'copy'
   readonly key: ByteString
   readonly to: ByteString
-  /** Where `to` is. */
+  /** The destination database. */
   readonly database: number
   readonly replace: boolean
 }
@@ -76,7 +81,7 @@ interface CopyCommand {
 /** A self-contained command, independent of the database it runs in. */
 export type SimpleCommand = PlainCommand | CommandOfVersion3
 
-/** What scripts may call, too. `tick` only lets log time pass. */
+/** The commands that scripts may also call. `tick` only advances log time. */
 export type PlainCommand =
   | CommandOfVersion2
   | SetCommand
@@ -90,57 +95,62 @@ export type PlainCommand =
 
 type Pairs = readonly (readonly [key: ByteString, value: Uint8Array])[]
 
-/** What the first version of the state machine doesn't know. Queries are among them, because a transaction may read. */
+/** Commands added in version 2 of the state machine. They include queries, because a transaction may contain reads. */
 export type CommandOfVersion2 =
   | AppendCommand
   | RenameCommand
   | CopyCommand
   | { readonly type: 'incrementFloat'; readonly key: ByteString; readonly by: ByteString }
-  /** Answers with the value, and deletes it. */
+  /** Returns the value and deletes the key. */
   | { readonly type: 'take'; readonly key: ByteString }
-  /** Answers with the value, and changes when it expires. */
+  /** Returns the value and changes its expiry. */
   | { readonly type: 'renew'; readonly key: ByteString; readonly expiry: ExpiryTime | null }
-  /** All of them or, if one of the keys exists, none. */
+  /** Sets all keys, or none if any of them exists. */
   | { readonly type: 'setManyAbsent'; readonly pairs: Pairs }
   | { readonly type: 'flushAll' }
   | KvQuery
 
-/** A Lua script with its arguments. It carries its text, so that a node can run it whatever it has seen before. */
+/**
+ * A Lua script with its arguments. It carries its source, so that any node can run it regardless of its script cache.
+ */
 export interface ScriptCommand {
   readonly type: 'script'
   readonly text: Uint8Array
   readonly keys: readonly ByteString[]
   readonly values: readonly Uint8Array[]
-  /** What its commands may do, as decided by the proposing node. */
+  /** Permissions for the script's commands, as decided by the proposing node. */
   readonly mayWrite: boolean
   readonly mayFlush: boolean
-  /** False when there was no memory left. */
+  /** False if memory was full when the script was proposed. */
   readonly mayGrow: boolean
-  /** How large it may make the data, as known to the proposing node: all nodes must decide alike. 0 for no limit. */
+  /**
+   * Size to which the script may grow the data, or 0 for no limit. Set by the proposing node, so that all nodes reach
+   * the same decision.
+   */
   readonly maxDataBytes: number
-  /** Longest value that APPEND may make. */
+  /** Maximum length of a value produced by APPEND. */
   readonly maxValueBytes: number
 }
 
-/** Commands added together with scripts. */
+/** Commands added in version 3, which introduced scripts. */
 export type CommandOfVersion3 =
   | ScriptCommand
-  /** Makes a script known to all nodes by the hash of its text. It is not part of the data. */
+  /** Caches a script on all nodes under the hash of its source. The cache is not part of the data. */
   | { readonly type: 'learnScript'; readonly text: Uint8Array }
   | { readonly type: 'forgetScripts' }
 
-/** In a database other than 0. */
+/** Runs a command in a database other than 0. */
 export interface WithinCommand {
   readonly type: 'within'
   readonly database: number
   readonly command: SimpleCommand
 }
 
-/** A key as somebody has seen it. */
+/** A key and the version at which a client watched it. */
 export interface WatchedKey {
   readonly database: number
   readonly key: ByteString
-  /** Its modification index; 0 if there was no such key. */
+  /** The key's modification index, or 0 if the key didn't exist. */
   readonly index: number
 }
 
@@ -151,10 +161,12 @@ export interface TransactionCommand {
   readonly commands: readonly (SimpleCommand | WithinCommand)[]
 }
 
-/** Everything that the log may hold. */
+/** Any command that the log may contain. */
 export type KvCommand = OnceCommand | SimpleCommand | WithinCommand | TransactionCommand
 
-/** Of the state machine. Version 4 has no new commands: it runs scripts by other rules (lua/edition.ts). */
+/**
+ * The latest state machine version. Version 4 adds no commands; it changes the semantics of scripts (lua/edition.ts).
+ */
 export const NEWEST_VERSION = 4
 
 const SINCE_VERSION_1: ReadonlySet<KvCommand['type']> = new Set([
@@ -171,7 +183,10 @@ const SINCE_VERSION_1: ReadonlySet<KvCommand['type']> = new Set([
 
 const SINCE_VERSION_3: ReadonlySet<KvCommand['type']> = new Set(['script', 'learnScript', 'forgetScripts'] as const)
 
-/** The version that must be in force before the command may enter the log: a node of an older release stops for good at it. */
+/**
+ * Returns the version that must be in effect before the command may be appended. A node on an older release would halt
+ * permanently at that entry.
+ */
 export function versionOf(command: KvCommand): number {
   if (command.type === 'within') return Math.max(2, versionOf(command.command))
   if (command.type === 'transaction') return Math.max(2, ...new Set(command.commands.map(versionOf)))
@@ -189,12 +204,15 @@ const QUERIES: ReadonlySet<KvCommand['type']> = new Set([
   'scan',
 ] as const)
 
-/** Whether it only reads. */
+/** Returns whether the command is read-only. */
 export function isQuery(command: SimpleCommand): command is KvQuery {
   return QUERIES.has(command.type)
 }
 
-/** Why a command that was applied changed nothing. A value, not an exception: replicas must agree on it (H75). */
+/**
+ * The reason why an applied command changed nothing. It is a value rather than an exception, because replicas must
+ * agree on it (H75).
+ */
 type KvFailure =
   | 'notInteger'
   | 'overflow'
@@ -205,7 +223,7 @@ type KvFailure =
   | 'tooLong'
   | 'answersTooLong'
 
-/** `null` is Redis's nil. Numbers outside the safe integers come as bigint, within 64 bits. */
+/** The result of a command. `null` is Redis's nil. Numbers outside the safe integer range are 64-bit bigints. */
 export type KvResult =
   | 'OK'
   | null
@@ -215,44 +233,47 @@ export type KvResult =
   | { readonly failure: KvFailure }
   | OnceResult
   | KvText
-  /** Of a script, since version 4. */
+  /** Returned by scripts, since version 4. */
   | TypedAnswer<KvResult>
-  /** Of a transaction, and of queries for many keys. */
+  /** Returned by transactions and multi-key queries. */
   | readonly KvResult[]
 
-/** What Redis shows as a status, or as an error. Latin-1. */
+/** A Redis status or error reply, in Latin-1. */
 export type KvText = { readonly status: ByteString } | { readonly error: ByteString }
 
-/** The answer of the request that ran; a repeated request gets it, too. Short, because it is kept for a day. */
+/**
+ * The result of an idempotent request, which is also returned to retries. It is kept short, because it is stored for a
+ * day.
+ */
 export interface OnceResult {
   readonly digest: Uint8Array
-  /** Where SET would return the previous value, `OK` says that there was one. */
+  /** For a SET that would return the previous value, `OK` means that there was one. */
   readonly result: 'OK' | null | number | { readonly failure: KvFailure }
 }
 
-/** Expiries are below it, so that the sum of two is a safe integer; about 142,000 years. */
+/** Upper bound on expiry times, about 142,000 years. It keeps the sum of two of them a safe integer. */
 export const MAX_EXPIRY_MS = 2 ** 52
 
 export interface KvFailed {
   readonly failure: KvFailure
 }
 
-/** Whether a result is a failure of the command itself. */
+/** Returns whether a result is a failure of the command itself. */
 export function isFailure(result: KvResult): result is KvFailed {
   return typeof result === 'object' && result !== null && 'failure' in result
 }
 
-/** Whether it is a status or error text rather than data. */
+/** Returns whether a result is a status or error text rather than data. */
 export function isText(result: KvResult): result is KvText {
   return typeof result === 'object' && result !== null && ('status' in result || 'error' in result)
 }
 
-/** Whether it is of a type that only RESP3 has. */
+/** Returns whether a result has a RESP3-only type. */
 export function isTyped(result: KvResult): result is TypedAnswer<KvResult> {
   return typeof result === 'object' && result !== null && 'form' in result
 }
 
-/** Whether it is the result of a `once`. */
+/** Returns whether a result comes from a `once` command. */
 export function isOnceResult(result: KvResult): result is OnceResult {
   return typeof result === 'object' && result !== null && 'digest' in result
 }

@@ -1,6 +1,6 @@
-// One of the numbered databases: keys with their entries. Entries are never changed, only replaced, so a snapshot that holds them stays as
-// it was (H52). A key has expired when expireAt ≤ log time, and is gone from that moment for every reader; its memory is freed later, in
-// pieces, which is not observable.
+// One numbered database: keys and their entries. Entries are immutable and only ever replaced, so a snapshot that
+// references them is unaffected by later writes (H52). A key expires when expireAt ≤ log time, and is invisible to all
+// readers from then on. Its memory is freed later and incrementally, which is not observable.
 import type { ByteString } from './byte-string.js'
 import type { ChangeFollower } from './changes.js'
 import { markOf } from './entry-mark.js'
@@ -13,11 +13,11 @@ export class Database {
   readonly #table = new KeyTable()
   readonly #expiries = new ExpiryTree()
   readonly #totals = new Totals()
-  /** Log time, ms since 1970. */
+  /** Log time, in ms since the Unix epoch. */
   #now: number
-  /** Keys that have expired, and are still in the table unless they were written again. */
+  /** Expired keys that are waiting to be swept. They are still in the table, unless they were overwritten. */
   #expired: ExpiryBranch[] = []
-  /** What each key had before it was written, since `remember`. */
+  /** Undo log: the previous entry of each key written since `beginUndo`. */
   #before: [key: ByteString, entry: MarkedEntry | null][] | null = null
   #follower: ChangeFollower | null = null
 
@@ -25,7 +25,7 @@ export class Database {
     this.#now = now
   }
 
-  /** Reports all changes from now on. */
+  /** Reports all future changes to the given listener. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
   }
@@ -38,22 +38,24 @@ export class Database {
     return this.#expiries.size
   }
 
-  /** Approximate memory used by its keys. */
+  /** Approximate memory used by the keys of this database. */
   get bytes(): number {
     return this.#totals.bytes
   }
 
-  /** The part of that memory that is on the heap. */
+  /** The part of `bytes` that is on the JavaScript heap. */
   get heapBytes(): number {
     return this.#totals.heapBytes
   }
 
-  /** Of the marks of all entries, modulo 2^32. */
+  /** Sum of the checksums of all entries, modulo 2^32. */
   get markSum(): number {
     return this.#totals.marks
   }
 
-  /** When the next key expires, ms since 1970 by log time; null when nothing is volatile. */
+  /**
+   * Returns the log time at which the next key expires, in ms since the Unix epoch, or null if no key has an expiry.
+   */
   nextExpiry(): number | null {
     return this.#expiries.next()
   }
@@ -63,7 +65,10 @@ export class Database {
     return entry === undefined || entry.expireAt <= this.#now ? null : entry
   }
 
-  /** Stores an entry; an entry that has expired already only removes the key. @param old - what the key has */
+  /**
+   * Stores an entry. If the entry has already expired, the key is removed instead.
+   * @param old - the key's current entry
+   */
   put(key: ByteString, { value, expireAt, index }: KvEntry, old: MarkedEntry | null = this.get(key)): void {
     this.#before?.push([key, old])
     if (old !== null) this.#forget(key, old)
@@ -75,7 +80,8 @@ export class Database {
     const entry = marked(key, { value, expireAt, index })
     this.#totals.count(1, key, value, entry.mark)
     if (expireAt !== NEVER) this.#expiries.add(key, entry, Totals.of(key, entry, entry.mark))
-    // An expired entry would keep its place, which the order of a snapshot would show.
+    // Delete any unswept expired entry first. Otherwise the key would keep its position in the map, which would show in
+    // the order of a snapshot.
     if (old === null && this.#expired.length > 0) this.#table.delete(key)
     this.#table.set(key, entry)
     this.#follower?.changed({ type: 'put', key, entry })
@@ -91,12 +97,15 @@ export class Database {
     return true
   }
 
-  /** From now on writes can be rolled back, until log time advances. */
+  /** Starts recording an undo log, so that writes can be rolled back. Valid until log time advances. */
   remember(): void {
     this.#before = []
   }
 
-  /** @param isKept - whether what was written since `remember` stays */
+  /**
+   * Stops recording the undo log, and either keeps or rolls back the recorded writes.
+   * @param isKept - whether to keep the writes
+   */
   settle(isKept: boolean): void {
     const before = this.#before ?? []
     this.#before = null
@@ -133,12 +142,12 @@ export class Database {
     return this.#expired.length > 0
   }
 
-  /** As it is now. Entries that have expired are among them. */
+  /** Returns a point-in-time view of the table. It may include expired entries. */
   capture(): readonly KeyPart[] {
     return this.#table.capture()
   }
 
-  /** The keys with the hashes of that number, of `PARTS`. */
+  /** Yields the unexpired keys of one of the `PARTS` hash partitions. */
   *part(at: number): Generator<[ByteString, KvEntry]> {
     for (const item of this.#table.part(at) ?? []) if (item[1].expireAt > this.#now) yield item
   }

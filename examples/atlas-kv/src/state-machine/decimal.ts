@@ -1,10 +1,10 @@
-// INCRBYFLOAT as Redis does it on x86: numbers with 64 significant bits, printed with up to 17 decimals. It uses integer arithmetic,
-// because the digits must be the same on every machine.
+// INCRBYFLOAT as Redis computes it on x86: numbers with a 64-bit significand, printed with up to 17 decimals. Uses
+// integer arithmetic, because the digits must be identical on every machine.
 import type { KvResult } from './command.js'
 import type { ByteString } from './byte-string.js'
 import { type StoredValue, valueBytes } from './stored-value.js'
 
-/** `units × 2^exponent`. */
+/** A binary floating-point number: `units × 2^exponent`. */
 interface Binary {
   readonly units: bigint
   readonly exponent: number
@@ -14,9 +14,9 @@ const PRECISION = 64
 const MIN_EXPONENT = -16_445
 /** Numbers are below 2^MAX_BITS. */
 const MAX_BITS = 16_384
-/** Longest text of a number, bytes. */
+/** Maximum length of a number's text, in bytes. */
 const MAX_TEXT = 5 * 1024 - 1
-/** Beyond it every number is zero or infinite, whatever its digits are. */
+/** Beyond this exponent, every number is zero or infinite regardless of its digits. */
 const MAX_POWER_OF_TEN = 20_000
 const DECIMALS = 17
 const [SUM_STEPS, POWER_STEPS] = [30, 1_250]
@@ -26,12 +26,15 @@ const INFINITE = /^([+-]?)inf(?:inity)?$/i
 
 type Parsed = Binary | 'infinite' | null
 
-/** Whether Redis takes the text for a number. */
+/** Returns whether Redis accepts the text as a number. */
 export function isDecimal(text: ByteString): boolean {
   return parsed(text) !== null
 }
 
-/** What a sum costs, relative to a single-key command. A short text with an exponent may expand to thousands of digits. */
+/**
+ * Returns the cost of an addition, relative to a single-key command. A short text with an exponent may expand to
+ * thousands of digits.
+ */
 export function stepsToAdd(value: StoredValue, by: ByteString): number {
   if (value.length > MAX_TEXT || by.length > MAX_TEXT) return 0
   return [textOf(value), by].reduce(
@@ -40,7 +43,7 @@ export function stepsToAdd(value: StoredValue, by: ByteString): number {
   )
 }
 
-/** The sum as text, or why there is none. */
+/** Returns the sum as text, or a failure. */
 export function addDecimal(value: StoredValue, by: ByteString): string | Extract<KvResult, { failure: unknown }> {
   if (value.length > MAX_TEXT) return { failure: 'notFloat' }
   const one = parsed(textOf(value))
@@ -69,19 +72,19 @@ function parsed(text: ByteString): Parsed {
   const units = BigInt(decimal === null ? `0x${digits}` : digits) * (sign === '-' ? -1n : 1n)
   if (units === 0n) return { units, exponent: 0 }
   const exponent = Number(power) - (decimal === null ? 4 * places : places)
-  // What is out of range isn't a number to Redis, either.
+  // Redis also rejects out-of-range values as not a number.
   if (Math.abs(exponent) > MAX_POWER_OF_TEN) return null
   const scale = (decimal === null ? 2n : 10n) ** BigInt(Math.abs(exponent))
   const binary = exponent < 0 ? rounded(units, scale) : rounded(units * scale, 1n)
   return binary === 'infinite' || binary.units === 0n ? null : binary
 }
 
-/** The nearest number to a fraction; ties go to even. */
+/** Rounds a fraction to the nearest representable number, ties to even. */
 function rounded(numerator: bigint, denominator: bigint): Binary | 'infinite' {
   if (numerator === 0n) return { units: 0n, exponent: 0 }
   const negative = numerator < 0n
   const size = negative ? -numerator : numerator
-  // The quotient has one or two bits more than are kept, so that what is cut off shows.
+  // Compute one or two more quotient bits than are kept, so that the discarded part can decide the rounding.
   const wanted = bitsOf(size) - bitsOf(denominator) - PRECISION - 1
   const exponent = Math.max(wanted, MIN_EXPONENT - 1)
   const above = exponent < 0 ? size << BigInt(-exponent) : size
@@ -115,7 +118,7 @@ function printed({ units, exponent }: Binary): string {
   return negative && text !== '0' ? `-${text}` : text
 }
 
-/** `value / 2^bits`, rounded to the nearest integer; ties go to even. */
+/** Returns `value / 2^bits`, rounded to the nearest integer, ties to even. */
 function halfEven(value: bigint, bits: bigint): bigint {
   const kept = value >> bits
   const rest = value - (kept << bits)

@@ -1,13 +1,14 @@
-// A number for each key and its entry. The sum over all keys tells two states apart without reading them. Long keys and values are only
-// sampled, so that a megabyte write costs no more. Nodes of all releases must compute the same number.
+// Computes a checksum of a key and its entry. The sum over all keys distinguishes two states without reading them. Long
+// keys and values are only sampled, so a 1 MB write costs no more than a short one. Every release must compute the same
+// checksum.
 import type { ByteString } from './byte-string.js'
 import { type KvEntry, NEVER } from './stored-value.js'
 
-/** Most characters or bytes that count of one key or value. */
+/** Maximum number of characters or bytes sampled from one key or value. */
 const SAMPLE = 64
 const HALF = 0x1_0000_0000
 
-/** 32 bits with a sign, because V8 keeps such a number without memory of its own. */
+/** Returns the checksum as a signed 32-bit integer, which V8 stores without a heap allocation. */
 export function markOf(key: ByteString, { value, expireAt, index }: KvEntry): number {
   const expiry = expireAt === NEVER ? 0 : expireAt
   const numbers = stir(stir(stir(stir(1, index), highHalf(index)), expiry), highHalf(expiry))
@@ -15,7 +16,7 @@ export function markOf(key: ByteString, { value, expireAt, index }: KvEntry): nu
   return typeof value === 'string' ? sampledText(keyed, value) : sampledBytes(keyed, value)
 }
 
-/** What `stir` doesn't see of a number, because it takes the lower 32 bits. */
+/** Returns the bits above the lower 32, which `mix` ignores. */
 function highHalf(number: number): number {
   return number < HALF ? 0 : Math.floor(number / HALF)
 }

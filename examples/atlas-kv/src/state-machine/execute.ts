@@ -1,4 +1,5 @@
-// What each command of the log does to the data, in one table. A command does the same alone, in a transaction and in a script.
+// A table of the effect of each log command on the data. A command behaves the same on its own, in a transaction and in
+// a script.
 import { sha1 } from '../lua/sha1.js'
 import { ANSWER_BYTES, answersWithValue, bytesIn } from './answers.js'
 import {
@@ -19,7 +20,7 @@ import { runScript } from './script.js'
 import { isWork, Steps, type Work } from './work.js'
 import { append, copy, expire, increment, incrementFloat, persist, rename, renew, set, take } from './writes.js'
 
-/** For an empty database, whose first key makes its table. */
+/** Steps charged for an empty database, whose table is allocated when its first key is written. */
 const FLUSH_STEPS = 250
 
 type Type = KvCommand['type']
@@ -76,12 +77,12 @@ const EFFECTS: { readonly [T in Type]: Effect<CommandOf<T>> } = {
   transaction,
 }
 
-/** Does it at once, or returns the work if it may take several turns. */
+/** Executes a command. Returns its result, or a generator if it may take several event loop turns. */
 export function execute(command: KvCommand, place: Place): KvResult | Work {
   return (EFFECTS[command.type] as Effect<KvCommand>)(command, place)
 }
 
-/** Runs a read-only script at once, outside the log. */
+/** Runs a read-only script synchronously, outside the log. */
 export function askScript(command: ScriptCommand, where: Omit<Place, 'database' | 'index' | 'steps'>): KvResult {
   const place = { ...where, database: where.state.database(where.number), index: 0, steps: new Steps() }
   const work = runScript({ ...command, mayWrite: false }, place, execute)
@@ -104,12 +105,14 @@ function* once({ digest, command }: OnceCommand, place: Place): Work {
   return { digest, result: briefly(isWork(result) ? yield* result : result) }
 }
 
-/** A previous value of up to a megabyte would stay in the session for a day, so it is left out. */
+/**
+ * Replaces a previous value with `OK`. The value could be up to a megabyte, and would stay in the session for a day.
+ */
 function briefly(result: KvResult): OnceResult['result'] {
   return result === null || typeof result === 'number' || isFailure(result) ? result : 'OK'
 }
 
-/** All its commands at one place in the log, or none if a watched key has changed since it was seen. */
+/** Runs all commands at one log index, or none if a watched key has changed since it was watched. */
 function* transaction({ watched, commands }: TransactionCommand, place: Place): Work {
   const { state, steps } = place
   for (const { database, key, index } of watched) {
@@ -123,7 +126,7 @@ function* transaction({ watched, commands }: TransactionCommand, place: Place): 
       results.push({ failure: 'answersTooLong' })
       continue
     }
-    // A flush before it has put another database in the place of the first.
+    // Look up database 0 again, because an earlier flush in this transaction may have replaced it.
     const begun = execute(command, inDatabase(0, place))
     const result = isWork(begun) ? yield* begun : begun
     bytes += bytesIn(result)

@@ -1,4 +1,4 @@
-// How times of expiry are encoded: a byte for the kind, then 64 bits.
+// The encoding of expiry times: a kind byte followed by a 64-bit integer.
 import type { ByteReader, ByteWriter } from './bytes.js'
 import { type ExpiryTime, MAX_EXPIRY_MS } from './command.js'
 
@@ -10,7 +10,10 @@ export function encodeTime(writer: ByteWriter, time: ExpiryTime): void {
   writer.int64(BigInt(relative ? time.inMs : time.atMs))
 }
 
-/** @param kind - the byte that was read */
+/**
+ * Decodes an expiry time.
+ * @param kind - the kind byte, already read
+ */
 export function decodeTime(reader: ByteReader, kind: number): ExpiryTime {
   if (kind !== EXPIRY.inMs && kind !== EXPIRY.atMs) throw reader.corrupt(`${kind} is not a kind of expiry`)
   const ms = Number(reader.int64())

@@ -1,5 +1,5 @@
-// Volatile keys, ordered by expiry time. However many are due, they are removed as a few branches with their totals, without visiting them
-// one by one. It never decides what expires: log time does.
+// Keys that have an expiry, ordered by expiry time. However many keys are due, they are removed as a few branches with
+// precomputed totals, without visiting each key. The tree never decides what expires: log time does.
 import { type DueBranch, DueTree } from 'helios-raft'
 import { hashOf } from './key-table.js'
 import type { KvEntry } from './stored-value.js'

@@ -1,17 +1,17 @@
-// The patterns of KEYS, SCAN and CONFIG GET, as Redis reads them: `*`, `?`, `[a-z]`, `[^a]`, and a backslash to escape a character.
-// The cost is linear in the length of the key for each star.
+// Redis's glob patterns for KEYS, SCAN and CONFIG GET: `*`, `?`, `[a-z]`, `[^a]`, and a backslash to escape a
+// character. Matching is linear in the key length for each star.
 import type { ByteString } from './byte-string.js'
 
-/** Whether a character code matches; `star` for any number of any. */
+/** One pattern element: a predicate on a character code, or `star` for any sequence of characters. */
 type Part = 'star' | ((code: number) => boolean)
 
 export interface GlobPattern {
   matches(key: ByteString): boolean
-  /** What that costs beyond the work that each key makes, compared with it. */
+  /** Returns the cost of matching the key, in addition to the one step that every key costs. */
   stepsFor(key: ByteString): number
 }
 
-/** Characters of the key, for each of the pattern, that cost as much as a key. */
+/** Number of character comparisons (key length × pattern length) that count as one step. */
 const STEP_CHARACTERS = 256
 
 export function globPattern(pattern: ByteString): GlobPattern {
@@ -39,7 +39,7 @@ function partAt(pattern: ByteString, at: number): { readonly part: Part; readonl
   return { part: (code) => code === wanted, next: at + (isEscape ? 2 : 1) }
 }
 
-/** A class that isn't closed ends with the pattern. */
+/** Parses a character class. An unclosed class extends to the end of the pattern. */
 function classAt(pattern: ByteString, from: number): { readonly part: Part; readonly next: number } {
   const isNegative = pattern[from] === '^'
   const ranges: (readonly [first: number, last: number])[] = []

@@ -1,5 +1,5 @@
-// Integers in values as Redis reads and prints them: 64 bits, signed, decimal, with one spelling each. Small integers
-// are plain numbers, because a bigint costs ten times as much; the result is the same.
+// Integer values as Redis parses and prints them: signed 64-bit decimals in canonical form. Small integers are plain
+// numbers, because a bigint costs ten times as much; the result is the same.
 
 const MINUS = 45
 const ZERO = 48
@@ -8,18 +8,18 @@ const INT64_MIN = -(2n ** 63n)
 /** Fifteen digits and a sign are always a safe integer. */
 const SAFE_LENGTH = 15
 
-/** Whether a sum or an argument fits 64 bits. */
+/** Returns whether a value fits in a signed 64-bit integer. */
 function fitsInt64(value: bigint): boolean {
   return value >= INT64_MIN && value <= INT64_MAX
 }
 
-/** As a number if it is a safe integer. */
+/** Converts to a number if the value is a safe integer. */
 function narrow(value: bigint): number | bigint {
   const small = Number(value)
   return Number.isSafeInteger(small) ? small : value
 }
 
-/** The integer that `bytes` spells, or null: no plus, no leading zeros, no spaces, no `-0`. */
+/** Parses a canonical 64-bit integer, or returns null. Rejects a plus sign, leading zeros, spaces and `-0`. */
 export function parseInteger(bytes: Uint8Array): number | bigint | null {
   const negative = bytes[0] === MINUS
   const first = negative ? 1 : 0
@@ -37,7 +37,7 @@ export function parseInteger(bytes: Uint8Array): number | bigint | null {
   return fitsInt64(exact) ? narrow(exact) : null
 }
 
-/** Adds within 64 bits; null when it overflows. */
+/** Adds two integers. Returns null if the sum overflows 64 bits. */
 export function addInteger(value: number | bigint, by: bigint): number | bigint | null {
   if (typeof value === 'number' && by >= -(2n ** 52n) && by <= 2n ** 52n) {
     const sum = value + Number(by)

@@ -1,18 +1,18 @@
-// A database's keys and entries, split over many small maps: one large map would block the node while it is copied to grow. A key's
-// position depends only on its hash, so SCAN can resume after any position, on any node. A snapshot takes the maps as they are; each is
-// copied before its next change.
+// A database's keys and entries, partitioned into many small maps, because one large map would block the node while it
+// is resized. A key's position depends only on its hash, so SCAN can resume from any position on any node. Snapshots
+// share the maps copy-on-write.
 import type { ByteString } from './byte-string.js'
 import type { KvEntry, MarkedEntry } from './stored-value.js'
 
-/** The first bits of a hash are the number of its map. */
+/** Number of leading hash bits that select a key's map. */
 const PART_BITS = 12
 export const PARTS: number = 2 ** PART_BITS
-/** Characters of a key that are hashed; of longer ones a sample. */
+/** Maximum number of a key's characters that are hashed. Longer keys are sampled. */
 const HASHED = 512
 
 export type KeyPart = ReadonlyMap<ByteString, KvEntry>
 
-/** From 0 to 2^32 - 1, the same on every machine. */
+/** Hashes a key to an unsigned 32-bit integer that is the same on every machine. */
 export function hashOf(key: ByteString): number {
   const { length } = key
   const step = Math.max(1, Math.ceil(length / HASHED))
@@ -24,9 +24,9 @@ export function hashOf(key: ByteString): number {
 }
 
 export class KeyTable {
-  /** Empty until there is a key, because most databases never have one. */
+  /** Allocated on the first write, because most databases never hold a key. */
   #parts: (Map<ByteString, MarkedEntry> | undefined)[] = []
-  /** Whether a snapshot has the map, too. */
+  /** For each map, whether it is shared with a snapshot. */
   #isShared = new Uint8Array(0)
 
   get(key: ByteString): MarkedEntry | undefined {
@@ -55,13 +55,13 @@ export class KeyTable {
     if (part?.size === 0) this.#parts[at] = undefined
   }
 
-  /** All maps as they are now. They never change again. */
+  /** Returns a point-in-time view of all maps. The returned maps are never modified again. */
   capture(): readonly KeyPart[] {
     this.#isShared.fill(1)
     return this.#parts.filter((part) => part !== undefined)
   }
 
-  /** The map with that number, of `PARTS`. */
+  /** Returns the map at the given index, which is below `PARTS`. */
   part(at: number): KeyPart | undefined {
     return this.#parts[at]
   }
@@ -76,7 +76,7 @@ export class KeyTable {
   }
 }
 
-/** Number of the map in which keys with that hash are. */
+/** Returns the index of the map that holds keys with the given hash. */
 export function partOfHash(hash: number): number {
   return hash >>> (32 - PART_BITS)
 }

@@ -1,7 +1,7 @@
-// The scripts that this node knows by hash, for EVALSHA. Every script that runs or is loaded goes through the log, so all nodes learn it.
-// Nothing depends on this cache: a client whose script is unknown sends the text.
+// This node's script cache for EVALSHA, keyed by hash. Every script that is run or loaded goes through the log, so all
+// nodes cache it. Correctness doesn't depend on the cache: on a miss, the client sends the source.
 
-/** Total size of all script texts, bytes. The least recently used are evicted first. */
+/** Maximum total size of the cached scripts, in bytes. The least recently used are evicted first. */
 const KNOWN_BYTES: number = 16 * 1024 * 1024
 /** The overhead counted for a script in addition to its text. */
 const SCRIPT_BYTES = 500
@@ -10,11 +10,14 @@ export class KnownScripts {
   readonly #texts = new Map<string, Buffer>()
   #bytes = 0
 
-  /** @param sha - of the text, which is the name */
+  /**
+   * Caches a script.
+   * @param sha - SHA-1 of the source, used as the cache key
+   */
   learn(sha: string, text: Uint8Array): void {
     const known = this.#texts.get(sha)
     this.#texts.delete(sha)
-    // A copy: the text may be a view of much more.
+    // Copy the source, because it may be a view of a much larger buffer.
     this.#texts.set(sha, known ?? Buffer.from(text))
     if (known !== undefined) return
     this.#bytes += SCRIPT_BYTES + text.length
@@ -25,7 +28,10 @@ export class KnownScripts {
     }
   }
 
-  /** @param sha - lower case */
+  /**
+   * Returns a cached script's source, or null.
+   * @param sha - in lower case
+   */
   find(sha: string): Buffer | null {
     return this.#texts.get(sha) ?? null
   }

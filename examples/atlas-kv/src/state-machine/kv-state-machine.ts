@@ -1,6 +1,6 @@
-// The replicated application: it applies commands to KvState in log order and carries it through snapshots. It has no
-// side effects, reads no clock but the entry's timestamp, and never throws for anything that a client can send (H74,
-// H75).
+// The replicated state machine. Applies commands to KvState in log order, and saves and restores snapshots. It has no
+// side effects, uses no clock other than the entry's timestamp, and never throws for anything that a client can send
+// (H74, H75).
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from 'helios-raft'
 import type { ChangeFollower } from './changes.js'
 import { type KvCommand, type KvResult, NEWEST_VERSION } from './command.js'
@@ -10,13 +10,13 @@ import { KvState } from './kv-state.js'
 import { captureSnapshot, restoreSnapshot } from './snapshot-format.js'
 import { settle, Steps } from './work.js'
 
-/** Expired keys whose memory is freed in one turn. */
+/** Number of expired keys freed per event loop turn. */
 const SWEEP_KEYS = 1_000
 
 export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
-  /** Later versions know more commands. Only scripts mean something else in them. */
+  /** Later versions add commands. Existing commands keep their meaning, except for scripts. */
   readonly version: number = NEWEST_VERSION
-  /** The scripts that this node has seen. They are not part of the state, and are lost at a restart. */
+  /** This node's script cache. It is not part of the replicated state, and is lost on restart. */
   readonly scripts = new KnownScripts()
   #state = new KvState()
   #versionInForce = 1
@@ -24,17 +24,17 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
   #isUsed = false
   #follower: ChangeFollower | null = null
 
-  /** The state after the last apply; another object after a restore. Read it between two applies (`node.read`). */
+  /** The state after the last apply. A restore replaces the object. Read it between two applies (`node.read`). */
   get state(): KvState {
     return this.#state
   }
 
-  /** Whether clients have ever written, as far back as the log and snapshot of this node go. */
+  /** Whether clients have ever written, as far as this node's log and snapshot show. */
   get isUsed(): boolean {
     return this.#isUsed
   }
 
-  /** The version of the last entry or snapshot. Commands of a later one must not be proposed yet. */
+  /** The version of the last applied entry or snapshot. Commands that need a later version must not be proposed yet. */
   get versionInForce(): number {
     return this.#versionInForce
   }
@@ -57,23 +57,23 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     return result.finally(() => this.#follower?.applied(index))
   }
 
-  /** Reports all changes from now on. Call it before the node starts. */
+  /** Reports all future changes to the given listener. Call it before the node starts. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
     this.#state.follow(follower)
   }
 
-  /** For the cluster to notice a node whose state differs. */
+  /** Returns a digest of the state, with which the cluster detects a diverged node. */
   digest(): string {
     return this.#state.digest
   }
 
-  /** The state as of this call: its maps are shared with the snapshot until they change, and entries never change. */
+  /** Captures the state as of this call. Maps are shared with the snapshot copy-on-write, and entries are immutable. */
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> {
     return captureSnapshot(this.#state, context.signal)
   }
 
-  /** All or nothing: a second state is filled and checked before it replaces the first (H60). */
+  /** Restores atomically: a new state is built and verified before it replaces the current one (H60). */
   async restore(chunks: AsyncIterable<Uint8Array>, { configuration, lastIncludedIndex }: SnapshotMeta): Promise<void> {
     this.#state = await restoreSnapshot(chunks)
     this.#isUsed = true
@@ -82,7 +82,10 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     this.#versionInForce = configuration.stateVersion ?? 1
   }
 
-  /** Frees the memory of expired keys, now and in later turns. They are already gone, so the timing is not observable. */
+  /**
+   * Frees the memory of expired keys, now and in later turns. The keys are already invisible, so the timing is not
+   * observable.
+   */
   #sweep(): void {
     if (this.#isSweeping || !this.#state.sweep(SWEEP_KEYS)) return
     this.#isSweeping = true

@@ -1,11 +1,11 @@
-// The data: sixteen databases, and log time for all of them. It reads no clock: the entries of the log move log time, which decides
-// what has expired, at the same place on each replica (H74).
+// The replicated data: sixteen databases and their shared log time. It reads no clock. Log entries advance log time,
+// which determines what has expired, so keys expire at the same log index on every replica (H74).
 import type { ByteString } from './byte-string.js'
 import type { ChangeFollower } from './changes.js'
 import { Database } from './database.js'
 import type { KvEntry } from './stored-value.js'
 
-/** SELECT takes 0 to 15. */
+/** Number of databases. SELECT accepts 0 to 15. */
 export const DATABASES = 16
 
 export class KvState {
@@ -22,20 +22,20 @@ export class KvState {
     return this.#logTime
   }
 
-  /** Keys that have expired since this node loaded this state. Not part of the state. */
+  /** Number of keys that have expired since this node loaded the state. Not replicated. */
   get expiredKeys(): number {
     return this.#expiredKeys
   }
 
-  /** In the order of their numbers. */
+  /** All databases, indexed by number. */
   get databases(): readonly Database[] {
     return this.#databases
   }
 
-  /** Equal for equal data at the same log time; almost always different for different data. */
+  /** A digest that is equal for equal data at the same log time, and almost always differs for different data. */
   get digest(): string {
     const { size, volatileCount, markSum } = this.database(0)
-    // So it has been since version 1, which had one database.
+    // This part keeps the format of version 1, which had only one database.
     const first = `${size}/${volatileCount}/${this.#logTime}/${markSum}`
     let others = 0
     for (const [number, { size: keys, markSum: marks }] of this.#databases.entries()) {
@@ -44,7 +44,7 @@ export class KvState {
     return others === 0 ? first : `${first}/${others}`
   }
 
-  /** Of database 0. */
+  /** Number of keys in database 0. */
   get size(): number {
     return this.database(0).size
   }
@@ -56,7 +56,7 @@ export class KvState {
     return sum
   }
 
-  /** The part of that memory that is on the heap. */
+  /** The part of `bytes` that is on the JavaScript heap. */
   get heapBytes(): number {
     let sum = 0
     for (const database of this.#databases) sum += database.heapBytes
@@ -69,12 +69,14 @@ export class KvState {
     return database
   }
 
-  /** In database 0. */
+  /** Returns a key's entry in database 0. */
   get(key: ByteString): KvEntry | null {
     return this.database(0).get(key)
   }
 
-  /** When the next key expires, ms since 1970 by log time; null when nothing is volatile. */
+  /**
+   * Returns the log time at which the next key expires, in ms since the Unix epoch, or null if no key has an expiry.
+   */
   nextExpiry(): number | null {
     let next: number | null = null
     for (const database of this.#databases) {
@@ -84,10 +86,10 @@ export class KvState {
     return next
   }
 
-  /** Lets log time pass, never backward (H127). What is due by then is gone. */
+  /** Advances log time and expires the keys that are due. Log time never moves backward (H127). */
   advance(timestamp: number): void {
     if (timestamp <= this.#logTime) return
-    // In whole milliseconds, because expiries and snapshots hold no fractions.
+    // Round down to whole milliseconds, because expiries and snapshots store no fractions.
     this.#logTime = Math.floor(timestamp)
     for (const database of this.#databases) this.#expiredKeys += database.advance(this.#logTime)
   }
@@ -99,7 +101,10 @@ export class KvState {
     return isLeft
   }
 
-  /** Runs something that may exceed a limit, in which case all its writes are rolled back. */
+  /**
+   * Calls `run`, and rolls back all its writes unless `isKept` accepts the result. Used for work that may exceed a
+   * limit.
+   */
   attempt<Result>(run: () => Result, isKept: (result: Result) => boolean): Result {
     const databases = [...this.#databases]
     const changes = this.#follower?.changes ?? 0
@@ -114,13 +119,13 @@ export class KvState {
     return result
   }
 
-  /** Reports all changes in database 0 from now on. */
+  /** Reports all future changes in database 0 to the given listener. */
   follow(follower: ChangeFollower): void {
     this.#follower = follower
     this.database(0).follow(follower)
   }
 
-  /** Forgets the data of one database; log time stays. */
+  /** Deletes all keys of one database. Log time is unchanged. */
   flush(number: number): void {
     this.#databases[number] = this.#emptyDatabase(number)
   }

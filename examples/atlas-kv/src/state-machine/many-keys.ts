@@ -1,4 +1,4 @@
-// The commands for many keys, which may take several turns.
+// Multi-key commands, which may take several event loop turns.
 import { ANSWER_BYTES, bytesIn } from './answers.js'
 import type { KvResult } from './command.js'
 import type { ByteString } from './byte-string.js'
@@ -12,7 +12,7 @@ type Pairs = readonly (readonly [key: ByteString, value: Uint8Array])[]
 
 const TOO_LONG: KvResult = Object.freeze({ failure: 'answersTooLong' })
 
-/** How many of the keys `take` returns true for. */
+/** Counts the keys for which `take` returns true. */
 export function* countKeys(keys: readonly ByteString[], { steps }: Place, take: (key: ByteString) => boolean): Work {
   let count = 0
   for (const key of keys) {
@@ -43,7 +43,10 @@ export function* setMany(pairs: Pairs, { database, index, steps }: Place): Work 
   return 'OK'
 }
 
-/** @returns 1, or 0 if one of the keys exists */
+/**
+ * Sets all keys unless any of them exists.
+ * @returns 1 if the keys were set, else 0
+ */
 export function* setManyAbsent(pairs: Pairs, place: Place): Work {
   for (const [key] of pairs) {
     if (place.database.get(key) !== null) return 0

@@ -1,29 +1,29 @@
-// Where a command runs.
+// The context in which a command is executed.
 import type { Database } from './database.js'
 import type { KvState } from './kv-state.js'
 import type { KnownScripts } from './known-scripts.js'
 import type { Steps } from './work.js'
 
-/** Ms since 1970. */
+/** The current time, in ms since the Unix epoch. */
 interface Present {
-  /** As it would be now, for the time that keys have left. */
+  /** Log time extrapolated to the present, for computing remaining TTLs. */
   readonly logTime: number
-  /** For TIME. */
+  /** Wall-clock time, returned by TIME. */
   readonly wallTime: number
 }
 
 export interface Place {
   readonly state: KvState
-  /** Number of the database. */
+  /** Number of the selected database. */
   readonly number: number
   readonly database: Database
-  /** Of the entry. */
+  /** Log index of the entry being applied. */
   readonly index: number
-  /** Of the state machine, in force at the entry. */
+  /** State machine version in effect at the entry. */
   readonly version: number
-  /** For a script that runs outside the log, where log time hasn't advanced since the last entry. */
+  /** The current time, for a script that runs outside the log, where log time hasn't advanced since the last entry. */
   readonly present?: Present
   readonly steps: Steps
-  /** Of this node. */
+  /** This node's script cache. */
   readonly scripts: KnownScripts
 }

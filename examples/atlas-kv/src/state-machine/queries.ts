@@ -1,4 +1,4 @@
-// The commands that only read, as plain data: clients run them on any node, and a transaction carries them through the log.
+// Read-only commands as plain data. Clients run them on any node, and transactions carry them through the log.
 import type { ByteString } from './byte-string.js'
 import type { StoredValue } from './stored-value.js'
 
@@ -7,24 +7,24 @@ export type KvQuery =
   | { readonly type: 'getMany'; readonly keys: readonly ByteString[] }
   | { readonly type: 'exists'; readonly keys: readonly ByteString[] }
   | { readonly type: 'length'; readonly key: ByteString }
-  /** -1 for a key that never expires, -2 for none. */
+  /** Returns the key's expiry: -1 if it never expires, -2 if the key doesn't exist. */
   | { readonly type: 'expiry'; readonly key: ByteString; readonly as: ExpiryForm }
-  /** Number of keys. */
+  /** Returns the number of keys. */
   | { readonly type: 'size' }
   | { readonly type: 'keys'; readonly pattern: ByteString }
   | ScanQuery
 
-/** A few of the keys, and the cursor to continue from. */
+/** Returns a page of keys, and the cursor to continue from. */
 export interface ScanQuery {
   readonly type: 'scan'
-  /** 0 to begin; then the first item of the last answer, until that is 0 again. Below 2^32. */
+  /** 0 to start a scan, then the cursor from the previous result until that is 0 again. Below 2^32. */
   readonly cursor: number
-  /** How many keys to look at. */
+  /** Number of keys to examine. */
   readonly count: number
   readonly pattern: ByteString
 }
 
-/** A time that is left, or a time since 1970. */
+/** How an expiry is reported: as the remaining time or as a Unix time, in ms or seconds. */
 export type ExpiryForm = 'msLeft' | 'secondsLeft' | 'ms' | 'seconds'
 
 export type QueryValue = StoredValue | null | number | readonly QueryValue[]

@@ -1,4 +1,4 @@
-// Answers the commands that only read.
+// Evaluates read-only commands.
 import type { ByteString } from './byte-string.js'
 import type { KvResult } from './command.js'
 import type { Database } from './database.js'
@@ -10,13 +10,16 @@ import { scan } from './scan.js'
 import { NEVER, valueBytes } from './stored-value.js'
 import { Steps } from './work.js'
 
-/** For going through all maps of a database, however few keys are in them. */
+/** Steps charged for iterating over all maps of a database, however few keys they hold. */
 const PASS_STEPS: number = PARTS / 4
 
-/** Yields at the end of a turn. */
+/** A query in progress. Yields whenever it has used up an event loop turn. */
 type QueryWork = Generator<undefined, QueryValue>
 
-/** Answers at once. @param now - log time, ms */
+/**
+ * Evaluates a query synchronously.
+ * @param now - log time, in ms
+ */
 export function answer(query: KvQuery, database: Database, now: number): QueryValue {
   if (query.type !== 'keys') return shortAnswer(query, database, now)
   const work = allKeys(database, globPattern(query.pattern), new Steps())
@@ -26,7 +29,10 @@ export function answer(query: KvQuery, database: Database, now: number): QueryVa
   }
 }
 
-/** @param now - log time, ms */
+/**
+ * Evaluates any query except KEYS.
+ * @param now - log time, in ms
+ */
 export function shortAnswer(query: Exclude<KvQuery, { type: 'keys' }>, database: Database, now: number): QueryValue {
   switch (query.type) {
     case 'get':
@@ -46,7 +52,10 @@ export function shortAnswer(query: Exclude<KvQuery, { type: 'keys' }>, database:
   }
 }
 
-/** An answer as a transaction gives it: there a text is never a value. */
+/**
+ * Converts a query value to a command result, as a transaction returns it. In a result, values are always bytes and
+ * never strings.
+ */
 export function resultOf(value: QueryValue): KvResult {
   if (value === null || typeof value === 'number') return value
   if (typeof value === 'string' || value instanceof Uint8Array) return valueBytes(value)

@@ -1,6 +1,6 @@
-// How the sessions of the cluster keep results until they are acknowledged: as MessagePack. That has no integers beyond
-// 2^53, so larger ones are stored as text. It must be the same on every node, because it is part of the replicated
-// state.
+// Encodes the results that cluster sessions keep until they are acknowledged, as MessagePack. The codec has no integers
+// beyond 2^53, so larger ones are stored as text. The encoding must be identical on every node, because it is part of
+// the replicated state.
 import type { Codec } from 'helios-raft'
 import { msgpackCodec, RaftError } from 'helios-raft'
 import type { TypedAnswer } from '../lua/lua-values.js'
@@ -12,7 +12,7 @@ type Stored =
   | TypedAnswer<Stored>
   | readonly Stored[]
 
-/** 64 bits, signed. */
+/** Matches the text of a signed 64-bit integer. */
 const INTEGER = /^-?\d{1,19}$/
 
 export const kvResultCodec: Codec<KvResult> = Object.freeze({

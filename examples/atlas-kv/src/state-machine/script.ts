@@ -1,5 +1,6 @@
-// Runs an entry's script: its commands behave as they do on their own, at the same log position. Every answer, including those to the
-// script, is the same on every node. That covers error texts too, because a script can store them.
+// Runs the script of a log entry. Its commands behave as they would on their own, at the same log index. Every reply,
+// including those that the script receives, is identical on every node. That includes error texts, because a script can
+// store them.
 import { editionOf } from '../lua/edition.js'
 import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
@@ -21,31 +22,40 @@ import { DATA_COMMANDS } from './redis/data-commands.js'
 import { failureText } from './redis/failure-text.js'
 import { isWork, Steps, type Work } from './work.js'
 
-/** The version of the state machine whose commands scripts know. */
+/** The state machine version whose commands are available to scripts. */
 const VERSION = 3
-/** What commands cost in steps of Lua: each word, each key that a long one looks at, and 16 bytes that are copied. */
+/**
+ * Cost of commands in Lua steps: per argument, per key that a multi-key command examines, and one step per 16 copied
+ * bytes.
+ */
 const [WORD_STEPS, KEY_STEPS, COPIED_BYTES] = [150, 20, 16]
-/** Bytes that all commands of a script may write together. */
+/** Maximum total bytes that a script's commands may write. */
 const WRITTEN_BYTES: number = 16 * 1024 * 1024
-/** Of Lua, that all scripts of a transaction may take before the last one begins: about a second, in which nothing else is applied. */
+/**
+ * Once the scripts of a transaction have used this many Lua steps, no further script starts. Amounts to about a second,
+ * during which nothing else is applied.
+ */
 const ENTRY_STEPS = 50_000_000
-/** The overhead counted for a script in addition to its steps. */
+/** Fixed cost of a script, in addition to the steps that it runs. */
 const SCRIPT_STEPS = 5_000
-/** A script that took more steps gives others a turn before the next entry. */
+/** A script that takes more steps than this yields to the event loop before the next entry. */
 const LONG_STEPS = 250_000
-/** Redis has them, but not for scripts. */
+/** Commands that exist, but that Redis doesn't allow in scripts. */
 const NOT_FOR_SCRIPTS: ReadonlySet<string> = new Set(
   'auth bgsave client cluster config discard eval eval_ro evalsha evalsha_ro exec hello multi quit raft readonly readwrite reset script unwatch wait watch'.split(
     ' ',
   ),
 )
 
-/** Creates the interpreter, which takes a tenth of a second, before others depend on this node. */
+/**
+ * Creates the interpreter ahead of time. That takes about 100 ms, so it should happen before others depend on this
+ * node.
+ */
 export function prepareScripts(): void {
   luaMachine()
 }
 
-/** Does a command that the script calls. */
+/** Executes a command that the script calls. */
 type Execute = (command: PlainCommand, place: Place) => KvResult | Work
 
 export function* runScript(command: ScriptCommand, place: Place, execute: Execute): Work {
@@ -74,7 +84,7 @@ class ScriptCommands {
   readonly #execute: Execute
   #place: Place
   #writtenBytes = 0
-  /** Of the commands, that were counted as the script's. */
+  /** Command steps that have already been charged to the script. */
   #paidSteps = 0
 
   constructor(command: ScriptCommand, place: Place, execute: Execute) {
@@ -105,14 +115,14 @@ class ScriptCommands {
     const { maxValueBytes } = this.#command
     const { state, number } = this.#place
     const parsed = parse(args, { database: number, version: VERSION, maxValueBytes })
-    // FLUSHDB puts another one in its place.
+    // Look up the database again, because FLUSHDB replaces the object.
     const place = { ...this.#place, database: state.database(number) }
     const result = this.#finish(this.#execute(parsed.type === 'answered' ? parsed.command : parsed, place))
     if (parsed.type === 'append' && typeof result === 'number') luaMachine().spend(result / COPIED_BYTES)
     return answerOf(parsed.type === 'answered' ? parsed.answer(result) : result, name)
   }
 
-  /** Runs to completion at once: its cost is counted as steps of the script. */
+  /** Runs a command to completion synchronously, charging its cost to the script's steps. */
   #finish(result: KvResult | Work): KvResult {
     const { steps } = this.#place
     for (;;) {
@@ -123,7 +133,10 @@ class ScriptCommands {
     }
   }
 
-  /** Nobody knew what the scripts before this one would write when it was proposed. */
+  /**
+   * Whether memory is full. Checked again at apply time, because the proposer couldn't know how much earlier scripts
+   * would write.
+   */
   get #isFull(): boolean {
     const { mayGrow, maxDataBytes } = this.#command
     return !mayGrow || (maxDataBytes > 0 && this.#place.state.bytes >= maxDataBytes)
@@ -131,7 +144,7 @@ class ScriptCommands {
 
   #refusal({ flags, isForAdmins = false }: DataCommand, bytes: number): string | null {
     const { mayWrite, mayFlush, maxValueBytes } = this.#command
-    // Answers with a longer value would fit neither a session nor a message between nodes.
+    // A result that contained a larger value would fit in neither a session nor a message between nodes.
     if (bytes > maxValueBytes) return `ERR command of ${bytes} bytes is larger than the limit of ${maxValueBytes}`
     if (!mayWrite && flags.includes('write')) return 'ERR Write commands are not allowed from read-only scripts.'
     if (!mayFlush && isForAdmins) return "ERR The user executing the script can't run this command or subcommand"
@@ -139,7 +152,7 @@ class ScriptCommands {
     return null
   }
 
-  /** The few commands that scripts may call besides the data commands. */
+  /** Runs one of the few non-data commands that scripts may call. */
   #other(name: string, args: Arguments): ScriptAnswer {
     const arity = OTHERS.get(name)
     if (arity === undefined) return { error: NOT_FOR_SCRIPTS.has(name) ? NOT_ALLOWED : UNKNOWN }
@@ -175,7 +188,10 @@ function isWrongCount({ length }: Arguments, arity: number): boolean {
   return arity > 0 ? length !== arity : length < -arity
 }
 
-/** @param name - of the command */
+/**
+ * Converts a command's result to the reply that the script receives.
+ * @param name - the command name, for error messages
+ */
 function answerOf(result: KvResult, name: string): ScriptAnswer {
   if (result === 'OK') return { status: 'OK' }
   if (typeof result === 'bigint') return Number(result)

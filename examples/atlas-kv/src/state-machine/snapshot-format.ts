@@ -1,7 +1,8 @@
-// A snapshot as a byte stream of length-prefixed records. The first holds magic, version and log time; the last holds the count and the
-// SHA-256 of everything before it. In format 2, a record names the database of the keys that follow. While only database 0 has keys the
-// format is 1, so that a release that knows no other databases can read it. A chunk is at most CHUNK_BYTES, however large the values are
-// (H61). A restore trusts nothing until it has checked the end (H60, H89), and never touches the state in use.
+// The snapshot format: a stream of length-prefixed records. The first holds the magic, format version and log time; the
+// last holds the key count and the SHA-256 of everything before it. In format 2, a database record precedes the keys of
+// that database. Format 1 is written while only database 0 has keys, so that releases without multiple databases can
+// read it. A chunk is at most CHUNK_BYTES, however large the values are (H61). A restore trusts nothing until it has
+// verified the last record (H60, H89), and never modifies the live state.
 import { createHash } from 'node:crypto'
 import { RaftError } from 'helios-raft'
 import { ByteReader, ByteWriter, varintSize } from './bytes.js'
@@ -10,27 +11,27 @@ import type { KeyPart } from './key-table.js'
 import { DATABASES, KvState } from './kv-state.js'
 import { type KvEntry, NEVER, storedValue } from './stored-value.js'
 
-/** Largest chunk of a snapshot, bytes. */
+/** Maximum size of a snapshot chunk, in bytes. */
 export const CHUNK_BYTES: number = 64 * 1024
-/** Largest record, with room to spare for a value at the limit of a command. */
+/** Maximum record size, with headroom for a value at the command size limit. */
 const MAX_RECORD_BYTES = 64 * 1024 * 1024
 const MAGIC = 'ATLASKV1'
 const ONE_DATABASE = 1
 const NUMBERED_DATABASES = 2
 const RECORD = { header: 1, entry: 2, database: 3, end: 4 }
 const LENGTH_BYTES = 4
-/** Length and type of a record. */
+/** Size of a record's header: its length and type. */
 const HEAD_BYTES: number = LENGTH_BYTES + 1
 const DIGEST_BYTES = 32
 
 interface Capture {
   readonly logTime: number
-  /** Keys that haven't expired. */
+  /** Number of unexpired keys. */
   readonly count: number
   readonly databases: readonly { readonly number: number; readonly parts: readonly KeyPart[] }[]
 }
 
-/** Takes the state as it is now. The bytes are made while they are read. */
+/** Captures the current state. The bytes are encoded lazily, as the stream is read. */
 export function captureSnapshot(state: KvState, signal: AbortSignal): AsyncIterable<Uint8Array> {
   const databases = [...state.databases.entries()].filter(([, { size }]) => size > 0)
   return stream(
@@ -47,14 +48,14 @@ async function* stream(capture: Capture, signal: AbortSignal): AsyncGenerator<Ui
   const hash = createHash('sha256')
   for (const chunk of chunksOf(capture)) {
     signal.throwIfAborted()
-    // Hashed by chunk, because a call for each record costs more than the hash itself.
+    // Hash whole chunks, because the overhead of a call per record would exceed the cost of hashing.
     hash.update(chunk)
     yield chunk
   }
   yield endOf(capture.count, hash.digest())
 }
 
-/** Everything but the end. Records are written one after the other into the memory of a chunk. */
+/** Encodes all records except the end record, writing them directly into the chunk buffers. */
 function* chunksOf({ logTime, databases }: Capture): Generator<Uint8Array> {
   let writer = new ByteWriter(CHUNK_BYTES)
   begin(writer, RECORD.header, MAGIC.length + 2 + varintSize(logTime))
@@ -120,12 +121,14 @@ function writeEntry(writer: ByteWriter, key: ByteString, { value, expireAt, inde
   else writer.sized(value)
 }
 
-/** Zero means never: every expiry is above log time, hence above zero. */
+/** Encodes NEVER as 0, which is unambiguous: every real expiry is later than log time, and therefore positive. */
 function timeOf(expireAt: number): number {
   return expireAt === NEVER ? 0 : expireAt
 }
 
-/** A new state from a stream of `captureSnapshot`. Rejects with RAFT_CORRUPTION for any other stream. */
+/**
+ * Builds a new state from a stream produced by `captureSnapshot`. Rejects with RAFT_CORRUPTION for any other stream.
+ */
 export async function restoreSnapshot(chunks: AsyncIterable<Uint8Array>): Promise<KvState> {
   const restore = new Restore()
   let rest: Buffer = Buffer.alloc(0)

@@ -1,6 +1,6 @@
-// A value as the state keeps it. A short value is a byte string, because an array for each would cost more than its
-// bytes, in memory and in time. A long value is an array, whose bytes lie outside the heap and don't count against its
-// limit.
+// The in-memory representation of values. A short value is a byte string, because the overhead of an array would exceed
+// its contents, in both memory and time. A long value is an array, whose bytes are outside the heap and don't count
+// towards the heap limit.
 import { byteString, bytesOf, copyBytes } from './bytes.js'
 import type { ByteString } from './byte-string.js'
 
@@ -12,27 +12,27 @@ export const NEVER: number = Number.POSITIVE_INFINITY
 /** A value with its expiry and its modification index. */
 export interface KvEntry {
   readonly value: StoredValue
-  /** Ms since 1970 by log time, or NEVER. */
+  /** Expiry in log time, as ms since the Unix epoch, or NEVER. */
   readonly expireAt: number
-  /** Index of the entry that wrote it: the modification index of HTTP's ETag. */
+  /** Modification index: the index of the log entry that wrote the value. Used as the HTTP ETag. */
   readonly index: number
 }
 
-/** As the state holds it, so that nobody reads a value again when it is replaced. */
+/** An entry with its checksum cached, so that the old value needn't be read again when it is replaced. */
 export interface MarkedEntry extends KvEntry {
-  /** Of the key with this entry: see entry-mark.ts. */
+  /** Checksum of the key and this entry. */
   readonly mark: number
 }
 
-/** Longest byte string, bytes. */
+/** Maximum length of a value that is stored as a byte string, in bytes. */
 export const SHORT_VALUE_BYTES = 256
 
-/** A copy, whatever `bytes` is a view of (H96). */
+/** Converts bytes to a stored value. Always copies, so the value shares no memory with `bytes` (H96). */
 export function storedValue(bytes: Uint8Array): StoredValue {
   return bytes.length <= SHORT_VALUE_BYTES ? byteString(bytes) : copyBytes(bytes)
 }
 
-/** The value with more bytes at its end, in memory of its own. */
+/** Returns a newly allocated value with `bytes` appended. */
 export function appended(value: StoredValue, bytes: Uint8Array): StoredValue {
   if (typeof value === 'string' && value.length + bytes.length <= SHORT_VALUE_BYTES) return value + byteString(bytes)
   const before = valueBytes(value)
@@ -42,7 +42,7 @@ export function appended(value: StoredValue, bytes: Uint8Array): StoredValue {
   return all
 }
 
-/** The caller must not change the bytes. */
+/** Returns a value's bytes, which the caller must not modify. */
 export function valueBytes(value: StoredValue): Uint8Array {
   return typeof value === 'string' ? bytesOf(value) : value
 }

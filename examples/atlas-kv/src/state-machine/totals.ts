@@ -3,7 +3,8 @@ import type { ByteString } from './byte-string.js'
 import { markOf } from './entry-mark.js'
 import type { KvEntry, StoredValue } from './stored-value.js'
 
-// All nodes refuse a script's writes by these numbers alike: changing one needs a new version of the state machine.
+// These constants determine when a script's writes are rejected, which must be the same on all nodes. Changing one
+// requires a new state machine version.
 /** The heap overhead of a key in addition to its bytes: map slots and the entry itself. Measured for keys that expire. */
 const KEY_BYTES = 180
 /** The heap overhead of a long value, whose bytes are outside the heap. */
@@ -11,11 +12,11 @@ const LONG_VALUE_BYTES = 170
 
 export class Totals {
   keys = 0
-  /** Sum of the marks of the entries, modulo 2^32. */
+  /** Sum of the entries' checksums, modulo 2^32. */
   marks = 0
-  /** Approximate memory that they use. */
+  /** Approximate memory used by the keys. */
   bytes = 0
-  /** The part of that memory that is on the heap. */
+  /** The part of `bytes` that is on the JavaScript heap. */
   heapBytes = 0
 
   static of(key: ByteString, entry: KvEntry, mark: number = markOf(key, entry)): Totals {
@@ -24,7 +25,10 @@ export class Totals {
     return totals
   }
 
-  /** Counts one key. @param sign - -1 takes it away */
+  /**
+   * Adds one key to the totals, or removes it.
+   * @param sign - 1 to add, -1 to remove
+   */
   count(sign: 1 | -1, key: ByteString, value: StoredValue, mark: number): void {
     const isLong = typeof value !== 'string'
     const heapBytes = KEY_BYTES + key.length + (isLong ? LONG_VALUE_BYTES : value.length)

@@ -1,34 +1,37 @@
-// Commands that touch many keys do it in pieces, so that the event loop is free in between. The node applies nothing else meanwhile,
-// and runs no query: nobody sees a command half done.
+// Commands that touch many keys run in slices, so that they don't block the event loop. In the meantime the node
+// applies nothing else and runs no queries, so a half-applied command is never visible.
 import type { KvResult } from './command.js'
 
-/** Keys or commands of one turn. */
+/** Number of keys or commands processed per event loop turn. */
 export const TURN_STEPS = 1_000
-/** How many times as much a turn may have of what can't be interrupted. */
+/** Factor by which uninterruptible work may exceed TURN_STEPS in one turn. */
 const LONGEST_TURN = 50
 
-/** Yields at the end of a turn, and returns the result. */
+/** A command in progress. Yields whenever it has used up an event loop turn, and finally returns the result. */
 export type Work = Generator<undefined, KvResult>
 
-/** Counts the steps of one entry, whatever is nested in it. */
+/** Counts the steps of one log entry, including all nested commands. */
 export class Steps {
-  /** Of Lua, by the scripts so far. */
+  /** Lua steps used by the entry's scripts so far. */
   luaSteps = 0
   #left = TURN_STEPS
   #taken = 0
 
-  /** All so far. */
+  /** Total steps so far. */
   get taken(): number {
     return this.#taken
   }
 
-  /** Counts what can't be interrupted. Only much of it makes a turn shorter: others may wait for some milliseconds. */
+  /**
+   * Counts uninterruptible work. It is discounted against the turn's budget, because blocking for a few milliseconds is
+   * acceptable.
+   */
   add(steps: number): void {
     this.#taken += steps
     this.#left -= steps / LONGEST_TURN
   }
 
-  /** Returns whether the turn ends with it. */
+  /** Counts steps, and returns whether the turn's budget is used up. */
   count(steps = 1): boolean {
     this.#taken += steps
     this.#left -= steps
@@ -42,7 +45,7 @@ export function isWork(result: KvResult | Work): result is Work {
   return typeof result === 'object' && result !== null && 'next' in result
 }
 
-/** At once if it fits into one turn. */
+/** Runs work to completion. Returns the result synchronously if the work fits in one turn, and otherwise a promise. */
 export function settle(result: KvResult | Work): KvResult | Promise<KvResult> {
   if (!isWork(result)) return result
   const first = result.next()

@@ -1,4 +1,4 @@
-// The commands that write one key.
+// Single-key write commands.
 import type { ExpireCommand, ExpiryTime, KvResult, SetCommand, SimpleCommand } from './command.js'
 import { MAX_EXPIRY_MS } from './command.js'
 import { addDecimal, stepsToAdd } from './decimal.js'
@@ -57,7 +57,10 @@ export function take({ key }: Command<'take'>, { database }: Place): KvResult {
   return answerOf(old)
 }
 
-/** @returns 1 if the expiry was set (or the key removed, because that time has passed), else 0 */
+/**
+ * Sets a key's expiry.
+ * @returns 1 if the expiry was set (or the key was removed, because the time has already passed), else 0
+ */
 export function expire({ key, time, condition }: ExpireCommand, place: Place): KvResult {
   const { database, index } = place
   const old = database.get(key)
@@ -101,7 +104,10 @@ export function rename({ key, to, replace }: Command<'rename'>, { database, inde
   return replace ? 'OK' : 1
 }
 
-/** @returns 1 if there is a copy now, else 0 */
+/**
+ * Copies a key.
+ * @returns 1 if the key was copied, else 0
+ */
 export function copy(command: Command<'copy'>, { state, database, index }: Place): KvResult {
   const target = state.database(command.database)
   const old = database.get(command.key)

@@ -1,5 +1,5 @@
-// Reads the arguments of commands: integers as strictly as Redis, keys, option words. Errors are thrown as CommandError
-// with Redis's own text. Nothing here touches data.
+// Parses command arguments: keys, options, and integers with Redis's strictness. Errors are thrown as CommandError with
+// Redis's exact text. Nothing here accesses the data.
 import { byteString } from '../bytes.js'
 import type { ExpiryTime } from '../command.js'
 import type { ByteString } from '../byte-string.js'
@@ -7,10 +7,10 @@ import { MAX_EXPIRY_MS } from '../command.js'
 import { parseInteger } from '../integer.js'
 import { DATABASES } from '../kv-state.js'
 
-/** The arguments of a command, its name first. */
+/** A command's arguments, starting with its name. */
 export type Arguments = readonly Buffer[]
 
-/** Refuses a command with this text; the connection stays open. */
+/** Rejects a command with the given message. The connection stays open. */
 export class CommandError extends Error {}
 
 const NOT_INTEGER = 'ERR value is not an integer or out of range'
@@ -31,8 +31,8 @@ export function keysFrom(args: Arguments, at: number): ByteString[] {
 }
 
 /**
- * A view of the bytes from the socket, which nobody changes later. It needs no copy: it is used only until the command
- * is encoded, and the state keeps what is decoded from the log (H96).
+ * Returns a value as a view of the socket's bytes, which are never modified later. No copy is needed: the view is used
+ * only until the command is encoded, and the state keeps what is decoded from the log (H96).
  */
 export function valueAt(args: Arguments, at: number): Uint8Array {
   return argument(args, at)
@@ -48,7 +48,10 @@ export function integerAt(args: Arguments, at: number): bigint {
   return BigInt(value)
 }
 
-/** Keys and values in turn, to the end. @param name - of the command */
+/**
+ * Parses all remaining arguments as alternating keys and values.
+ * @param name - the command name, for error messages
+ */
 export function pairsFrom(args: Arguments, name: string): [key: ByteString, value: Uint8Array][] {
   if (args.length % 2 === 0) throw wrongArity(name)
   const pairs: [string, Uint8Array][] = []
@@ -56,7 +59,7 @@ export function pairsFrom(args: Arguments, name: string): [key: ByteString, valu
   return pairs
 }
 
-/** The number of a database. */
+/** Parses a database number. */
 export function databaseAt(args: Arguments, at: number): number {
   const number = integerAt(args, at)
   if (number !== BigInt.asIntN(32, number)) {
@@ -74,10 +77,13 @@ export function invalidExpiry(name: string): CommandError {
   return new CommandError(`ERR invalid expire time in '${name}' command`)
 }
 
-/** A time as EX, PX, EXAT and PXAT give it. @param unitMs - 1000 or 1 */
+/**
+ * Converts the amount of an EX, PX, EXAT or PXAT option to an expiry time.
+ * @param unitMs - 1000 for seconds, 1 for milliseconds
+ */
 export function expiryTime(amount: bigint, unitMs: 1 | 1000, absolute: boolean, name: string): ExpiryTime {
   const ms = amount * BigInt(unitMs)
-  // Half of the limit, so that the sum with log time stays within it.
+  // Allow only half of the limit, so that adding log time can't exceed it.
   if (ms > BigInt(MAX_EXPIRY_MS / 2) || ms < -BigInt(MAX_EXPIRY_MS / 2)) throw invalidExpiry(name)
   return absolute ? { atMs: Number(ms) } : { inMs: Number(ms) }
 }

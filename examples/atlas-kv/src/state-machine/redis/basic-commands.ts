@@ -1,4 +1,5 @@
-// GET, SET, the counters and what else version 1 had: arguments in, commands out, with Redis's checks in Redis's order. No I/O.
+// Parsers for GET, SET, the counters and the other version 1 commands. They turn arguments into commands, with Redis's
+// checks in Redis's order. No I/O.
 import type { SetCommand, SetCondition, SetExpiry, PlainCommand } from '../command.js'
 import type { Arguments } from './arguments.js'
 import {
@@ -33,12 +34,12 @@ export const BASIC_COMMANDS: readonly DataCommand[] = [
     return increment(args, -by)
   }),
   write('mset', -3, [1, -1, 2], ['denyoom'], (args) => ({ type: 'setMany', pairs: pairsFrom(args, 'mset') })),
-  // They delete everyone's data at once.
+  // Admin only, because these commands delete every client's data.
   { ...write('flushdb', -1, [0, 0, 0], [], parseFlush), isForAdmins: true },
   {
     ...write('flushall', -1, [0, 0, 0], [], (args, { version }) => {
       const command = parseFlush(args)
-      // Before there was only database 0, and older releases know no other command.
+      // Version 1 has only database 0, and older releases don't know `flushAll`.
       return version > 1 ? { type: 'flushAll' } : command
     }),
     isForAdmins: true,
@@ -49,12 +50,16 @@ function increment(args: Arguments, by: bigint): PlainCommand {
   return { type: 'increment', key: keyAt(args, 1), by }
 }
 
-/** As in Redis, a word may be repeated, and the last one counts; different words of a kind exclude each other. */
+/**
+ * Parses SET. As in Redis, an option may be repeated and the last occurrence wins, but different options of the same
+ * kind are mutually exclusive.
+ */
 function parseSet(args: Arguments): SetCommand {
   let condition: SetCondition = 'always'
   let returnPrevious = false
   let expiryWord = ''
-  // Position of the amount of time. It is read after all words, because a wrong word wins over a wrong amount.
+  // Position of the expiry amount. It is parsed after all options, because an invalid option is reported before an
+  // invalid amount.
   let timeAt = 0
   for (let at = 3; at < args.length; at++) {
     const word = wordAt(args, at)
@@ -77,7 +82,10 @@ function parseSet(args: Arguments): SetCommand {
 
 const EXPIRY_WORDS = new Set(['EX', 'PX', 'EXAT', 'PXAT'])
 
-/** @param at - position of the amount; its unit is before it */
+/**
+ * Parses the expiry option of SET.
+ * @param at - position of the amount; the option that gives its unit precedes it
+ */
 function setExpiry(args: Arguments, at: number): SetExpiry {
   const word = wordAt(args, at - 1)
   const amount = integerAt(args, at)

@@ -1,33 +1,33 @@
-// The description of a command that reads or writes the data, as Redis's clients and scripts send it.
+// The spec of a command that reads or writes data, as sent by Redis clients and scripts.
 import type { KvResult, PlainCommand } from '../command.js'
 import type { KvQuery, QueryValue } from '../queries.js'
 import type { Arguments } from './arguments.js'
 
 export interface DataCommand {
-  /** Lower case. */
+  /** Command name, in lower case. */
   readonly name: string
-  /** Number of arguments with the name; if negative, at least so many. */
+  /** Number of arguments, including the command name. A negative arity -n means at least n. */
   readonly arity: number
-  /** Positions of its keys, as COMMAND shows them. */
+  /** Key positions, as reported by COMMAND. */
   readonly keys: readonly [first: number, last: number, step: number]
   readonly flags: readonly string[]
-  /** Whether the right to write isn't enough. */
+  /** Whether the command requires admin permission, rather than just write permission. */
   readonly isForAdmins?: boolean
-  /** Throws CommandError. */
+  /** Parses the arguments into a command. Throws CommandError. */
   parse(args: Arguments, place: DataPlace): PlainCommand | AnsweredCommand
 }
 
-/** What a command's meaning may depend on besides its arguments. */
+/** The context that parsing a command may depend on, besides its arguments. */
 export interface DataPlace {
   /** The selected database. */
   readonly database: number
   /** The state machine version in force. */
   readonly version: number
-  /** Longest value that may come of APPEND. */
+  /** Maximum length of a value produced by APPEND. */
   readonly maxValueBytes: number
 }
 
-/** For commands where Redis's reply differs from the raw result. */
+/** A command with a function that maps its raw result to Redis's reply, for commands where the two differ. */
 export interface AnsweredCommand {
   readonly type: 'answered'
   readonly command: PlainCommand

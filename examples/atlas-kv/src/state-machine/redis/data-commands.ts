@@ -1,5 +1,5 @@
-// All commands about the data, by their names. Scripts in the log call them, too: a new one, or another answer or text of an error, needs a
-// new version of the state machine, and below it scripts must find what they found before.
+// All data commands, keyed by name. Scripts in the log call them too, so adding a command or changing a reply or error
+// text requires a new state machine version, and scripts at earlier versions must still see the old behaviour.
 import { BASIC_COMMANDS } from './basic-commands.js'
 import type { DataCommand } from './data-command.js'
 import { KEY_COMMANDS } from './key-commands.js'

@@ -1,8 +1,11 @@
-// Redis's texts for failures that only show when a command is applied.
+// Redis's error texts for failures that are only detected when a command is applied.
 import { ANSWER_BYTES } from '../answers.js'
 import type { KvFailed } from '../command.js'
 
-/** @param name - of the command */
+/**
+ * Returns the error text for a failure.
+ * @param name - the command name
+ */
 export function failureText(failure: KvFailed['failure'], name: string): string {
   return FAILURES[failure](name)
 }

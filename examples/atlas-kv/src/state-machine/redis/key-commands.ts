@@ -1,4 +1,4 @@
-// The commands about keys, whatever their values are: when they expire, which there are, and their names.
+// Commands that operate on keys regardless of their values: expiry, listing, renaming and copying.
 import type { ExpireCondition, PlainCommand } from '../command.js'
 import type { ExpiryForm, KvQuery } from '../queries.js'
 import type { Arguments } from './arguments.js'

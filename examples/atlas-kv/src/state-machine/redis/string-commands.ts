@@ -1,4 +1,4 @@
-// The value commands other than GET, SET, MGET, MSET and the counters.
+// String commands other than GET, SET, MGET, MSET and the integer counters.
 import { isDecimal } from '../decimal.js'
 import type { SetCommand, PlainCommand } from '../command.js'
 import type { Arguments } from './arguments.js'
@@ -61,8 +61,8 @@ function timedSet(args: Arguments, name: string, unitMs: 1 | 1000): PlainCommand
 }
 
 /**
- * Without an option it only reads. As in Redis, an option may be repeated, and the last one counts; and a wrong amount of time is no
- * error if there is no such key.
+ * Parses GETEX, which is a plain read without an option. As in Redis, an option may be repeated and the last occurrence
+ * wins, and an invalid expiry is not an error if the key doesn't exist.
  */
 function getex(args: Arguments): PlainCommand | AnsweredCommand {
   const key = keyAt(args, 1)
@@ -84,7 +84,7 @@ function getex(args: Arguments): PlainCommand | AnsweredCommand {
   }
 }
 
-/** Only an error if there is such a key. */
+/** An invalid expiry, which is only reported if the key exists. */
 class WrongTime extends CommandError {}
 
 function timeOf(args: Arguments, option: string): ReturnType<typeof expiryTime> {
