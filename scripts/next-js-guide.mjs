@@ -1,5 +1,6 @@
-// Tries docs/how-to/next-js.md with a real Next.js: `node scripts/next-js-guide.mjs VERSION` on a built package. It installs into a
-// temporary folder, builds an application with and without `cacheComponents`, and runs three servers of each build on loopback.
+// Tests docs/how-to/next-js.md against a real Next.js. Run `node scripts/next-js-guide.mjs VERSION` on a built package.
+// It installs into a temporary folder, builds an application with and without `cacheComponents`, and runs three servers
+// of each build on loopback.
 import assert from 'node:assert/strict'
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -62,7 +63,7 @@ function write(name, text) {
   writeFileSync(join(folder, name), text)
 }
 
-/** The files of the guide, with addresses of loopback, and with `extra` in the configuration. */
+/** Writes the guide's files, with loopback addresses and with `extra` added to the configuration. */
 function writeGuide(extra) {
   const page = readFileSync(join(root, 'docs/how-to/next-js.md'), 'utf8')
   for (const [, code, name] of page.matchAll(/```js\n(\/\/ (\S+)\n[^]*?)```/g)) {
@@ -71,7 +72,7 @@ function writeGuide(extra) {
   }
 }
 
-/** With the pages of the build, and with the data of the cluster that it had. */
+/** Starts a server with a fresh copy of the build, keeping any cluster data from its previous run. */
 async function start(id) {
   const cwd = join(folder, id)
   rmSync(join(cwd, '.next'), { recursive: true, force: true })
@@ -104,7 +105,7 @@ async function eventually(check) {
     try {
       return await check()
     } catch {
-      // Not yet. The last attempt says why.
+      // Retry. The final attempt, after the loop, reports the error.
     }
   }
   return check()
@@ -124,7 +125,7 @@ async function tryBuild(extra) {
   assert(!existsSync(join(folder, 'data')), 'the build opens no cluster')
   await Promise.all(IDS.map(start))
   await eventually(() => shows(0))
-  // Otherwise all that follows would pass without any cache.
+  // Check that caching is active, or the checks below would pass even without a cache.
   write('price', '9')
   await shows(0)
   const atOnce = { profile: { expire: 0 } }

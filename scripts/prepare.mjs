@@ -1,6 +1,6 @@
-// The script `prepare`: compiles src into dist where that is missing or stale. Package managers run it in a checkout, after an
-// install and before they pack, and for a program that installs this package from git or links its folder. Nobody runs it for a
-// package from the registry or from a packed file. It installs nothing, because `npm ci` would run it again.
+// The `prepare` script: compiles src into dist if dist is missing or stale. Package managers run it in a checkout
+// (after install and before pack), and when a project installs this package from git or links its folder. It never runs
+// for a package from the registry or a tarball. It installs nothing, because `npm ci` would run it again.
 import { spawnSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
@@ -13,7 +13,10 @@ const { npm_command: command, npm_config_local_prefix: project, HELIOS_RAFT_BUIL
 const isProjectOfNpm = project !== undefined && relative(root, project) === ''
 const isLinkedByNpm = project !== undefined && !isProjectOfNpm
 
-/** Checks no types: where a package manager ignores our lockfile, other versions of them must not keep the package from its user. */
+/**
+ * Compiles without type checking: a package manager that ignores our lockfile may install other type versions, which
+ * must not break the install.
+ */
 function compile() {
   const status = run([COMPILER, '-b', 'src', '--noCheck'])
   return status === 0 && isCommonJsStale() ? run([join(root, 'scripts/build/commonjs.mjs')]) : status

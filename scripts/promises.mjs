@@ -1,9 +1,9 @@
-// What the README promises, read from its table: that is the only list.
+// Parses the guarantees table in the README, which is their single source of truth.
 import { readFileSync } from 'node:fs'
 
 const HEADING = '## What you can rely on\n'
 
-/** `{ promise, command }` of each row, without the links and quotes of Markdown; `command` as it is typed. */
+/** Returns `{ promise, command }` for each row, with Markdown links and backticks removed. */
 export function promisesOf(root) {
   const [, section = ''] = readFileSync(`${root}/README.md`, 'utf8').split(HEADING)
   const rows = section.split('\n## ')[0].matchAll(/^\| (?!promise |-)(.+?) \| .+? \| (.+?) \|$/gm)

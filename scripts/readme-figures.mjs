@@ -1,5 +1,5 @@
-// The figures in the README and on the results page. Both are summaries of the measurements that `npm run bench:results` writes, so
-// nobody edits them: `node scripts/readme-figures.mjs` rewrites them.
+// Generates the figures in the README and on the results page. Both summarize the measurements from
+// `npm run bench:results`. Don't edit them by hand: run `node scripts/readme-figures.mjs`.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -7,7 +7,10 @@ import { fileURLToPath } from 'node:url'
 const MEASUREMENTS = 'docs/internals/measurements.md'
 const BLOCK = /(<!-- figures: node scripts\/readme-figures\.mjs -->\n)[^]*?(<!-- end of figures -->)/
 
-/** What is compared, with whom, and the names of our system, theirs and the load in the measurements. */
+/**
+ * Each row: the workload's label, the other system's label, and the lookup key in the measurements (our system, theirs,
+ * workload).
+ */
 const COMPARISONS = [
   ['Writes, 16 callers', 'hashicorp/raft with raft-wal', 'helios-wal hashicorp-wal propose-at-16'],
   ['Writes, 64 callers', 'hashicorp/raft with raft-wal', 'helios-wal hashicorp-wal propose-at-64'],
@@ -20,7 +23,10 @@ const COMPARISONS = [
   ['Atlas KV `SET`, 64 clients', 'Redis, which waits for no replica', 'atlas redis set-at-64'],
 ]
 
-/** What is measured; its benchmark, the start of its row and its column; its unit, and what to divide by to get that. */
+/**
+ * Each row: label, benchmark, leading cells of the source row, source column, unit, and the divisor that converts to
+ * that unit.
+ */
 const TIMES = [
   ['One write on its own, median', 'latency', ['wal'], 'p50 µs', 'ms', 1000],
   ['One write on its own, 99th percentile', 'latency', ['wal'], 'p99 µs', 'ms', 1000],
@@ -71,7 +77,7 @@ function summary(measurements) {
 
 const PAGES = { 'README.md': headlines, 'docs/reference/benchmark-results.md': summary }
 
-/** The page with the figures that were last measured. */
+/** Returns the page with the latest measured figures. */
 export function withFigures(root, page) {
   const figures = PAGES[page](readFileSync(join(root, MEASUREMENTS), 'utf8'))
   return readFileSync(join(root, page), 'utf8').replace(BLOCK, (_, head, tail) => `${head}\n${figures}\n\n${tail}`)
@@ -110,7 +116,7 @@ function cellsOf(line) {
     .map((cell) => cell.trim())
 }
 
-/** Two digits say enough: the next run differs in the third. */
+/** Rounds to two significant digits, because the third varies between runs. */
 function rounded(value) {
   return Number(value.toPrecision(2)).toLocaleString('en-US')
 }

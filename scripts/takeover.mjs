@@ -1,7 +1,8 @@
-// What the README promises, shown: packs the package, installs it in an empty folder elsewhere, runs the first program of the README there
-// in three processes, kills the one that does the job, and waits for the next. Exit 1 if both were ever at work, or nobody took over.
-// With --deploy each process in turn is stopped by SIGTERM while it does the job, and started again.
-// Needs a built dist, and the registry for the dependencies.
+// Demonstrates the README's failover claim: packs the package, installs it in an empty folder, runs the README's first
+// program in three processes, kills the one that runs the job, and waits for another to take over. Exits with 1 if two
+// ever ran the job concurrently, or none took over.
+// With --deploy, each process in turn is stopped with SIGTERM while it runs the job, and restarted.
+// Needs a built dist, and registry access for the dependencies.
 import { execFileSync, spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,20 +22,20 @@ if (process.argv.length > (isDeployment ? 3 : 2)) {
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const PATIENCE_MS = 90_000
-/** How long a process does the job before it is ended. */
+/** How long a process runs the job before it is stopped. */
 const WORK_MS = 3_000
-/** A rollout stops the next process when all are ready. */
+/** A readiness probe, because a rollout stops the next process only when all are ready. */
 const PROBE = `while (!cluster.health().ready) await sleep(50)\nconsole.log('is ready')\n`
 const [, program] = /```js\n(\/\/ app\.mjs\n[^]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8'))
 const folder = mkdtempSync(join(tmpdir(), 'helios-raft-takeover-'))
-// What npm tells its scripts about this project must not reach the npm of another one.
+// Drop this project's npm_* variables, so that they don't affect npm in another project.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
 function npm(args, cwd) {
   return execFileSync('npm', args, { cwd, env, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
-/** Prints what the copies say, and notes when each did the job and which are ready or have ended. */
+/** Echoes the processes' output, and records when each ran the job and which are ready or have exited. */
 function watch(child) {
   const seen = { works: [], ready: new Set(), ended: new Set() }
   createInterface({ input: child.stdout }).on('line', (line) => {
@@ -57,7 +58,10 @@ async function until(find, failure) {
   throw new Error(`${failure} within ${PATIENCE_MS / 1000} s`)
 }
 
-/** Ends the process that does the job. The pause counts from its last work after a kill, and from the signal in a deployment. */
+/**
+ * Stops the process that runs the job and waits for a takeover. The gap is measured from its last run after a kill, and
+ * from the signal in a deployment.
+ */
 async function takeOver(child, { works, ready, ended }) {
   if (isDeployment) await until(() => ready.size === 3, 'not all were ready')
   const { id } = await until(() => works.at(-1), 'nobody began')

@@ -1,5 +1,5 @@
-// `npm run verify`: runs the command behind each promise of the README, one after the other, and prints a line for each. Exit code 1 if
-// one of them is broken.
+// `npm run verify`: runs the command that backs each guarantee in the README, in sequence, and prints one line for
+// each. Exits with 1 if any fails.
 import { spawn } from 'node:child_process'
 import { constants } from 'node:os'
 import { fileURLToPath } from 'node:url'
@@ -8,7 +8,7 @@ import { promisesOf } from './promises.mjs'
 const root = fileURLToPath(new URL('..', import.meta.url))
 const USAGE = `usage: npm run verify [-- --list]
   runs the command behind each promise of the README; --list prints them`
-/** Of what a command printed, when its promise is broken. */
+/** Number of output lines shown for a failed command. */
 const SHOWN_LINES = 30
 
 let running = null
@@ -20,7 +20,7 @@ for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
   })
 }
 
-/** Resolves with how it ended, and its lines. */
+/** Runs a command and resolves with its exit code and output lines. */
 function run(command) {
   const [program, ...args] = command.split(' ')
   return new Promise((resolve, reject) => {

@@ -1,5 +1,6 @@
-// Writes the compiled library once more as CommonJS, for loaders whose `require` takes no ES modules: Jest, and Node.js before 22.12. All
-// others get the ES modules for `require`, too. scripts/ensure.mjs and scripts/prepare.mjs run it after the compiler.
+// Builds a CommonJS copy of the compiled library, for loaders that can't `require` ES modules: Jest, and Node.js before
+// 22.12. All other loaders get the ES modules for `require` too. scripts/ensure.mjs and scripts/prepare.mjs run this
+// after the compiler.
 import { readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { basename, join, posix } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -10,14 +11,14 @@ const folder = join(root, 'dist', COMMONJS)
 const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
 const entries = Object.values(exports).filter((entry) => entry.require !== undefined)
 
-/** The types are declared once, so that a class is the same one for both kinds of modules. */
+/** Re-exports the ESM type declarations, so that a class has the same type in both module systems. */
 function declarationsOf(entry) {
   const from = posix.relative(posix.dirname(entry.require.types), entry.default)
   return `// @ts-ignore -- With "module": "node16" the compiler objects to an ES module here. Only its types are used.\nexport * from '${from}'\n`
 }
 
 async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
-  // What is compiled from now on may be missing.
+  // Take the timestamp first, because files compiled after this point may be missing from the bundle.
   const began = new Date()
   rmSync(folder, { recursive: true, force: true })
   const bundle = await rolldown({
@@ -37,7 +38,7 @@ async function build({ rolldown }, { failOnWarning, isPackage, movedTo }) {
   utimesSync(COMMONJS_MARK, began, began)
 }
 
-// The bundler has no binary for some systems, where the ES modules still work.
+// The bundler has no binary for some platforms. The ES modules still work there.
 const bundler = await import('rolldown').catch((error) => {
   console.error(`Jest can't load this build of helios-raft, because its CommonJS can't be made: ${error.message}`)
 })

@@ -1,4 +1,4 @@
-// A note in node_modules: the digest of the lockfile that was installed there. It spares a second install of the same.
+// Records the digest of the installed lockfile in node_modules, to skip redundant installs.
 import { createHash } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 

@@ -1,31 +1,33 @@
-// Joins the compiled modules of a package that is put together for its users: more than half of the time of an import went into finding,
-// reading and linking hundreds of small files. Every module keeps its place and its exports, which now come from one of few joined files,
-// so whatever else imports it gets the same classes.
+// Bundles the compiled modules of the published package, because resolving, reading and linking hundreds of small files
+// takes more than half of the import time. Every module keeps its path and re-exports from one of a few bundles, so all
+// importers get the same classes.
 import { existsSync, readFileSync, rmSync } from 'node:fs'
 import { dirname, join, relative, sep } from 'node:path'
 import { rolldown } from 'rolldown'
 
-/** Below `dist`. */
+/** Subfolder of `dist` for the bundles. */
 export const JOINED = 'joined'
-/** Tests don't need a fast start, and some of them read files next to their own. */
+/**
+ * Entry points that stay unbundled. Tests don't need a fast start, and some read files relative to their own module.
+ */
 const KEPT = ['./testing']
 const IMPORT = /^(?:import|export)\s(?:[\w$*{},\s]+\sfrom\s+)?['"](\.[^'"]+)['"]/gm
 const NEIGHBOUR = /new URL\('(\.[^']*)', import\.meta\.url\)/g
 
-/** What the bundler itself adds. */
+/** Prefix of the runtime helpers that the bundler injects. */
 const HELPERS = '@oxc-project/runtime/'
 
-/** Whether a bundler finds it in node_modules. */
+/** Returns whether an import id refers to a package in node_modules. */
 export const isPackage = (id) => /^[@a-z]/i.test(id) && !/^[a-z]:[\\/]/i.test(id) && !id.startsWith(HELPERS)
 
-/** For the bundler. */
+/** A bundler log handler that turns warnings into errors. */
 export function failOnWarning(level, log) {
   if (level !== 'debug' && level !== 'info') throw new Error(log.message)
 }
 
 /**
- * For the bundler, whose output is in `folder`: a file that a module names by `new URL('./file.js', import.meta.url)` is still found from
- * there. Other uses of `import.meta` would mean another place than they do in a clone, so they fail the build.
+ * Returns a bundler plugin that rewrites `new URL('./file.js', import.meta.url)` so that it still resolves from the
+ * output `folder`. Other uses of `import.meta` would change meaning after bundling, so they fail the build.
  */
 export function movedTo(folder) {
   const handler = (code, file) => {
@@ -35,13 +37,13 @@ export function movedTo(folder) {
       const target = relative(folder, join(dirname(file), path)).replaceAll(sep, '/')
       return `new URL('${target}${path.endsWith('/') ? '/' : ''}', import.meta.url)`
     })
-    // No line has moved, so the source map still holds.
+    // Line numbers are unchanged, so the source map is still valid.
     return { code: moved, map: null }
   }
   return { name: 'moved', transform: { filter: { code: 'import.meta.' }, handler } }
 }
 
-/** The files that an entry loads at once, itself too. What it loads later, by `import()`, doesn't count. */
+/** Returns an entry point and its transitive static imports. Dynamic `import()` is not followed. */
 export function filesOf(entry) {
   const files = new Set([entry])
   for (const file of files)
@@ -49,12 +51,15 @@ export function filesOf(entry) {
   return files
 }
 
-/** @param stage - where the package lies, compiled and without other files */
+/** @param stage - the staging directory, which contains only the compiled package */
 export async function joinLibrary(stage) {
   const dist = join(stage, 'dist')
   const { exports } = JSON.parse(readFileSync(join(stage, 'package.json'), 'utf8'))
   const entries = Object.entries(exports).filter(([name, { default: file }]) => file && !KEPT.includes(name))
-  /** By file: the entries that load it. Files with the same ones are joined, so that no entry loads what it doesn't need. */
+  /**
+   * Maps each file to the entry points that load it. Files with the same set are bundled together, so that no entry
+   * point loads unneeded code.
+   */
   const users = new Map()
   for (const [at, [, { default: file }]] of entries.entries())
     for (const each of filesOf(join(stage, file))) users.set(each, `${users.get(each) ?? ''}-${at}`)
@@ -69,26 +74,27 @@ export async function joinLibrary(stage) {
   await bundle.write({
     dir: dist,
     format: 'esm',
-    // Names of functions and classes may be part of what the library says.
+    // Function and class names may appear in the library's messages.
     keepNames: true,
     comments: false,
     sourcemap: true,
     entryFileNames: '[name].js',
     chunkFileNames: `${JOINED}/[name].js`,
     codeSplitting: {
-      // A group takes what its files import, too, unless another one has it: those that more entries load come first.
+      // A group also captures its files' imports unless another group has claimed them, so the most widely shared
+      // groups get priority.
       groups: [...new Set(users.values())]
         .sort((a, b) => b.split('-').length - a.split('-').length)
         .map((all, at) => ({ name: `part-${at + 1}`, test: (id) => users.get(id) === all, priority: -at })),
     },
   })
   await bundle.close()
-  // What is joined has other maps now.
+  // Remove the stale source maps of the files that were bundled.
   for (const file of users.keys())
     if (!readFileSync(file, 'utf8').includes('sourceMappingURL=')) rmSync(`${file}.map`, { force: true })
 }
 
-/** So that a debugger still finds the TypeScript. */
+/** Loads a file with its source map, so that debuggers can still map to the TypeScript. */
 function withItsMap(file) {
   const map = `${file}.map`
   if (!existsSync(map)) return null

@@ -1,6 +1,7 @@
-// `npm run bullmq [-- RELEASE...]`: installs each release of BullMQ into a temporary folder, looks whether the backend has every method of
-// its interface, and runs the tests of the backend on it. Without a release it tries those of the table in
-// docs/reference/compatibility.md and the newest, and writes that table. Exit 1 at any `no`. Needs a built dist.
+// `npm run bullmq [-- RELEASE...]`: installs each BullMQ release into a temporary folder, checks that our backend
+// implements every method of its interface, and runs the backend's tests against it. Without arguments, it tests the
+// releases in the table in docs/reference/compatibility.md plus the latest, and rewrites that table. Exits with 1 if
+// any cell is `no`. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +17,7 @@ const { devDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 
 const RELEASES = ['6.2.0', devDependencies.bullmq, 'latest']
 const INTERFACE = 'dist/esm/interfaces/queue-backend.d.ts'
 const COLUMNS = [{ name: 'the backend has all its methods' }, { name: 'the tests of the backend pass' }]
-// What npm tells its scripts about this project must not reach the npm of another one.
+// Drop this project's npm_* variables, so that they don't affect npm in another project.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
 /** Returns BullMQ's folder. The test that moves jobs out of Redis needs ioredis installed next to it. */
@@ -40,7 +41,7 @@ function install(release, folder) {
   return join(folder, 'node_modules/bullmq')
 }
 
-/** Null if none is missing. Optional ones aren't counted. */
+/** Resolves with a description of the required methods that the backend lacks, or null if it has them all. */
 async function missingMethods(bullmq) {
   const types = readFileSync(join(bullmq, INTERFACE), 'utf8')
   const [declaration = ''] = /^export interface IQueueBackend\b[^]*?^\}/m.exec(types) ?? []
@@ -54,13 +55,13 @@ async function missingMethods(bullmq) {
     node: { logger: consoleLogger('error') },
   })
   const backend = bullmqBackend(cluster)('any', {})
-  // By `in`, because the backend answers an unknown name with a function that throws.
+  // Test with `in`, because the backend returns a throwing stub for any unknown property.
   const missing = [...methods].filter((name) => !(name in backend))
   await cluster.close()
   return missing.length === 0 ? null : `missing: ${missing.join(', ')}`
 }
 
-/** Of those that import BullMQ. Null if all pass. */
+/** Runs the tests that import BullMQ. Returns null if all pass. */
 function failedTests(bullmq) {
   const files = readdirSync(join(root, 'test'), { recursive: true })
     .map((name) => join('test', name))
@@ -77,7 +78,7 @@ async function resultOf(release) {
     const bullmq = install(release, folder)
     const { version } = JSON.parse(readFileSync(join(bullmq, 'package.json'), 'utf8'))
     const title = `BullMQ ${version}`
-    // A release that takes no backend would run the tests on whatever Redis it finds at its default port.
+    // A release without backend support would run the tests against any Redis listening on the default port.
     if (!existsSync(join(bullmq, INTERFACE))) return { title, problems: COLUMNS.map(() => `it has no ${INTERFACE}`) }
     return { title, problems: [await missingMethods(bullmq), failedTests(bullmq)] }
   } finally {

@@ -1,6 +1,8 @@
-// `npm run loaders [-- --check | NAME...]`: packs the package, installs it into an empty folder with test runners, compilers and bundlers,
-// and has each of them open a cluster and write to it, from ES modules and from CommonJS. Writes the table into docs/reference/compatibility.md.
-// With `--check` it only compares. With names, such as Jest, it tries these and prints the table. Exit 1 at any `no`. Needs a built dist.
+// `npm run loaders [-- --check | NAME...]`: packs the package and installs it into an empty folder with test runners,
+// compilers and bundlers. Each tool then opens a cluster and writes to it, from ES modules and from CommonJS. Writes
+// the results table to docs/reference/compatibility.md.
+// With `--check` it only compares. With names, such as Jest, it runs only those tools and prints the table. Exits with
+// 1 if any cell is `no`. Needs a built dist.
 import { execFileSync, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -12,7 +14,7 @@ import { reasonIn } from './runtimes/trials.mjs'
 
 const PATIENCE_MS = 300_000
 const env = {
-  // What npm tells its scripts about this project must not reach the npm of another one.
+  // Drop this project's npm_* variables, so that they don't affect npm in another project.
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))),
   NO_COLOR: '1',
   NEXT_TELEMETRY_DISABLED: '1',
@@ -31,7 +33,7 @@ async function install(folder, loaders) {
   })
 }
 
-/** Null when it works, else the reason, one line. */
+/** Returns null on success, otherwise a one-line reason. */
 function problemOf(loader, kind, folder) {
   const cwd = mkdtempSync(join(folder, 'project-'))
   for (const [name, text] of Object.entries({ 'package.json': `{ "type": "${kind.type}" }`, ...loader.files(kind) })) {
@@ -44,7 +46,7 @@ function problemOf(loader, kind, folder) {
     const options = { cwd, env, encoding: 'utf8', timeout: PATIENCE_MS }
     const { status, signal, stdout, stderr } = spawnSync(process.execPath, args.map(installed), options)
     if (status === 0) continue
-    // Node.js quotes the line that threw, which in a bundle is all of it.
+    // Truncate long lines: Node.js prints the source line that threw, which can be an entire minified bundle.
     console.error(`${stdout}${stderr}`.replaceAll(/^(.{300}).+$/gm, '$1 ...'))
     return reasonIn(stderr + stdout, { code: status, signal }).replaceAll(folder + sep, '')
   }

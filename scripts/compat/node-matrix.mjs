@@ -1,5 +1,5 @@
-// `npm run sim:matrix [-- SEEDS]`: the same seeds on several versions of Node, each brought by npm.
-// A simulation is decided by its seed alone, so the hash over all traces must be the same on each. Exit code 1 when it isn't.
+// `npm run sim:matrix [-- SEEDS]`: runs the same seeds on several Node versions, each installed through npm.
+// A simulation depends only on its seed, so the hash over all traces must be identical. Exits with 1 if it isn't.
 import { execFile } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

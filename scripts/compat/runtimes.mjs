@@ -1,6 +1,7 @@
-// `npm run runtimes [-- --check | NAME...]`: packs the package and Atlas KV, installs them into an empty folder, and tries there what works on each
-// version of Node.js, Bun and Deno. Writes the table into docs/reference/compatibility.md. With `--check` it only compares, and exits with 1
-// when the page says something else. With names, such as Deno or "Node.js 22", it tries these and prints the table. Needs a built dist.
+// `npm run runtimes [-- --check | NAME...]`: packs the package and Atlas KV, installs them into an empty folder, and
+// tests each feature on each version of Node.js, Bun and Deno. Writes the results table to
+// docs/reference/compatibility.md. With `--check` it only compares, and exits with 1 if the page differs. With names,
+// such as Deno or "Node.js 22", it runs only those runtimes and prints the table. Needs a built dist.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +15,7 @@ import { problemOf } from './runtimes/trials.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const { devDependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-// What npm tells its scripts about this project must not reach the npm of another one.
+// Drop this project's npm_* variables, so that they don't affect npm in another project.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 
 function run(program, args, cwd) {
@@ -22,7 +23,7 @@ function run(program, args, cwd) {
   return execFileSync(program, args, { cwd, env, shell, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
 }
 
-/** An empty folder with the packages, the programs that try them, and certificates of two authorities. */
+/** Fills an empty folder with the packages, the test programs, and certificates from two authorities. */
 async function plant(folder) {
   const { tarball } = await packLibrary(folder)
   const atlas = run(process.execPath, [join(root, 'examples/atlas-kv/scripts/pack.mjs'), folder], root).trim()

@@ -1,5 +1,5 @@
-// Writes docs/reference/api from the types of the package and their comments. With `--check` nothing is written, and a difference ends
-// with exit code 1. Needs a built dist.
+// Generates docs/reference/api from the package's types and doc comments. With `--check`, it writes nothing and exits
+// with 1 on any difference. Needs a built dist.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,5 +1,6 @@
-// `npm run docs:check`: holds the documentation against the program. Its programs run, its links lead somewhere, its reference equals the
-// types, its figures and commands can be repeated. A line for each, with the file and line of each fault; exit code 1 if there is one.
+// `npm run docs:check`: verifies the documentation against the code. Code samples must run, links must resolve, the
+// reference must match the types, and figures and commands must be reproducible. Prints one line per check, with the
+// file and line of each failure, and exits with 1 if any check fails.
 import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -33,7 +34,7 @@ const TESTS = [
   'examples/atlas-kv/test/integration/security-guide.long.test.ts',
 ]
 
-/** Resolves with its exit code and what it printed. */
+/** Runs the documentation tests. Resolves with the exit code and the output. */
 function runTests(notes) {
   const args = [join(root, 'node_modules/vitest/vitest.mjs'), 'run', ...TESTS]
   const env = { ...process.env, DOCS_CHECK_NOTES: notes, NO_COLOR: '1' }

@@ -1,10 +1,10 @@
-// What a program printed, drawn as a terminal: an SVG in which each line appears when it was printed. Its text stays text. Where
-// nothing may move, or nothing can, all lines are there from the beginning.
+// Renders a program's output as an animated terminal in SVG, where each line appears at the time it was printed. The
+// text remains real text. With reduced motion, or without animation support, all lines are visible from the start.
 
-/** Of the letters of the fonts below: 0.6 of their size. */
+/** Layout in px. LETTER is the character width of the monospace fonts below: 0.6 of the font size. */
 const [LETTER, LINE, PADDING, TOP] = [8.4, 21, 20, 46]
 const TIME_WIDTH = 72
-/** In front of the first line, for eyes that have to get there. */
+/** Delay before the first line, in seconds, to give the viewer time to focus. */
 const START_S = 0.6
 
 const STYLE = `
@@ -14,9 +14,10 @@ text{font:14px ui-monospace,SFMono-Regular,Menlo,Consolas,'Liberation Mono','Dej
 `.trim()
 
 /**
- * @param command - what was typed
- * @param lines - `{ text, atMs }` of each, `atMs` since the program began; `tone` may be `good` or `bad`
- * @param title - for those who can't see it
+ * @param command - the command line shown at the prompt
+ * @param lines - `{ text, atMs }` for each line, with `atMs` relative to the program's start; `tone` may be `good` or
+ * `bad`
+ * @param title - alternative text for screen readers
  */
 export function pictureOf({ command, lines, title }) {
   const longest = Math.max(command.length + 2, ...lines.map(({ text }) => text.length))
@@ -26,7 +27,7 @@ export function pictureOf({ command, lines, title }) {
   const rows = lines.map(({ text, atMs, tone }, at) => {
     const y = TOP + (at + 1) * LINE
     const delay = `animation-delay:${(START_S + atMs / 1000).toFixed(2)}s`
-    // Lines of one moment belong together, as those of a table do.
+    // Show the time only when it changes, so that lines printed together, such as a table, stay grouped.
     const isLater = shownTime(atMs) !== shownTime(lines[at - 1]?.atMs)
     const time = isLater ? `<text class="dim" x="${PADDING}" y="${y}">${shownTime(atMs)}</text>` : ''
     const look = tone === undefined ? '' : ` class="${tone}"`

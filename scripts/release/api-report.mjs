@@ -1,5 +1,5 @@
-// What each entry of the package exports, with its types, as text in test/golden/api: a change of it shows in a review. With `--check`
-// nothing is written, and a difference ends with exit code 1. Needs a built dist.
+// Writes each entry point's exports and types to test/golden/api, so that API changes show up in review. With
+// `--check`, it writes nothing and exits with 1 on any difference. Needs a built dist.
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -20,7 +20,7 @@ const compilerOptions = {
   skipLibCheck: true,
 }
 
-/** How to report on the types of one entry. */
+/** Returns the API Extractor configuration for one entry point. */
 function configOf(types, temporary) {
   const configObject = {
     projectFolder: root,
@@ -40,12 +40,12 @@ function configOf(types, temporary) {
   return ExtractorConfig.prepare({ configObject, configObjectFullPath: undefined, packageJsonFullPath })
 }
 
-/** The text of one entry. */
+/** Returns the API report of one entry point. */
 function reportOf(config, compilerState) {
   Extractor.invoke(config, { compilerState, localBuild: true, messageCallback: (message) => (message.handled = true) })
   const report = readFileSync(config.reportFilePath, 'utf8')
   const declarations = report.slice(report.indexOf('```ts\n') + '```ts\n'.length, report.lastIndexOf('```'))
-  // Whether something has a comment is no matter of the contract.
+  // Strip the documentation markers, because having a doc comment isn't part of the API contract.
   const marked = declarations
     .replaceAll('// @public @deprecated', '// @deprecated')
     .replaceAll('@deprecated (undocumented)', '@deprecated')
@@ -60,7 +60,7 @@ const changed = []
 try {
   mkdirSync(FOLDER, { recursive: true })
   const configs = entries.map(([, { types }]) => configOf(types, temporary))
-  // The compiler reads the types of all entries once.
+  // Share one compiler state, so that the types of all entry points are loaded only once.
   const additionalEntryPoints = configs.map((config) => config.mainEntryPointFilePath)
   const compilerState = CompilerState.create(configs[0], { additionalEntryPoints })
   for (const [at, [entry]] of entries.entries()) {

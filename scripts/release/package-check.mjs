@@ -1,5 +1,5 @@
-// Looks at the package as those who install it will: packs it into a temporary directory, then asks what is in it, what
-// publint says of its package.json and what attw says of its types. Exit 1 when anything is wrong. Needs a built dist.
+// Checks the package as users will install it: packs it into a temporary directory, inspects its contents, and runs
+// publint on its package.json and attw on its types. Exits with 1 on any problem. Needs a built dist.
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,7 +14,7 @@ import { LINK, packLibrary, unpack } from './packed-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const DEPENDENCIES_MAX = 4
-/** What the package may contain; everything else got there by mistake. */
+/** Allowlist of the package's files. Anything else was included by mistake. */
 const WANTED = [
   /^(package\.json|LICENSE|[A-Z]+\.md)$/,
   /^docs\/.+\.(md|svg)$/,
@@ -27,7 +27,7 @@ const WANTED = [
 ]
 const UNWANTED = [/\.(test|spec)\./, /tsbuildinfo/, /(^|\/)(test|node_modules|coverage|data)\//]
 const NEEDED = ['package.json', 'README.md', 'LICENSE', 'CHANGELOG.md', 'UPGRADING.md']
-/** Where the links of its pages may lead though it is not in the package: what only a clone has. The README has no such links. */
+/** Paths that exist only in a clone, but that packaged pages may still link to. The README may not link to them. */
 const IN_CLONES = /^(test|scripts|benchmarks|examples|\.github)\/|^docs\/images\/.+\.webp$/
 
 function run(command, args) {
@@ -56,7 +56,7 @@ function problemsOfContents(contents, paths) {
   ]
 }
 
-/** What `files` of package.json leaves out must not be needed by the rest. */
+/** Checks that no packaged file imports a file that `files` in package.json excludes. */
 function problemsOfImports(contents, paths) {
   const held = new Set(paths)
   return paths.flatMap((path) => {
@@ -69,7 +69,7 @@ function problemsOfImports(contents, paths) {
   })
 }
 
-/** Who reads a page in node_modules must get on from there. */
+/** Checks that links in the packaged pages still resolve when read from node_modules. */
 function problemsOfLinks(paths) {
   const places = new Set(paths.flatMap((path) => [path, ...foldersOf(path)]))
   return paths.flatMap((page) => {
@@ -91,7 +91,7 @@ function problemsOfManifest(manifest) {
   const names = Object.keys(manifest.dependencies ?? {})
   const loose = names.filter((name) => !/^\d+\.\d+\.\d+$/.test(manifest.dependencies[name]))
   const tooMany = names.length > DEPENDENCIES_MAX ? [`${names.length} dependencies, at most ${DEPENDENCIES_MAX}`] : []
-  // `prepare` is not among them: it runs where the package is built from its sources, never for one from the registry.
+  // `prepare` is allowed, because it runs only when building from source, never for a registry install.
   const hooks = ['preinstall', 'install', 'postinstall'].filter((name) => manifest.scripts?.[name])
   return [
     ...tooMany,

@@ -1,12 +1,12 @@
-// How large the package is, and how much of its JavaScript each entry loads. Past a limit `npm run package:check` fails, so that growth is
-// decided: if it is worth the cost, raise the limit here.
+// Size budgets for the tarball and for the JavaScript that each entry point loads. `npm run package:check` fails when
+// one is exceeded, so that growth is deliberate: if it is worth the cost, raise the limit here.
 import { statSync } from 'node:fs'
 import { join } from 'node:path'
 import { filesOf } from '../build/join-library.mjs'
 
-/** Bytes of the packed file. A little above what it has today, as are the others. */
+/** Maximum tarball size, in bytes. Like the other limits, it is slightly above the current size. */
 const PACKED_MAX = 3_600_000
-/** Bytes of JavaScript, without the dependencies. */
+/** Maximum bytes of JavaScript loaded per entry point, excluding dependencies. */
 const LOADED_MAX = {
   '.': 695_000,
   './core': 145_000,
@@ -22,10 +22,10 @@ const LOADED_MAX = {
   './testing': 2_120_000,
 }
 
-/** The sum of the files that importing `entry` loads from the package; what it loads later, by `import()`, doesn't count. */
+/** Returns the total size of the package files that `entry` imports statically. Dynamic `import()` is not counted. */
 const loadedBytes = (entry) => [...filesOf(entry)].reduce((sum, file) => sum + statSync(file).size, 0)
 
-/** What is too large, a sentence each. Prints all sizes. */
+/** Prints all sizes, and returns a message for each exceeded limit. */
 export function problemsOfSize({ contents, manifest, packedBytes }) {
   const entries = Object.entries(manifest.exports).filter(([, { default: file }]) => file !== undefined)
   const sizes = [

@@ -1,4 +1,5 @@
-// The package as it is published. `npm pack` makes one that does the same and starts more slowly.
+// Builds the package as it is published, with bundled modules. A plain `npm pack` gives an equivalent package that
+// starts more slowly.
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +9,7 @@ import { joinLibrary } from '../build/join-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
-/** Links of Markdown that begin with no scheme and lead to another page. */
+/** Matches relative Markdown links to other files. */
 export const LINK = /(!?)\[([^\]]*)\]\(([^)\s:#]+)(#[^)\s]*)?\)/g
 
 function run(command, args, cwd) {
@@ -26,13 +27,15 @@ export function pack(from, directory) {
   return { tarball: join(directory, filename), paths: files.map(({ path }) => path), sizeBytes: size }
 }
 
-/** Unpacks it into `directory/package`, where its files can be looked at. */
+/** Extracts a tarball into `directory/package` and returns that path. */
 export function unpack(tarball, directory) {
   run('tar', ['-xzf', tarball, '-C', directory], directory)
   return join(directory, 'package')
 }
 
-/** Needs a built dist. Returns the path of the file in `directory`, the paths in it, and its size. */
+/**
+ * Packs the library into `directory`. Resolves with the tarball's path, its file list and its size. Needs a built dist.
+ */
 export async function packLibrary(directory) {
   const stage = mkdtempSync(join(tmpdir(), 'helios-raft-pack-'))
   try {

@@ -1,5 +1,5 @@
-// Refuses to publish while package.json doesn't say where the sources are. From `repository` npm derives the home page, the page
-// of issues, and where the relative links of the README lead.
+// Refuses to publish unless package.json has a repository URL. npm derives the home page, the issue tracker and the
+// README's relative links from `repository`.
 import { readFileSync } from 'node:fs'
 
 const { repository } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'))

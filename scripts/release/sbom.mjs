@@ -1,5 +1,6 @@
-// `npm run sbom [-- FILE]`: the bill of materials of the package in CycloneDX: what an installation brings with it at run time, in the versions
-// of the lockfile, which the tests ran with. Prints it, or writes the file. npm makes it, in a folder that knows no workspaces and no tools.
+// `npm run sbom [-- FILE]`: generates the package's CycloneDX bill of materials: its runtime dependencies, at the
+// lockfile versions that the tests ran with. Prints it, or writes it to FILE. npm generates it in a temporary folder
+// without workspaces or dev dependencies.
 import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -14,10 +15,10 @@ const {
   scripts: ____,
   ...manifest
 } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
-// What npm tells its scripts about this project must not reach the npm of another folder.
+// Drop this project's npm_* variables, so that they don't affect npm in another folder.
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_')))
 const temporary = mkdtempSync(join(tmpdir(), 'helios-raft-sbom-'))
-// npm takes the name of the folder for that of the package.
+// npm uses the folder name as the package name.
 const folder = join(temporary, manifest.name)
 
 function npm(...args) {

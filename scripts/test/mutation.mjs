@@ -1,5 +1,6 @@
-// `npm run mutation`: how many small changes of the code its tests notice. The first run installs StrykerJS and the Node that it
-// needs in test/mutation, so that nobody else waits for them.
+// `npm run mutation`: mutation testing, which measures how many small code changes the tests detect. The first run
+// installs StrykerJS and the Node version that it needs into test/mutation, so that they don't slow down a normal
+// install.
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -45,7 +46,7 @@ function linesSince(commit) {
   return changedLines(git.stdout)
 }
 
-/** A mutant that a partial run skipped has no result that the next run could keep. */
+/** Removes the mutants that a partial run skipped from the incremental report, because they have no result to reuse. */
 function forgetSkipped(file) {
   if (!existsSync(file)) return
   const report = JSON.parse(readFileSync(file, 'utf8'))

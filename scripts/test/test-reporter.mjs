@@ -1,18 +1,20 @@
-// What `npm test` prints: a line for each group of files when it ends, then vitest's own report of the failures, and its sum.
-// Tests that pass print nothing, except for a line that begins with "skipped" and says what is missing on this machine.
+// The reporter for `npm test`: one line per group of files as it finishes, then Vitest's own failure report and
+// summary.
+// Passing tests print nothing, except for lines that begin with "skipped" and explain what is missing on this machine.
 import { PassThrough } from 'node:stream'
 import { MinimalReporter } from 'vitest/node'
 import { groupOf } from './test-groups.mjs'
 
 export default class GroupReporter extends MinimalReporter {
-  /** The groups that have no line yet, by name: how many files they have, and those that ended. */
+  /** Groups not yet reported, by name, with their file count and finished files. */
   #groups = new Map()
   #skipNotes = new Set()
   #stderr = []
 
   onInit(vitest) {
     super.onInit(vitest)
-    // Warnings and child processes write past the console, so nobody knows from which test. They are shown if the run fails.
+    // Warnings and child processes bypass the console, so their output can't be attributed to a test. Buffer it, and
+    // show it if the run fails.
     vitest.logger.errorStream = new PassThrough().on('data', (chunk) => this.#stderr.push(chunk))
   }
 
@@ -39,7 +41,7 @@ export default class GroupReporter extends MinimalReporter {
   }
 
   onTestRunEnd(files, errors, reason) {
-    // With `--shard` or `--bail`, or when a worker dies, not every file ends.
+    // With `--shard` or `--bail`, or when a worker crashes, some files never finish.
     for (const [name, { ended }] of this.#groups) if (ended.length > 0) this.log(lineOf(name, ended))
     for (const note of this.#skipNotes) this.log(note)
     const hasFailed = reason !== 'passed' || errors.length > 0
@@ -48,7 +50,10 @@ export default class GroupReporter extends MinimalReporter {
   }
 }
 
-/** The seconds are the sum over the files, loading included. Files run side by side, so the run takes less than all groups. */
+/**
+ * Formats a group's line. The time is summed over its files, including loading. Files run in parallel, so the run takes
+ * less than the groups' total.
+ */
 function lineOf(name, files) {
   const states = files.flatMap((file) => [...file.children.allTests()].map((test) => test.result().state))
   const durationsMs = files.map((file) => file.diagnostic()).map((took) => took.collectDuration + took.duration)

@@ -1,5 +1,6 @@
-// `npm test`: all tests but the long ones, which `npm run test:long` runs, with a line for each group. With a path or `-t NAME` it
-// runs what fits, the long ones too, and prints as vitest does. Takes every option of `vitest run`.
+// `npm test`: runs all tests except the long ones (`npm run test:long`), and prints one line per group. With a path or
+// `-t NAME`, it runs all matching tests, including long ones, with Vitest's normal output. Accepts every option of
+// `vitest run`.
 import { fileURLToPath } from 'node:url'
 import { parseCLI } from 'vitest/node'
 
@@ -11,7 +12,7 @@ await import('../../node_modules/vitest/vitest.mjs')
 
 function defaults() {
   const reporters = [fileURLToPath(new URL('test-reporter.mjs', import.meta.url))]
-  // Vitest adds this one only where no reporter is named.
+  // Vitest adds this reporter automatically only if no reporter is specified.
   if (process.env.GITHUB_ACTIONS === 'true') reporters.push('github-actions')
   return ['--project=!long', ...(options.reporter === undefined ? reporters.map((name) => `--reporter=${name}`) : [])]
 }

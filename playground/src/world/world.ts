@@ -1,5 +1,5 @@
-// A cluster in virtual time. Events happen one at a time and the seed decides everything random, so the same scene with the same deeds
-// gives the same run. It writes a trace in the simulator's format, which `npm run replay` can read.
+// Simulates a cluster in virtual time. Events run one at a time and all randomness comes from the seed, so the same
+// scene and actions produce the same run. Writes a trace in the simulator's format, which `npm run replay` can read.
 import { bootstrapConfiguration, type CoreEvent, type Message, type NodeId, type Output } from 'helios-raft/core'
 import type { Internals } from '../../../dist/node/rules/internals.js'
 import { SimulationRandom } from '../../../dist/testing/base/prng.js'
@@ -27,24 +27,24 @@ export interface Setup {
   readonly disks?: Readonly<Record<NodeId, Disk>> | undefined
   /** The maximum number of entries in a message. @defaultValue 4 */
   readonly appendEntries?: number | undefined
-  /** Not started yet. */
+  /** Nodes that are initially down. */
   readonly down?: readonly NodeId[] | undefined
   readonly cues?: readonly Cue[] | undefined
-  /** A rule that is broken on purpose. */
+  /** A seeded bug that deliberately breaks one of Raft's rules. */
   readonly bug?: { readonly name: string; readonly internals: Internals } | null | undefined
 }
 
 /** Receives the output of a run. */
 export interface Witness {
-  /** A line of the trace, as it is written. */
+  /** Called with each trace line as it is written. */
   line(text: string, world: World): void
-  /** The message of the last line. */
+  /** Called for each sent message, right after its trace line. */
   flight(flight: Flight): void
 }
 
 export class World {
   now = 0
-  /** The number of events so far, not counting deeds. */
+  /** Number of events so far, excluding injected actions. */
   steps = 0
   readonly machines: ReadonlyMap<NodeId, Machine>
   readonly network: Network
@@ -89,7 +89,7 @@ export class World {
     return leaders.sort((one, other) => termOf(other) - termOf(one))[0] ?? null
   }
 
-  /** When the next event is due, ms; Infinity for never. */
+  /** Time of the next event, in ms; Infinity if there is none. */
   get nextAt(): number {
     const packetAt = this.network.packets[0]?.flight.endsAt ?? Number.POSITIVE_INFINITY
     return Math.min(packetAt, ...[...this.machines.values()].map(({ nextAt }) => nextAt))

@@ -1,14 +1,18 @@
-// What `npm run loaders` tries: for each tool its packages, the files of a small project, and the commands that build and run it.
+// The tools that `npm run loaders` tests. Each has its packages, the files of a small project, and the commands that
+// build and run it.
 const TYPESCRIPT = ['typescript@5.9.3', '@types/node@22.20.8']
 
-/** The columns. `type` is that of the project's package.json. */
+/** The module systems, one per table column. `type` goes into the project's package.json. */
 export const KINDS = [
   { name: 'ES modules', type: 'module', take: (names, from) => `import { ${names} } from '${from}'` },
   { name: 'CommonJS', type: 'commonjs', take: (names, from) => `const { ${names} } = require('${from}')` },
 ]
 const [ESM] = KINDS
 
-/** A function `use` that writes to a cluster on disk and TCP, opens it again, and puts what it reads there into the file `read`. */
+/**
+ * Returns the source of a function `use`, which writes to a cluster on disk and TCP, reopens it, and saves the value
+ * that it reads back to the file `read`.
+ */
 const use = ({ take }) => `${take('writeFileSync', 'node:fs')}
 ${take('consoleLogger', 'helios-raft')}
 ${take('openCluster', 'helios-raft/cluster')}
@@ -24,7 +28,7 @@ async function use() {
   await second.close()
 }
 `
-/** What that file has to hold. */
+/** Expected contents of the `read` file. */
 export const WRITTEN = '{"items":["bolt"]}'
 
 const program = (kind) => `${use(kind)}void use()\n`
@@ -47,13 +51,15 @@ const vitest = (name, first) => ({
   commands: () => [['vitest/vitest.mjs', 'run', '--globals', '--testTimeout=60000']],
 })
 
-/** TypeScript says `import` for both kinds, and the compiler makes `require` of it. */
+/** TypeScript sources use `import` for both module systems. For CommonJS, the compiler emits `require`. */
 const typescript = (module) => ({
   'main.ts': program(ESM),
   'tsconfig.json': JSON.stringify({ compilerOptions: { module, target: 'es2023', strict: true, types: ['node'] } }),
 })
 
-/** `commands`: arguments of Node.js. A path that begins with the name of a package leads into node_modules. */
+/**
+ * `commands` returns argument lists for Node.js. A path that starts with a package name is resolved in node_modules.
+ */
 export const LOADERS = [
   jest('Jest', ''),
   jest('Jest with fake timers', 'jest.useFakeTimers()'),
@@ -132,6 +138,6 @@ export const LOADERS = [
   },
 ]
 
-/** With the version of its tool. */
+/** Returns a row title that includes the tool's version. */
 export const titleOf = ({ name, packages: [first] }) =>
   first === undefined ? name : `${name} (${first.split('@').at(-1)})`

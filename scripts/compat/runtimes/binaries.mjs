@@ -1,4 +1,4 @@
-// Programs of other runtimes, brought by npm into folders of their own below node_modules. They stay there for the next time.
+// Installs the binaries of other runtimes through npm, and caches each in its own folder under node_modules.
 import { execFile } from 'node:child_process'
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
@@ -8,7 +8,7 @@ import { promisify } from 'node:util'
 const cache = fileURLToPath(new URL('../../../node_modules/.cache/runtimes', import.meta.url))
 const run = promisify(execFile)
 
-/** Path of that version's program; installs it when it isn't there. Takes an entry of `RUNTIMES`. */
+/** Resolves with the path of the binary for an entry of `RUNTIMES`, installing it if necessary. */
 export async function binaryOf({ package: name, version, binary }) {
   const folder = join(cache, `${name}-${version}`)
   const found = find(folder, binary)

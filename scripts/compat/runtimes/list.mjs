@@ -1,10 +1,10 @@
-// What `npm run runtimes` tries, and on which versions. All of them are packages of npm, fetched when they are first needed.
+// The features and runtime versions that `npm run runtimes` tests. All runtimes are npm packages, fetched on first use.
 
-// The package `node` would fetch this one by an install script.
+// Use the platform package directly, because the `node` package would fetch it with an install script.
 const prefix = process.platform === 'darwin' && process.arch === 'arm64' ? 'node-bin' : 'node'
 const platform = process.platform === 'win32' ? 'win' : process.platform
 
-/** `binary`: where the program lies below node_modules. */
+/** `binary` matches the executable's path under node_modules. */
 const NODE = {
   name: 'Node.js',
   package: `${prefix}-${platform}-${process.arch}`,
@@ -15,14 +15,19 @@ const DENO = { name: 'Deno', package: 'deno', binary: /^@deno\/[^/]+\/deno(\.exe
 
 export const nodeOf = (version) => ({ ...NODE, version })
 
-/** The oldest that package.json allows of each line, the odd ones, and the newest. */
+/**
+ * The oldest version of each release line that package.json allows, the odd-numbered lines, and the latest versions.
+ */
 export const RUNTIMES = [
   ...['20.19.0', '21.7.3', '22.2.0', '22.23.3', '23.11.1', '24.21.0', '25.9.0', '26.10.0'].map(nodeOf),
   { ...BUN, version: '1.5.0' },
   { ...DENO, version: '2.9.6' },
 ]
 
-/** Each life is a process of its own: the arguments of the program, with `DIRECTORY` for an empty one, and the signal that must end it. */
+/**
+ * Two consecutive processes on the same store. Each has its arguments (`DIRECTORY` stands for an initially empty
+ * directory) and the signal, if any, that it must exit with.
+ */
 const lives = (store) => [
   { args: ['durable.mjs', store, 'DIRECTORY', '0', 'kill'], signal: 'SIGKILL' },
   { args: ['durable.mjs', store, 'DIRECTORY', '1'] },

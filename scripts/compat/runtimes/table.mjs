@@ -1,10 +1,13 @@
-// The results as Markdown, and where they go in the page.
+// Formats results as a Markdown table and inserts it into the compatibility page.
 import { readFileSync, writeFileSync } from 'node:fs'
 
 const PAGE = new URL('../../../docs/reference/compatibility.md', import.meta.url)
 const END = '<!-- end -->'
 
-/** One row for each result, and below them the reason for each `no`. Cells that fail for one reason share a line. */
+/**
+ * Returns a table with one row per result, and a footnote for each `no`. Cells that fail for the same reason share a
+ * footnote.
+ */
 export function tableOf(columns, results) {
   const reasons = []
   const rows = results.map(({ title, problems }) => {
@@ -21,7 +24,7 @@ export function tableOf(columns, results) {
   return [head, line, ...rows, ...(notes.length === 0 ? [] : ['', ...notes])].join('\n')
 }
 
-/** Writes the table of `npm run SCRIPT` into the page. With `isCheck` it only compares, and sets the exit code to 1 where they differ. */
+/** Writes the table of `npm run SCRIPT` into the page. With `isCheck` it only compares, and sets the exit code to 1 if they differ. */
 export function putIntoPage(table, { script, isCheck }) {
   const page = readFileSync(PAGE, 'utf8')
   const mark = `<!-- by npm run ${script} -->\n`

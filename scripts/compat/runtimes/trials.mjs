@@ -1,4 +1,4 @@
-// One feature on one runtime: the processes that it takes, in a folder where the packages are installed.
+// Tests one feature on one runtime, by running its processes in a folder where the packages are installed.
 import { execFile, spawn } from 'node:child_process'
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { join, sep } from 'node:path'
@@ -9,7 +9,10 @@ const PATIENCE_MS = 60_000
 const ERROR = /^(?:error: )?(?:Uncaught )?(?:\(in promise\) )?(?:error: )?((?:\w*Error\b|error:).*)$/im
 const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
 
-/** Resolves with null when it works, else with the reason, one line. `program`: what starts a program there, and its first arguments. */
+/**
+ * Resolves with null on success, otherwise a one-line reason. `program` is the runtime's binary followed by its leading
+ * arguments.
+ */
 export async function problemOf(feature, program, folder) {
   const directory = mkdtempSync(join(folder, 'data-'))
   const inFolder = (problem) => problem?.replaceAll(`${folder}${sep}`, '') ?? null
@@ -32,7 +35,7 @@ function problemOfLife([binary, ...before], args, { folder, signal }) {
   })
 }
 
-/** One line: the first error in what a process has printed, or how it ended. */
+/** Returns a one-line reason: the first error in a process's output, or else how it exited. */
 export function reasonIn(stderr, error) {
   const text = stripVTControlCharacters(stderr)
   const [, found] = ERROR.exec(text) ?? []
@@ -41,7 +44,7 @@ export function reasonIn(stderr, error) {
   return `ended by ${error?.signal ?? `exit code ${error?.code ?? 0}`}: ${text.trim().split('\n')[0]}`
 }
 
-/** Three processes of `raft-example`. The one that leads says what it has written. */
+/** Runs three `raft-example` processes, and waits for the leader to log its sample write. */
 async function problemOfExample([binary, ...before], folder, directory) {
   const ids = ['node-1', 'node-2', 'node-3']
   const ports = await freePorts(ids.length)
@@ -69,7 +72,7 @@ async function problemOfExample([binary, ...before], folder, directory) {
   }
 }
 
-/** Resolves with null once one of them has written the samples, and with a reason when one ends before. */
+/** Resolves with null once a process has written the sample data, or with a reason if one exits first. */
 function writtenBy(children) {
   return new Promise((resolve) => {
     const timer = setTimeout(() => resolve(`nothing written after ${PATIENCE_MS / 1000} s`), PATIENCE_MS)

@@ -1,4 +1,4 @@
-// All pages of the API reference as text, by file name: an index, RaftNode by itself, and one page for each entry of the package.
+// Builds all pages of the API reference: an index, a page for RaftNode, and one page per package entry point.
 import ts from 'typescript'
 import { commentOf } from './comments.mjs'
 import { isDeprecated, kindOf, readEntries, resolved } from './exports.mjs'
@@ -11,7 +11,7 @@ const ROOT_FILE = 'helios-raft.md'
 const GROUPS = { function: 'Functions', class: 'Classes', value: 'Values', type: 'Types' }
 const NOTE = '<!-- Written by `npm run api:docs` from the types and their comments: change those. -->'
 
-/** `Map` of file names and their text. */
+/** Returns a `Map` from file name to page text. */
 export function pagesOf(root) {
   return new Book(readEntries(root)).pages()
 }
@@ -19,16 +19,16 @@ export function pagesOf(root) {
 class Book {
   #types
   #checker
-  /** By symbol: `{ file, name, heading }`. */
+  /** Where each symbol is documented: `{ file, name, heading }`. */
   #homes = new Map()
-  /** By file: what is mentioned there, and can't be imported. */
+  /** For each page, the symbols that it references but that aren't exported. */
   #unnamed = new Map()
 
   constructor(types) {
     this.#types = types
     this.#checker = types.checker
     for (const { name: entry, names } of types.entries) {
-      // A type has to give way where a function has the same heading.
+      // Functions come first, so that a type with the same heading gets the suffix.
       for (const { name, symbol } of Object.keys(GROUPS).flatMap((kind) => ofKind(names, kind))) {
         if (!this.#homes.has(symbol)) this.#settle(symbol, name, name === NODE ? NODE_FILE : `${entry}.md`)
       }
@@ -51,7 +51,9 @@ class Book {
     this.#homes.set(symbol, { file, name, heading: isTaken ? `${name} (${kindOf(symbol)})` : plain })
   }
 
-  /** Undefined for what isn't of this package, and for type parameters, which are explained where they stand. */
+  /**
+   * Returns the link to a symbol. Undefined for external symbols, and for type parameters, which are documented inline.
+   */
   #linkFrom(file, symbol) {
     if (symbol.declarations === undefined || !this.#types.isOurs(symbol)) return undefined
     if (symbol.flags & ts.SymbolFlags.TypeParameter || isDeprecated(symbol)) return undefined
@@ -69,7 +71,7 @@ class Book {
   #writer(file, methods = []) {
     const names = new Map()
     for (const [symbol, home] of this.#homes) {
-      // Of another page, only a name that begins with a capital is surely meant as one.
+      // Link to other pages only for capitalized names, because a lowercase word may not refer to the export.
       const isClear = home.file === ROOT_FILE || /^[A-Z]/.test(home.name)
       if (home.file === file || (isClear && !names.has(home.name))) names.set(home.name, this.#linkFrom(file, symbol))
     }
@@ -125,7 +127,7 @@ class Book {
     ])
   }
 
-  /** The interfaces that the class implements and nobody can import: each is a part of its manual. */
+  /** Returns the unexported interfaces that the class implements. Each becomes a section of its page. */
   #groupsOf(symbol) {
     const named = symbol.declarations[0].heritageClauses.flatMap(({ types }) => types)
     const parts = named.map(({ expression }) => resolved(this.#checker, this.#checker.getSymbolAtLocation(expression)))
@@ -149,7 +151,7 @@ class Book {
       return own.length === 0 ? [] : [`## ${title}`, ...own.flatMap(({ symbol }) => sectionOf(symbol))]
     })
     const others = []
-    // Each may mention more, which this loop then finds.
+    // Rendering a section may add more symbols to the set, and this loop visits those too.
     for (const symbol of this.#unnamed.get(file) ?? []) others.push(...sectionOf(symbol))
     if (others.length > 0) others.unshift('## Types that have no export', 'The types above mention them.')
     const index = groups
@@ -172,7 +174,7 @@ function ofKind(names, kind) {
   return names.filter(({ symbol }) => kindOf(symbol) === kind)
 }
 
-/** As GitHub and the tests of the documentation make it. */
+/** Returns a heading's anchor, as GitHub and the documentation tests compute it. */
 function anchorOf(heading) {
   return heading
     .toLowerCase()

@@ -1,13 +1,14 @@
-// The comment of a declaration in parts, as editors show it: a member without one has that of the interface which its class implements.
+// Parses a declaration's doc comment. As in editors, an undocumented member inherits the comment from the interface
+// that its class implements.
 import ts from 'typescript'
 
 const TAG = /(?:^|\s)@(param|returns|throws|example|defaultValue|template|see)(?=\s|$)/
 
-/** `{ text, params: Map, returns, throws, example, defaultValue }`; what isn't there is empty. */
+/** Returns `{ text, params: Map, returns, throws, example, defaultValue }`. Missing parts are empty. */
 export function commentOf(symbol, checker) {
   const tags = symbol.getJsDocTags(checker).map(({ name, text }) => `@${name} ${ts.displayPartsToString(text)}`)
   const written = [ts.displayPartsToString(symbol.getDocumentationComment(checker)), ...tags].join('\n')
-  // Numbers of hazards are for those who work on the library.
+  // Strip hazard references, which are only meaningful to maintainers.
   const whole = written.replace(/ \(H\d+(, H\d+)*\)/g, '').replace(/\bdocs\/([\w/-]+)\.md\b/g, '[$1](../../$1.md)')
   // A tag may follow a sentence on the same line.
   const [text, ...pieces] = whole.split(TAG)
@@ -21,7 +22,7 @@ export function commentOf(symbol, checker) {
   return comment
 }
 
-/** For a cell of a table: one line. */
+/** Collapses text to one line, for a table cell. */
 export function inOneLine(text) {
   return text
     .replace(/\n\s*- /g, '<br>')

@@ -1,9 +1,9 @@
-// What the entries of the package export, as the compiler sees it in the built types, and the page and heading that each name has.
+// Reads the exports of the package's entry points from the built type declarations.
 import { readFileSync } from 'node:fs'
 import { join, posix, sep } from 'node:path'
 import ts from 'typescript'
 
-/** The compiler's view of all entries of package.json that have types: `{ checker, entries, isOurs }`. */
+/** Loads every package.json entry point that has types into the compiler. Returns `{ checker, entries, isOurs }`. */
 export function readEntries(root) {
   const { exports } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'))
   const places = Object.entries(exports).filter(([, { types }]) => types !== undefined)
@@ -28,7 +28,7 @@ export function readEntries(root) {
     return { name: place === '.' ? 'helios-raft' : place.slice(2), specifier: posix.join('helios-raft', place), names }
   })
   const dist = join(root, 'dist') + sep
-  /** Whether it is declared in this package. */
+  /** Returns whether a symbol is declared in this package. */
   const isOurs = (symbol) =>
     symbol.declarations?.some((each) => join(each.getSourceFile().fileName).startsWith(dist)) ?? false
   return { checker, entries, isOurs }
@@ -38,7 +38,7 @@ export function resolved(checker, symbol) {
   return symbol.flags & ts.SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol
 }
 
-/** The reference shows only the current names. */
+/** Returns whether a symbol is deprecated. The reference omits deprecated names. */
 export function isDeprecated(symbol) {
   return symbol.getJsDocTags().some(({ name }) => name === 'deprecated')
 }
@@ -49,7 +49,7 @@ const KINDS = [
   [ts.SymbolFlags.Variable, 'value'],
 ]
 
-/** 'class', 'function', 'value' or 'type'. */
+/** Returns 'class', 'function', 'value' or 'type'. */
 export function kindOf(symbol) {
   return KINDS.find(([flag]) => symbol.flags & flag)?.[1] ?? 'type'
 }

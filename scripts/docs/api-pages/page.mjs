@@ -1,10 +1,10 @@
-// One export as Markdown: its declaration, what its comment says, and a table of its fields.
+// Renders an export as Markdown: its declaration, its doc comment, and a table of its fields.
 import ts from 'typescript'
 import { commentOf, inOneLine } from './comments.mjs'
 import { isDeprecated, kindOf, resolved } from './exports.mjs'
 import { declared, linkedType, nameOfParameter, withoutUndefined } from './types.mjs'
 
-/** Writes sections of one page. `linkTo(symbol)` and `linkToName(name)` return where a name is explained, seen from that page. */
+/** Renders the sections of one page. `linkTo(symbol)` and `linkToName(name)` return links relative to that page. */
 export class Page {
   #checker
   #isOurs
@@ -20,7 +20,7 @@ export class Page {
     this.#isExported = isExported
   }
 
-  /** What stands below the heading of an export. */
+  /** Renders the body of an export's section. */
   sectionOf(symbol, name) {
     const comment = commentOf(symbol, this.#checker)
     const kind = kindOf(symbol)
@@ -62,7 +62,7 @@ export class Page {
     return parts
   }
 
-  /** What a reader may use of a type: its own members, and by the type that explains them those that it only repeats. */
+  /** Splits a type's public members into its own and the inherited ones, grouped by the parent that documents them. */
   #split(symbol) {
     const [own, inherited] = [[], new Map()]
     const parents = this.#parentsOf(symbol)
@@ -76,7 +76,9 @@ export class Page {
     return { own, inherited }
   }
 
-  /** The exports whose methods this type repeats. Options are shown whole, whatever they extend. */
+  /**
+   * Returns the exported parent types that have methods. Options types are always shown in full, whatever they extend.
+   */
   #parentsOf(symbol) {
     const clauses = symbol.declarations.flatMap(({ heritageClauses }) => heritageClauses ?? [])
     const named = clauses.flatMap(({ types }) =>
@@ -86,7 +88,7 @@ export class Page {
     return parents.filter((parent) => this.#isExported(parent) && usableMembers(parent, this.#checker).some(isMethod))
   }
 
-  /** A table of fields, or nothing. */
+  /** Renders a table of fields, or an empty string if there are none. */
   fieldsOf(fields) {
     if (fields.length === 0) return ''
     const rows = fields.map((field) => {
@@ -99,7 +101,7 @@ export class Page {
     return ['| field | type | |', '|---|---|---|', ...rows].join('\n')
   }
 
-  /** One field by itself. */
+  /** Renders a single field as its own section. */
   fieldOf(field) {
     const { text } = commentOf(field, this.#checker)
     return [code(declared(field.declarations[0])), this.#prose(text, field.name)]
@@ -114,7 +116,7 @@ export class Page {
     return linkedType(node, this.#checker, this.#linkTo)
   }
 
-  /** A function or a method. */
+  /** Renders a function or a method. */
   callOf(symbol, name) {
     const comment = commentOf(symbol, this.#checker)
     const calls = callsOf(symbol)
@@ -139,7 +141,7 @@ export class Page {
     return /\[(?!(?:NodeId|LogIndex|Term)\])\w+\]\(/.test(this.#typed(node))
   }
 
-  /** The keys of an object with options, which a call needs no second page for. */
+  /** Lists the keys of a small options type inline, so that the reader doesn't have to follow a link. */
   #keysOf(type) {
     if (!ts.isTypeReferenceNode(type) || !type.typeName.getText().endsWith('Options')) return ''
     const keys = this.#checker
@@ -149,7 +151,7 @@ export class Page {
     return keys.length > 5 ? '' : keys.join(', ')
   }
 
-  /** Those of which there is more to say than the declaration does. */
+  /** Lists the parameters that have a description, a linked type or option keys. The signature covers the rest. */
   #argumentsOf(call, comment, own) {
     const items = call.parameters.flatMap((parameter) => {
       const [name, type] = [nameOfParameter(parameter), parameter.type && withoutUndefined(parameter.type)]
@@ -167,7 +169,7 @@ export class Page {
     return [errors && `[Errors](../errors.md): ${this.#prose(errors, name)}`, example && code(example, 'js')]
   }
 
-  /** Text of a comment, in which the first mention of each name leads to its explanation. */
+  /** Renders comment text, linking the first mention of each name to its documentation. */
   #prose(text, own) {
     const seen = new Set([own])
     return text.replace(/(?<!\[)`(\w+)`/g, (quoted, name) => {
@@ -182,7 +184,7 @@ export function isMethod(member) {
   return (member.flags & ts.SymbolFlags.Method) !== 0
 }
 
-/** The members that have a name which others may use. */
+/** Returns a type's public, named, non-deprecated members. */
 export function usableMembers(symbol, checker) {
   const hidden = ts.ModifierFlags.Private | ts.ModifierFlags.Protected
   return checker.getPropertiesOfType(checker.getDeclaredTypeOfSymbol(symbol)).filter((member) => {

@@ -1,9 +1,9 @@
-// What can't be read from the types: what an entry is for, and which page says more.
+// Hand-maintained text for the API reference: the purpose of each entry point, and links to related pages.
 import { readFileSync } from 'node:fs'
 
 const page = (text, path) => `[${text}](../../${path})`
 
-/** By name of the entry. */
+/** The introduction of each entry point, by name. */
 export const ABOUT = {
   'helios-raft': `Everything you need to embed a node, except what depends on Node.js, so it also runs in a browser. The main class has its own page: [\`RaftNode\`](raft-node.md).`,
   core: `The protocol by itself, without time, disk and network: for model checkers, simulators and drivers of your own. Programs that embed a node don't need it. ${page('How it works', 'explanation/architecture.md')}.`,
@@ -19,7 +19,7 @@ export const ABOUT = {
   testing: `Tests what you build on the library: state machines, stores, transports, and whole clusters in virtual time. ${page('Which tool is for what', 'reference/testing.md')}.`,
 }
 
-/** Pages that say more about one name. */
+/** Related documentation pages, by export or method name. */
 const MORE = {
   RaftNode: ['start one, step by step', 'how-to/embed.md'],
   RaftNodeOptions: ['all options, with their defaults and limits', 'reference/options.md'],
@@ -48,7 +48,7 @@ const MORE = {
   onLeadership: ['a lock and a scheduler of your own', 'how-to/write-a-lock-or-scheduler.md'],
 }
 
-/** A line that leads to more, or nothing. */
+/** Returns a "More:" line for a name, or an empty string. */
 export function moreAbout(name) {
   return Object.hasOwn(MORE, name) ? `More: ${page(...MORE[name])}.` : ''
 }

@@ -4,7 +4,7 @@ import { resolved } from './exports.mjs'
 
 const WIDE = 100
 
-/** Markdown of a type: code with links in it. `linkTo(symbol)` returns a target, or undefined. */
+/** Renders a type as code with links. `linkTo(symbol)` returns a link target, or undefined. */
 export function linkedType(node, checker, linkTo) {
   const source = node.getSourceFile().text
   let [text, end] = ['', node.getStart()]
@@ -39,7 +39,7 @@ function escaped(text) {
     .replace(/[|[\]*]/g, '\\$&')
 }
 
-/** A declaration as a reader would write it: no `export declare`, and an argument a line where one line is too long. */
+/** Formats a declaration for display: without `export declare`, and with one parameter per line if it is too long. */
 export function declared(node) {
   const plain = withNames(node)
     .replace(/^(export )?(declare )?/, '')
@@ -55,7 +55,7 @@ function inOneLine(code) {
   return code.replace(/\s+/g, ' ').replaceAll('; }', ' }')
 }
 
-/** A parameter that is taken apart where it stands has no name of its own. */
+/** Returns a parameter's name. A destructured parameter has none, so it gets a generic one. */
 export function nameOfParameter({ name, type }) {
   if (ts.isIdentifier(name)) return name.text
   return type !== undefined && /Options\b/.test(type.getText()) ? 'options' : 'other'
@@ -72,7 +72,7 @@ function withNames(node) {
   )
 }
 
-/** The type without the `| undefined` of an option, which `?` says already. */
+/** Strips `| undefined` from an optional type, because `?` already implies it. */
 export function withoutUndefined(type) {
   if (!ts.isUnionTypeNode(type)) return type
   const rest = type.types.filter((each) => each.kind !== ts.SyntaxKind.UndefinedKeyword)

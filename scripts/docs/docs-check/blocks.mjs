@@ -1,16 +1,16 @@
-// The programs in the documentation, and those among them that a test has run.
+// Finds the code samples in the documentation, and determines which of them a test has run.
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
-/** Run by tests that need more than a page does: other machines, clients of Redis, Next.js. */
+/** Samples that are run by separate tests because they need extra setup: other machines, Redis clients or Next.js. */
 const ELSEWHERE = [
   ['docs/how-to/run-on-kubernetes.md', '// app.mjs', 'test/integration/docs/kubernetes.long.test.ts'],
   ['docs/how-to/next-js.md', 'shared-cache.mjs', 'scripts/next-js-guide.mjs'],
   ['examples/atlas-kv/README.md', 'new Cluster([', 'examples/atlas-kv/test/integration/clients.long.test.ts'],
 ]
 
-/** Every block of JavaScript of the pages for users: `{ page, line, code }`. */
+/** Returns every JavaScript block in the user documentation, as `{ page, line, code }`. */
 export function blocksOf(root) {
   const pages = ['docs', 'examples/atlas-kv/docs'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true })
@@ -26,9 +26,9 @@ export function blocksOf(root) {
 }
 
 /**
- * Those that no test has run.
- * @param notes - of the tests: `{ page, directory }` for samples that were written there, `{ loaded }` for a module that Node loaded,
- *   `{ page, code }` for a block that was run in another way
+ * Returns the blocks that no test has run.
+ * @param notes - records from the tests: `{ page, directory }` for samples extracted to a directory, `{ loaded }` for a
+ * module that Node loaded, and `{ page, code }` for a block that was run in another way
  */
 export function blocksNotRun(root, notes) {
   const pagesOf = new Map()

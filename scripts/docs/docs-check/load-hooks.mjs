@@ -1,4 +1,5 @@
-// In a thread of their own: Node asks them for each module.
+// A module loader hook that records which documentation samples are loaded. Node runs it in a separate thread, for
+// every module.
 import { appendFileSync } from 'node:fs'
 
 export async function load(url, context, nextLoad) {

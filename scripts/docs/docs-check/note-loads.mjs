@@ -1,4 +1,4 @@
-// Loaded before a sample of the documentation: notes each module of the sample that Node loads.
+// Preloaded before a documentation sample, to record each of the sample's modules that Node loads.
 import { register } from 'node:module'
 
 register('./load-hooks.mjs', import.meta.url)

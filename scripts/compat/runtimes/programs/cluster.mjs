@@ -1,4 +1,5 @@
-// Three members of `helios-raft/cluster` on disk and TCP, in one process: a lock that one has at a time. The argument is a directory.
+// Runs three `helios-raft/cluster` members on disk and TCP in one process, and checks that a lock is mutually
+// exclusive. The argument is a directory.
 import { createServer } from 'node:net'
 import { openCluster } from 'helios-raft/cluster'
 import { expect } from './counter.mjs'

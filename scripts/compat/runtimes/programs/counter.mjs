@@ -1,4 +1,4 @@
-// The state machine of all these programs: a sum.
+// The state machine shared by these test programs: a running sum.
 export class Counter {
   sum = 0
   apply = (by) => (this.sum += by)
@@ -14,7 +14,7 @@ export class Counter {
   }
 }
 
-/** Throws when two values differ. Programs that come to their end print `ok`. */
+/** Throws if two values differ. Each program prints `ok` when it completes. */
 export function expect(found, wanted) {
   const [is, should] = [found, wanted].map((value) => JSON.stringify(value))
   if (is !== should) throw new Error(`expected ${should}, got ${is}`)

@@ -1,4 +1,5 @@
-// One life of a node on disk: `wal` or `level`, the directory, what an earlier life left, and `kill` to end without closing anything.
+// Runs one incarnation of a node on disk. Arguments: `wal` or `level`, the directory, the sum expected from earlier
+// runs, and optionally `kill` to exit without closing anything.
 import { MemoryNetwork, RaftNode } from 'helios-raft'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'

@@ -1,4 +1,5 @@
-// Three nodes over TCP, and a stranger that they refuse. The argument is what protects them: `secret`, or a directory of certificates.
+// Runs three nodes over TCP, and checks that they reject an unauthorized node. The argument selects the authentication:
+// `secret`, or a directory of certificates.
 import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { memoryStorage, RaftNode } from 'helios-raft'

@@ -1,4 +1,4 @@
-// A state machine against its contract, and a cluster of it under faults that a seed decides.
+// Runs the state machine conformance suite, then a seeded simulation of a cluster with fault injection.
 import fc from 'fast-check'
 import { simulate, testStateMachine } from 'helios-raft/testing'
 import { Counter, expect } from './counter.mjs'
