@@ -2,8 +2,7 @@
 // previous one has completed, so that reads see the connection's own writes. Its memory counts towards the limit shared
 // by all connections.
 //
-//   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to
-//   bytes)
+//   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
 import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
 import { endpointIn } from '../node/addresses.js'

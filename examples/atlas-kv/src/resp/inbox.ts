@@ -50,7 +50,7 @@ export class Inbox {
     this.#parser = new RespParser(() => (session.identity === null ? STRANGER_LIMITS : usual))
   }
 
-  /** Whether `takeBatch` may find a command. */
+  /** Whether `takeUp` may find a command. */
   get hasNews(): boolean {
     return this.#hasNews
   }

@@ -17,7 +17,7 @@ export class Database {
   #now: number
   /** Expired keys that are waiting to be swept. They are still in the table, unless they were overwritten. */
   #expired: ExpiryBranch[] = []
-  /** Undo log: the previous entry of each key written since `beginUndo`. */
+  /** Undo log: the previous entry of each key written since `remember`. */
   #before: [key: ByteString, entry: MarkedEntry | null][] | null = null
   #follower: ChangeFollower | null = null
 

@@ -16,7 +16,7 @@ export function markOf(key: ByteString, { value, expireAt, index }: KvEntry): nu
   return typeof value === 'string' ? sampledText(keyed, value) : sampledBytes(keyed, value)
 }
 
-/** Returns the bits above the lower 32, which `mix` ignores. */
+/** Returns the bits above the lower 32, which `stir` ignores. */
 function highHalf(number: number): number {
   return number < HALF ? 0 : Math.floor(number / HALF)
 }
