@@ -12,7 +12,7 @@ const ROUNDS = 15
 /** Number of watchers of each kind. */
 const WATCHERS = 20
 const CHANGES = 4
-const AT_ONCE = 250
+const CONCURRENCY = 250
 
 setFlagsFromString('--expose-gc')
 const collect = runInNewContext('gc')
@@ -35,8 +35,8 @@ const cluster = await openCluster({
 const map = cluster.map('settings')
 
 async function setAll(round) {
-  for (let from = 0; from < count; from += AT_ONCE) {
-    const some = keys.slice(from, from + AT_ONCE)
+  for (let from = 0; from < count; from += CONCURRENCY) {
+    const some = keys.slice(from, from + CONCURRENCY)
     await Promise.all(some.map((key) => map.set(key, { round, text: 'what a setting may say' })))
   }
 }
@@ -68,16 +68,16 @@ for (const [what, some] of [
 }
 plain.clear()
 
-const told = { quick: 0, resets: 0 }
+const delivered = { quick: 0, resets: 0 }
 const ending = new AbortController()
 const { signal } = ending
 async function follow(pauseMs) {
   let version = 0
   for await (const change of map.watch({ signal })) {
-    if (change.type === 'reset') told.resets += 1
+    if (change.type === 'reset') delivered.resets += 1
     else if (version > 0 && change.version !== version + 1) throw new Error(`${change.version} after ${version}`)
     version = change.version
-    if (pauseMs === 0) told.quick += 1
+    if (pauseMs === 0) delivered.quick += 1
     else await new Promise((resolve) => setTimeout(resolve, pauseMs))
   }
 }
@@ -90,6 +90,6 @@ for (let round = 1; round <= CHANGES; round++) {
 ending.abort()
 await Promise.all(watchers)
 console.log(
-  `told ${told.quick} changes to quick readers, ${told.resets} resets to slow ones, nothing to ${never.length}`,
+  `told ${delivered.quick} changes to quick readers, ${delivered.resets} resets to slow ones, nothing to ${never.length}`,
 )
 await cluster.close()

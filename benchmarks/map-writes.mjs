@@ -94,7 +94,7 @@ async function ask(child, call, request) {
 }
 
 /** Starts a new cluster and passes the name and value of each measurement to the callback. */
-async function measure(checkout, layer, note) {
+async function measure(checkout, layer, record) {
   const ids = layer === 'alone' ? ['a'] : ['a', 'b', 'c']
   const members = await freeAddresses(ids)
   const all = ids.map((id) => fork(fileURLToPath(import.meta.url), [JSON.stringify({ checkout, layer, id, members })]))
@@ -114,7 +114,7 @@ async function measure(checkout, layer, note) {
     return { count, usEach: ((await cpuUs()) - before) / count }
   }
   const first = await load({ callers: 1, writes: FIRST_WRITES })
-  note(`s of processor time for the first ${FIRST_WRITES} writes, in a row`, (first.usEach * FIRST_WRITES) / 1e6)
+  record(`s of processor time for the first ${FIRST_WRITES} writes, in a row`, (first.usEach * FIRST_WRITES) / 1e6)
   const end = () => {
     for (const child of all) child.off('exit', fail).kill('SIGKILL')
     return Promise.all(all.map((child) => once(child, 'exit')))
@@ -123,13 +123,13 @@ async function measure(checkout, layer, note) {
   await load({ callers: 64, seconds: SECONDS })
   for (const callers of CALLERS) {
     const { count, usEach } = await load({ callers, seconds: SECONDS })
-    note(`µs of processor time a write, ${callers} callers`, usEach)
-    note(`writes a second, ${callers} callers`, count / SECONDS)
+    record(`µs of processor time a write, ${callers} callers`, usEach)
+    record(`writes a second, ${callers} callers`, count / SECONDS)
   }
   const answeredAt = await ask(leader, 'lone')
   await sleep(300)
   for (const follower of all.filter((child) => child !== leader))
-    for (const [at, ms] of (await ask(follower, 'appliedAt')).entries()) note('lag', ms - answeredAt[at])
+    for (const [at, ms] of (await ask(follower, 'appliedAt')).entries()) record('lag', ms - answeredAt[at])
   return end()
 }
 

@@ -16,7 +16,7 @@ async function cpuMicros(work) {
 }
 
 /** Returns the CPU time of one observation, in µs. */
-async function priceOf(instrument) {
+async function costOf(instrument) {
   const observe = () => {
     for (let i = 0; i < OBSERVATIONS; i++)
       instrument.observe('raft_proposal_stage_seconds', 0.003, { node: 'a', stage: 'commit' })
@@ -26,10 +26,10 @@ async function priceOf(instrument) {
 }
 
 const metrics = prometheusInstrumentation({ register: new Registry() })
-const price = await priceOf(metrics)
-let told = 0
+const price = await costOf(metrics)
+let callCount = 0
 const counting = (method) => (name, value, labels) => {
-  told += 1
+  callCount += 1
   metrics[method](name, value, labels)
 }
 const instrumentation = [{ ...metrics, count: counting('count'), observe: counting('observe') }]
@@ -54,9 +54,9 @@ for (const callers of [1, 16, 256]) {
   const call = async () => {
     for (let i = 0; i < each; i++) await leader.propose('x'.repeat(100))
   }
-  told = 0
+  callCount = 0
   const micros = (await cpuMicros(() => Promise.all(Array.from({ length: callers }, call)))) / (callers * each)
-  const cost = (told / (callers * each)) * price
+  const cost = (callCount / (callers * each)) * price
   const [proposal, ofMetrics] = [micros.toFixed(1), cost.toFixed(2)]
   console.log(
     `callers=${callers} cpuMicrosPerProposal=${proposal} ofMetrics=${ofMetrics} percent=${((100 * cost) / micros).toFixed(1)}`,

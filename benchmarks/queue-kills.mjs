@@ -22,7 +22,7 @@ const LOAD = new URL('./queues/kills-load.mjs', import.meta.url)
 /** Uptime of a process before it is killed again. */
 const UP_MS = 3_000
 /** Timeout for each wait. BullMQ can take up to a minute to detect a stalled job. */
-const PATIENCE_MS = 120_000
+const TIMEOUT_MS = 120_000
 const ROWS = {
   worker: { title: 'a worker, restarted at once', victim: 'b', restarts: true },
   gone: { title: 'a worker that stays away', victim: 'b', restarts: false },
@@ -43,10 +43,10 @@ function ask(child, ...question) {
   return answerOf(child)
 }
 
-async function until(what, isSo) {
-  const deadline = nowMs() + PATIENCE_MS
-  while (!(await isSo())) {
-    if (nowMs() > deadline) throw new Error(`waited ${PATIENCE_MS} ms for ${what}`)
+async function until(what, condition) {
+  const deadline = nowMs() + TIMEOUT_MS
+  while (!(await condition())) {
+    if (nowMs() > deadline) throw new Error(`waited ${TIMEOUT_MS} ms for ${what}`)
     await pause(100)
   }
 }

@@ -44,7 +44,7 @@ const shared = {
 const nodes = IDS.map((id) => new RaftNode({ id, ...shared, transport: network.transport(id), ...memoryStorage() }))
 
 /** Returns the CPU time per proposal, in µs. */
-async function priceWith(instrument, callers) {
+async function costWith(instrument, callers) {
   current = instrument
   const leader = nodes.find((node) => node.isLeader)
   const call = async () => {
@@ -63,8 +63,8 @@ for (const callers of [16, 256]) {
   for (const [name, instrument] of Object.entries(INSTRUMENTS)) {
     const pairs = []
     for (let round = -3; round < ROUNDS; round++) {
-      const without = await priceWith(nothing, callers)
-      const price = await priceWith(instrument, callers)
+      const without = await costWith(nothing, callers)
+      const price = await costWith(instrument, callers)
       if (round >= 0) pairs.push({ without, more: price - without })
     }
     const [without, more] = [median(pairs.map((pair) => pair.without)), median(pairs.map((pair) => pair.more))]

@@ -29,7 +29,7 @@ async function simulated(options, seed, use) {
 }
 
 /** Measures how long writes are unavailable after the leader is partitioned away, as if its machine had failed. */
-async function awayMs(options, seed) {
+async function downtimeMs(options, seed) {
   return simulated(options, seed, async (cluster) => {
     await cluster.advance(1_000 + 37 * seed)
     const lost = cluster.leader.id
@@ -45,7 +45,7 @@ async function awayMs(options, seed) {
 async function failovers() {
   for (const options of TIMINGS) {
     const times = []
-    for (let seed = 1; seed <= RUNS; seed++) times.push(await awayMs(options, seed))
+    for (let seed = 1; seed <= RUNS; seed++) times.push(await downtimeMs(options, seed))
     const [median, worst] = [sorted(times)[RUNS / 2], Math.max(...times)].map(Math.round)
     console.log(`away electionTimeoutMs=${options.electionTimeoutMs} medianMs=${median} worstMs=${worst}`)
   }

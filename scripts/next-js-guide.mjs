@@ -14,7 +14,7 @@ import { freePorts } from './compat/free-ports.mjs'
 const IDS = ['a', 'b', 'c']
 /** A page and a route handler for each kind of cache. */
 const PATHS = ['/', '/used', '/data', '/data?used']
-const PATIENCE_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 const APPLICATION = {
   'app/layout.js': 'export default ({ children }) => <html><body>{children}</body></html>',
@@ -101,7 +101,7 @@ async function shows(price) {
 }
 
 async function eventually(check) {
-  for (const until = Date.now() + PATIENCE_MS; Date.now() < until; await pause(100)) {
+  for (const until = Date.now() + TIMEOUT_MS; Date.now() < until; await pause(100)) {
     try {
       return await check()
     } catch {
@@ -128,17 +128,17 @@ async function tryBuild(extra) {
   // Check that caching is active, or the checks below would pass even without a cache.
   write('price', '9')
   await shows(0)
-  const atOnce = { profile: { expire: 0 } }
-  await change('a', 1, atOnce)
+  const expireNow = { profile: { expire: 0 } }
+  await change('a', 1, expireNow)
   await change('b', 2, { path: '/' })
   await change('c', 3, { profile: 'max' })
   await end('c', 'SIGTERM')
-  await change('a', 4, atOnce)
+  await change('a', 4, expireNow)
   await start('c')
   await eventually(() => shows(4))
   await Promise.all([end('b', 'SIGKILL'), end('c', 'SIGKILL')])
   await shows(4)
-  await change('a', 5, atOnce)
+  await change('a', 5, expireNow)
   await end('a', 'SIGKILL')
 }
 

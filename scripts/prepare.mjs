@@ -6,7 +6,7 @@ import { existsSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { COMPILER, isCommonJsStale } from './build/compiler.mjs'
-import { noteInstalled } from './build/installed.mjs'
+import { markInstalled } from './build/installed.mjs'
 
 const root = fileURLToPath(new URL('..', import.meta.url))
 const { npm_command: command, npm_config_local_prefix: project, HELIOS_RAFT_BUILDS_LATER: buildsLater } = process.env
@@ -29,7 +29,7 @@ function run(args) {
 }
 
 if (existsSync(COMPILER)) {
-  if (isProjectOfNpm && ['ci', 'install'].includes(command)) noteInstalled()
+  if (isProjectOfNpm && ['ci', 'install'].includes(command)) markInstalled()
   // scripts/ensure.mjs compiles after its install, and checks the types.
   if (buildsLater === undefined) process.exitCode = compile()
 } else if (isLinkedByNpm && !existsSync(join(root, 'dist/index.js'))) {

@@ -21,7 +21,7 @@ if (process.argv.length > (isDeployment ? 3 : 2)) {
 }
 
 const root = fileURLToPath(new URL('..', import.meta.url))
-const PATIENCE_MS = 90_000
+const TIMEOUT_MS = 90_000
 /** How long a process runs the job before it is stopped. */
 const WORK_MS = 3_000
 /** A readiness probe, because a rollout stops the next process only when all are ready. */
@@ -51,11 +51,11 @@ function watch(child) {
 }
 
 async function until(find, failure) {
-  for (const end = Date.now() + PATIENCE_MS; Date.now() < end; await sleep(20)) {
+  for (const end = Date.now() + TIMEOUT_MS; Date.now() < end; await sleep(20)) {
     const found = find()
     if (found) return found
   }
-  throw new Error(`${failure} within ${PATIENCE_MS / 1000} s`)
+  throw new Error(`${failure} within ${TIMEOUT_MS / 1000} s`)
 }
 
 /**

@@ -7,13 +7,14 @@ import { openQueues } from './adapters.mjs'
 const CALLERS = 4
 const ADD_PAUSE_MS = 20
 const JOB_MS = 50
-const AT_ONCE = 10
+const CONCURRENCY = 10
 
 const settings = JSON.parse(process.argv[2])
 process.on('disconnect', () => process.exit(1))
 
 /** Appends an event to the ledger. On Linux, all processes share the same monotonic clock. */
-const note = (what, job) => appendFileSync(settings.ledger, `${what} ${job} ${process.hrtime.bigint() / 1_000_000n}\n`)
+const record = (what, job) =>
+  appendFileSync(settings.ledger, `${what} ${job} ${process.hrtime.bigint() / 1_000_000n}\n`)
 
 const { cluster, queueOf } = await openQueues(settings)
 // Connection errors are expected here. Their impact shows up in the ledger.
@@ -27,21 +28,21 @@ async function keepAdding() {
   while (isAdding) {
     const job = added++
     await queue.add({ job }).then(
-      () => note('added', job),
-      () => note('rejected', job),
+      () => record('added', job),
+      () => record('rejected', job),
     )
     await pause(ADD_PAUSE_MS)
   }
 }
 
 async function run({ data }) {
-  note('began', data.job)
+  record('began', data.job)
   onBegin()
   await pause(JOB_MS)
-  note('ended', data.job)
+  record('ended', data.job)
 }
 
-const ANSWERS = {
+const HANDLERS = {
   add() {
     isAdding = true
     callers = Array.from({ length: CALLERS }, keepAdding)
@@ -63,6 +64,6 @@ const ANSWERS = {
 }
 
 await queue.unfinished()
-if (settings.works) queue.work(run, AT_ONCE)
-process.on('message', async ([question, argument]) => process.send({ answer: await ANSWERS[question](argument) }))
+if (settings.works) queue.work(run, CONCURRENCY)
+process.on('message', async ([question, argument]) => process.send({ answer: await HANDLERS[question](argument) }))
 process.send({})

@@ -9,7 +9,7 @@ const WARM_MS = 1_500
 const MEASURED_MS = 2_000
 /** An idle BullMQ worker polls Redis every 5 s. */
 const IDLE_MS = 5_000
-const AT_ONCE = 50
+const CONCURRENCY = 50
 const STARTS = 500
 const WAITING = 100_000
 const TO_RUN = 40_000
@@ -44,11 +44,11 @@ async function jobs(queue, waiting) {
     while (performance.now() < began + forMs && count < untilCount) await pause(20)
     return ((count - before) * 1_000) / (performance.now() - began)
   }
-  const stop = queue.work(async () => void count++, AT_ONCE)
+  const stop = queue.work(async () => void count++, CONCURRENCY)
   await phase(WARM_MS, waiting * 0.4)
   const rate = await phase(MEASURED_MS, waiting * 0.9)
   await stop()
-  return { [`empty jobs a second, ${AT_ONCE} at a time`]: rate }
+  return { [`empty jobs a second, ${CONCURRENCY} at a time`]: rate }
 }
 
 async function addsPerSecond(queue, callers, forMs) {
@@ -70,7 +70,7 @@ async function adds(queue) {
 /** Measures the latency from `add` to job start. The first jobs, added without pauses, are a warm-up. */
 async function start(queue) {
   let started = () => {}
-  const stop = queue.work(async () => started(performance.now()), AT_ONCE)
+  const stop = queue.work(async () => started(performance.now()), CONCURRENCY)
   const msUntilStart = async () => {
     const running = new Promise((resolve) => (started = resolve))
     const began = performance.now()
@@ -92,7 +92,7 @@ async function start(queue) {
 }
 
 async function idle(queue) {
-  queue.work(async () => {}, AT_ONCE)
+  queue.work(async () => {}, CONCURRENCY)
   await queue.add(DATA)
   await pause(WARM_MS)
   const before = new Map(processes().map((pid) => [pid, busyMs(pid)]))

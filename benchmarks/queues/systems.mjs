@@ -56,7 +56,7 @@ export async function inDirectory(use) {
   return result
 }
 
-export const program = (url, settings) => followed(fork(url, [JSON.stringify(settings)], { execArgv: ['--expose-gc'] }))
+export const program = (url, settings) => track(fork(url, [JSON.stringify(settings)], { execArgv: ['--expose-gc'] }))
 
 /** Sends SIGKILL to the process and its children. */
 export async function kill(child) {
@@ -120,20 +120,20 @@ function output(command, flags, options) {
 }
 
 function serve(command, flags, options) {
-  const server = followed(spawn(command, flags, options))
-  let said = ''
+  const server = track(spawn(command, flags, options))
+  let captured = ''
   return new Promise((ready, reject) => {
-    const hear = (text) => {
-      said = `${said}${text}`.slice(-2_000)
-      if (/ready to accept/i.test(said)) ready(server)
+    const onData = (text) => {
+      captured = `${captured}${text}`.slice(-2_000)
+      if (/ready to accept/i.test(captured)) ready(server)
     }
-    server.stdout.on('data', hear)
-    server.stderr.on('data', hear)
-    server.once('exit', () => reject(new Error(`${command} ended before it was ready:\n${said}`)))
+    server.stdout.on('data', onData)
+    server.stderr.on('data', onData)
+    server.once('exit', () => reject(new Error(`${command} ended before it was ready:\n${captured}`)))
   })
 }
 
-function followed(child) {
+function track(child) {
   children.add(child)
   child.once('exit', () => children.delete(child))
   return child

@@ -17,7 +17,7 @@ import { readsBenchmark } from './questions/reads.js'
 import { type Report, writeJson } from './report/report.js'
 import { restartBenchmark } from './questions/restart.js'
 import type { Progress, Result } from './measure/rounds.js'
-import { judged } from './report/targets.js'
+import { evaluateTarget } from './report/targets.js'
 import { snapshotBenchmark } from './questions/snapshot.js'
 import { soakBenchmark } from './questions/soak.js'
 import { startBenchmark } from './questions/start.js'
@@ -58,7 +58,7 @@ export async function runBenchmark<N extends ProgramName>(
   // A figure is missing if the options excluded the case that it measures.
   const targets = (Object.keys(figures) as TargetName[]).flatMap((name) => {
     const figure = figures[name] ?? Number.NaN
-    return Number.isNaN(figure) ? [] : [judged(libraryTarget(name), figure, reasons[name])]
+    return Number.isNaN(figure) ? [] : [evaluateTarget(libraryTarget(name), figure, reasons[name])]
   })
   const report: Report = { benchmark, conditions, options, notes, tables, figures, targets }
   writeJson(options.json, report)

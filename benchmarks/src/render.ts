@@ -5,7 +5,7 @@ import { basename, dirname, join } from 'node:path'
 import { chartOf } from './report/chart.js'
 import { UsageError } from './base/command-line.js'
 import { BENCHMARKS, type OptionsOf } from './questions/options.js'
-import { type Report, tableLines, where } from './report/report.js'
+import { type Report, tableLines, describeConditions } from './report/report.js'
 
 const BEGIN = '<!-- results: npm run bench -- render -->'
 const END = '<!-- end of results -->'
@@ -58,7 +58,7 @@ export function replaceResults(page: string, text: string): string {
 /** Renders a report as a page section. Its charts are added to `charts`, keyed by their paths relative to the page. */
 export function reportLines(report: Report, folder: string, charts: Map<string, string>): readonly string[] {
   const { benchmark, conditions, notes, tables } = report
-  const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, where(conditions)]
+  const lines = ['', `### ${benchmark}`, '', `${commandOf(benchmark)}  `, describeConditions(conditions)]
   lines.push(...notes.map((note) => `${note}  `))
   for (const [position, table] of tables.entries()) {
     lines.push(...tableLines(table))

@@ -14,8 +14,8 @@ exit: 0, 1 when something failed, 2 for a wrong command line`
 let signalled: NodeJS.Signals | null = null
 
 async function run(args: readonly string[]): Promise<number> {
-  const stranger = args.find((arg) => arg !== '--long')
-  if (stranger !== undefined) throw new UsageError(`unexpected argument '${stranger}'`)
+  const unknownArg = args.find((arg) => arg !== '--long')
+  if (unknownArg !== undefined) throw new UsageError(`unexpected argument '${unknownArg}'`)
   const steps = [
     ['store'],
     ['main', ...args],
@@ -29,23 +29,23 @@ async function run(args: readonly string[]): Promise<number> {
   for (const [position, step] of steps.entries()) {
     const minutes = Math.round((performance.now() - began) / 60_000)
     progress(`step ${position + 1} of ${steps.length}, after ${minutes} minutes`)
-    hasFailed = (await statusOf(step)) !== 0 || hasFailed
+    hasFailed = (await runStep(step)) !== 0 || hasFailed
     if (signalled !== null) break
   }
   return hasFailed ? 1 : 0
 }
 
 /** Runs a program, forwarding signals to it. Resolves with its exit code, or null if it was killed by a signal. */
-async function statusOf([name = '', ...args]: readonly string[]): Promise<number | null> {
+async function runStep([name = '', ...args]: readonly string[]): Promise<number | null> {
   const program = fileURLToPath(new URL(`../${name}.mjs`, import.meta.url))
   const child = spawn(process.execPath, [program, ...args], { stdio: 'inherit' })
-  const passOn = (signal: NodeJS.Signals) => {
+  const forwardSignal = (signal: NodeJS.Signals) => {
     signalled = signal
     child.kill(signal)
   }
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, passOn)
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, forwardSignal)
   const [status] = (await once(child, 'exit')) as [number | null]
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, passOn)
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.off(signal, forwardSignal)
   return status
 }
 

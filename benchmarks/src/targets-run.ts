@@ -4,10 +4,10 @@ import { UsageError } from './base/command-line.js'
 import { libraryTarget, type TargetName } from './report/library-targets.js'
 import { BENCHMARKS, type OptionsOf } from './questions/options.js'
 import { type ProgramName, runBenchmark } from './programs.js'
-import { type Report, where, writeJson } from './report/report.js'
+import { type Report, describeConditions, writeJson } from './report/report.js'
 import type { Progress } from './measure/rounds.js'
 import { BEST_STORE, DURABLE_STORES } from './cluster/stores.js'
-import { type Judged, judged, statusOf, targetLine } from './report/targets.js'
+import { type TargetResult, evaluateTarget, exitCodeOf, targetLine } from './report/targets.js'
 
 /**
  * Maximum wait for an idle machine between two benchmarks, in seconds. Short, because any load comes from the previous
@@ -69,35 +69,35 @@ export async function runTargets(
   print: (line: string) => void,
 ): Promise<number> {
   const parts = chosen(options)
-  const all: Judged[] = []
+  const all: TargetResult[] = []
   let hasFailed = false
   for (const [position, { benchmark, options: own, targets }] of parts.entries()) {
-    const say: Progress = (line) => progress(`[${position + 1}/${parts.length} ${benchmark}] ${line}`)
+    const log: Progress = (line) => progress(`[${position + 1}/${parts.length} ${benchmark}] ${line}`)
     const { directory } = options
     const idleSeconds = position === 0 ? options.idleSeconds : Math.min(PAUSE_SECONDS, options.idleSeconds)
     const json = `${directory}/${benchmark}.json`
     const given = { ...BENCHMARKS[benchmark].defaults, ...own, directory, idleSeconds, json }
-    const report = await reportOf(() => runBenchmark(benchmark, given as OptionsOf<typeof benchmark>, say), say)
+    const report = await reportOf(() => runBenchmark(benchmark, given as OptionsOf<typeof benchmark>, log), log)
     hasFailed ||= report === null
     if (position === 0 && report !== null)
-      for (const line of where(report.conditions).split('\n')) print(`# ${line.trim()}`)
+      for (const line of describeConditions(report.conditions).split('\n')) print(`# ${line.trim()}`)
     for (const name of targets) {
       const found = report?.targets?.find((each) => each.name === name)
-      all.push(found ?? judged(libraryTarget(name), Number.NaN, 'it was not measured'))
-      print(targetLine(all.at(-1) as Judged))
+      all.push(found ?? evaluateTarget(libraryTarget(name), Number.NaN, 'it was not measured'))
+      print(targetLine(all.at(-1) as TargetResult))
     }
   }
   writeJson(options.json, { lines: all.map(targetLine) })
-  return hasFailed ? 1 : statusOf(all, options.strict)
+  return hasFailed ? 1 : exitCodeOf(all, options.strict)
 }
 
 /** @throws UsageError naming a benchmark without targets */
 export function chosen({ long, only }: Pick<OptionsOf<'targets'>, 'long' | 'only'>): readonly Part[] {
   const all = [...SHORT, ...LONG]
-  const stranger = only.find((name) => !all.some(({ benchmark }) => benchmark === name))
-  if (stranger !== undefined)
+  const unknownName = only.find((name) => !all.some(({ benchmark }) => benchmark === name))
+  if (unknownName !== undefined)
     throw new UsageError(
-      `--only has '${stranger}': there are targets only of ${all.map((each) => each.benchmark).join(', ')}`,
+      `--only has '${unknownName}': there are targets only of ${all.map((each) => each.benchmark).join(', ')}`,
     )
   if (only.length > 0) return all.filter(({ benchmark }) => only.includes(benchmark))
   return long ? all : SHORT

@@ -9,7 +9,7 @@ const WARM_MS = 1_500
 const FIRST_WARM_MS = 4_000
 const MEASURED_MS = 2_000
 const CLIENTS = 48
-const PATIENCE_MS = 20_000
+const TIMEOUT_MS = 20_000
 const TEXT = 'x'.repeat(200)
 
 /**
@@ -22,9 +22,9 @@ async function measure(clients, step, warmMs = WARM_MS) {
   const tookMs = []
   const stuck = setTimeout(
     () => {
-      throw new Error(`an answer or a broadcast did not come within ${PATIENCE_MS} ms`)
+      throw new Error(`an answer or a broadcast did not come within ${TIMEOUT_MS} ms`)
     },
-    warmMs + MEASURED_MS + PATIENCE_MS,
+    warmMs + MEASURED_MS + TIMEOUT_MS,
   )
   const run = async (_, client) => {
     for (let turn = 0, began = performance.now(); began < until; turn++, began = performance.now()) {
@@ -39,7 +39,7 @@ async function measure(clients, step, warmMs = WARM_MS) {
   return { rate: (1_000 * tookMs.length) / MEASURED_MS, p50: at(0.5), p99: at(0.99) }
 }
 
-function askerOf(ports) {
+function createRequester(ports) {
   const agent = new Agent({ keepAlive: true })
   return (turn, options) =>
     new Promise((resolve, reject) => {
@@ -53,7 +53,7 @@ function askerOf(ports) {
 }
 
 async function sessions(ports) {
-  const ask = askerOf(ports)
+  const ask = createRequester(ports)
   const users = Array.from({ length: CLIENTS }, () => ({ headers: {}, pieces: 0 }))
   const step = async (client, turn) => {
     const user = users[client]
@@ -68,7 +68,7 @@ async function sessions(ports) {
 }
 
 async function limits(ports) {
-  const ask = askerOf(ports)
+  const ask = createRequester(ports)
   const within = await measure(CLIENTS, async (user, turn) => {
     const { status } = await ask(user + turn, { path: '/within', headers: { user } })
     if (status !== 200) throw new Error(`a request within its limit got the status ${status}`)

@@ -10,9 +10,9 @@ export const JOINED = 'joined'
 /**
  * Entry points that stay unbundled. Tests don't need a fast start, and some read files relative to their own module.
  */
-const KEPT = ['./testing']
+const UNBUNDLED = ['./testing']
 const IMPORT = /^(?:import|export)\s(?:[\w$*{},\s]+\sfrom\s+)?['"](\.[^'"]+)['"]/gm
-const NEIGHBOUR = /new URL\('(\.[^']*)', import\.meta\.url\)/g
+const RELATIVE_URL = /new URL\('(\.[^']*)', import\.meta\.url\)/g
 
 /** Prefix of the runtime helpers that the bundler injects. */
 const HELPERS = '@oxc-project/runtime/'
@@ -31,9 +31,9 @@ export function failOnWarning(level, log) {
  */
 export function movedTo(folder) {
   const handler = (code, file) => {
-    if (code.replaceAll(NEIGHBOUR, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta'))
+    if (code.replaceAll(RELATIVE_URL, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta'))
       throw new Error(`${file} is moved by the bundler: use import.meta only as new URL('./file.js', import.meta.url)`)
-    const moved = code.replaceAll(NEIGHBOUR, (_, path) => {
+    const moved = code.replaceAll(RELATIVE_URL, (_, path) => {
       const target = relative(folder, join(dirname(file), path)).replaceAll(sep, '/')
       return `new URL('${target}${path.endsWith('/') ? '/' : ''}', import.meta.url)`
     })
@@ -52,10 +52,10 @@ export function filesOf(entry) {
 }
 
 /** @param stage - the staging directory, which contains only the compiled package */
-export async function joinLibrary(stage) {
+export async function bundleLibrary(stage) {
   const dist = join(stage, 'dist')
   const { exports } = JSON.parse(readFileSync(join(stage, 'package.json'), 'utf8'))
-  const entries = Object.entries(exports).filter(([name, { default: file }]) => file && !KEPT.includes(name))
+  const entries = Object.entries(exports).filter(([name, { default: file }]) => file && !UNBUNDLED.includes(name))
   /**
    * Maps each file to the entry points that load it. Files with the same set are bundled together, so that no entry
    * point loads unneeded code.
@@ -68,7 +68,7 @@ export async function joinLibrary(stage) {
     input: Object.fromEntries([...users.keys()].map((file) => [nameOf(file), file])),
     platform: 'node',
     external: isPackage,
-    plugins: [{ name: 'maps-of-the-compiler', load: withItsMap }, movedTo(join(dist, JOINED))],
+    plugins: [{ name: 'maps-of-the-compiler', load: loadWithSourceMap }, movedTo(join(dist, JOINED))],
     onLog: failOnWarning,
   })
   await bundle.write({
@@ -95,7 +95,7 @@ export async function joinLibrary(stage) {
 }
 
 /** Loads a file with its source map, so that debuggers can still map to the TypeScript. */
-function withItsMap(file) {
+function loadWithSourceMap(file) {
   const map = `${file}.map`
   if (!existsSync(map)) return null
   return { code: readFileSync(file, 'utf8'), map: JSON.parse(readFileSync(map, 'utf8')) }

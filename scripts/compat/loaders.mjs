@@ -12,7 +12,7 @@ import { packLibrary } from '../release/packed-library.mjs'
 import { putIntoPage, tableOf } from './runtimes/table.mjs'
 import { reasonIn } from './runtimes/trials.mjs'
 
-const PATIENCE_MS = 300_000
+const TIMEOUT_MS = 300_000
 const env = {
   // Drop this project's npm_* variables, so that they don't affect npm in another project.
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('npm_'))),
@@ -43,7 +43,7 @@ function problemOf(loader, kind, folder) {
   const installed = (word) =>
     existsSync(join(folder, 'node_modules', word)) ? join(folder, 'node_modules', word) : word
   for (const args of loader.commands(kind)) {
-    const options = { cwd, env, encoding: 'utf8', timeout: PATIENCE_MS }
+    const options = { cwd, env, encoding: 'utf8', timeout: TIMEOUT_MS }
     const { status, signal, stdout, stderr } = spawnSync(process.execPath, args.map(installed), options)
     if (status === 0) continue
     // Truncate long lines: Node.js prints the source line that threw, which can be an entire minified bundle.

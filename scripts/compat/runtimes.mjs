@@ -24,7 +24,7 @@ function run(program, args, cwd) {
 }
 
 /** Fills an empty folder with the packages, the test programs, and certificates from two authorities. */
-async function plant(folder) {
+async function prepareFolder(folder) {
   const { tarball } = await packLibrary(folder)
   const atlas = run(process.execPath, [join(root, 'examples/atlas-kv/scripts/pack.mjs'), folder], root).trim()
   writeFileSync(join(folder, 'package.json'), '{ "private": true, "type": "module" }\n')
@@ -52,7 +52,7 @@ if (chosen.length === 0) {
 }
 const folder = mkdtempSync(join(tmpdir(), 'helios-raft-runtimes-'))
 try {
-  await plant(folder)
+  await prepareFolder(folder)
   const results = []
   for (const runtime of chosen) {
     const program = [await binaryOf(runtime), ...(runtime.args ?? [])]

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { joinLibrary } from '../build/join-library.mjs'
+import { bundleLibrary } from '../build/join-library.mjs'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 
@@ -40,7 +40,7 @@ export async function packLibrary(directory) {
   const stage = mkdtempSync(join(tmpdir(), 'helios-raft-pack-'))
   try {
     const contents = unpack(pack(root, stage).tarball, stage)
-    await joinLibrary(contents)
+    await bundleLibrary(contents)
     mkdirSync(directory, { recursive: true })
     return pack(contents, directory)
   } finally {

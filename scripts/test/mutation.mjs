@@ -47,7 +47,7 @@ function linesSince(commit) {
 }
 
 /** Removes the mutants that a partial run skipped from the incremental report, because they have no result to reuse. */
-function forgetSkipped(file) {
+function dropSkipped(file) {
   if (!existsSync(file)) return
   const report = JSON.parse(readFileSync(file, 'utf8'))
   for (const each of Object.values(report.files))
@@ -96,7 +96,7 @@ if (!existsSync(node) || !existsSync(stryker)) {
   run('npm', ['ci', '--no-audit', '--no-fund'], folder)
 }
 mkdirSync(reports, { recursive: true })
-forgetSkipped(config.incrementalFile)
+dropSkipped(config.incrementalFile)
 writeFileSync(join(reports, 'config.json'), JSON.stringify(config))
 run(node, [stryker, 'run', join(reports, 'config.json')], root)
 

@@ -14,7 +14,7 @@ export function groupOf({ project, moduleId }) {
 export class GroupSequencer extends BaseSequencer {
   async sort(files) {
     // Sort by project first, because a worker is reused only if the next file is in the same project.
-    const placeOf = (file) => `${file.project.name} ${groupOf(file)}`
-    return (await super.sort(files)).toSorted((one, other) => placeOf(one).localeCompare(placeOf(other), 'en'))
+    const sortKeyOf = (file) => `${file.project.name} ${groupOf(file)}`
+    return (await super.sort(files)).toSorted((one, other) => sortKeyOf(one).localeCompare(sortKeyOf(other), 'en'))
   }
 }

@@ -74,7 +74,7 @@ export interface Range {
 }
 
 /** @throws UsageError naming the flag, the value and the range */
-export function numberOf(flag: string, text: string, { least, most, isWhole }: Range): number {
+export function parseNumberFlag(flag: string, text: string, { least, most, isWhole }: Range): number {
   const value = Number(text)
   const isIn = text.trim() !== '' && value >= least && value <= most
   if (isIn && (!isWhole || Number.isInteger(value))) return value

@@ -3,7 +3,7 @@
 import type { ClusterOptions } from 'helios-raft/cluster'
 
 /** Times are in ms, on the monotonic clock that all processes of a machine share. */
-export interface Reached {
+export interface StartupTimes {
   readonly firstLine: number
   readonly loaded: number
   readonly opened: number
@@ -26,6 +26,6 @@ const answered = now()
 const { user, system } = process.cpuUsage()
 
 const leader = cluster.node.leader?.id ?? null
-const reached: Reached = { firstLine, loaded, opened, answered, cpuMs: (user + system) / 1_000, leader }
+const reached: StartupTimes = { firstLine, loaded, opened, answered, cpuMs: (user + system) / 1_000, leader }
 console.log(JSON.stringify(reached))
 process.stdin.on('end', () => void cluster.close().then(() => process.exit(0))).resume()

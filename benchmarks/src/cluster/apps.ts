@@ -5,7 +5,7 @@ import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from './free-ports.js'
-import type { Reached } from './app-process.js'
+import type { StartupTimes } from './app-process.js'
 import { running } from './running.js'
 
 const APP = fileURLToPath(new URL('./app-process.js', import.meta.url))
@@ -15,12 +15,12 @@ const IDS = ['a', 'b', 'c']
 /** Startup timings of one process, or of several that were started together. */
 export interface Start {
   readonly spawned: number
-  readonly processes: readonly Reached[]
+  readonly processes: readonly StartupTimes[]
 }
 
 interface App {
   readonly child: ChildProcess
-  readonly reached: Promise<Reached>
+  readonly reached: Promise<StartupTimes>
   readonly ended: Promise<unknown>
 }
 
@@ -111,8 +111,8 @@ function runNode(args: readonly string[]): App {
   child.once('error', (error) => (logged += error.message))
   child.stdin.on('error', () => {})
   const ended = new Promise((done) => child.once('close', (code, signal) => done(signal ?? code)))
-  const reached = new Promise<Reached>((done, fail) => {
-    createInterface({ input: child.stdout }).once('line', (line) => done(JSON.parse(line) as Reached))
+  const reached = new Promise<StartupTimes>((done, fail) => {
+    createInterface({ input: child.stdout }).once('line', (line) => done(JSON.parse(line) as StartupTimes))
     void ended.then((how) => fail(new Error(`a process ended with ${String(how)} before its first answer\n${logged}`)))
   })
   return { child, reached, ended }

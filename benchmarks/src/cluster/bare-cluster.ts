@@ -28,8 +28,8 @@ export class BareCluster implements AsyncDisposable {
     const cluster = new BareCluster(directory)
     const [leader, first, second] = cluster.#children
     try {
-      const ports = await Promise.all([first.ask('follow', {}), second.ask('follow', {})])
-      await leader.ask('lead', { ports })
+      const ports = await Promise.all([first.request('follow', {}), second.request('follow', {})])
+      await leader.request('lead', { ports })
       return cluster
     } catch (error) {
       cluster.end()
@@ -47,7 +47,7 @@ export class BareCluster implements AsyncDisposable {
   }
 
   load(request: BareCalls['load'][0]): Promise<Load> {
-    return this.#children[0].ask('load', request)
+    return this.#children[0].request('load', request)
   }
 
   pause(): void {

@@ -1,13 +1,13 @@
 // One of the three bare-node processes. The parent calls it over IPC, and it exits when the parent does.
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
-import { Moments } from '../measure/hops.js'
+import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { follow, lead, recycledFile } from './bare-node.js'
-import type { Answered, MomentCalls } from './calls.js'
+import type { IpcResponse, IoTraceCalls } from './calls.js'
 
 /** Request and reply of each call. */
-export interface BareCalls extends MomentCalls {
+export interface BareCalls extends IoTraceCalls {
   readonly follow: [request: object, port: number]
   readonly lead: [request: { readonly ports: readonly [number, number] }, reply: null]
   readonly load: [
@@ -18,21 +18,21 @@ export interface BareCalls extends MomentCalls {
 
 const { file } = JSON.parse(process.argv[2] ?? '{}') as { readonly file: string }
 const save = recycledFile(file)
-const moments = new Moments()
+const moments = new IoRecorder()
 let propose: ReturnType<typeof lead>
 
 /** Exits if the socket closes, because the measurement is invalid once a process is missing. */
-const essential = (socket: Socket): Socket => socket.on('error', () => {}).on('close', () => process.exit(1))
+const exitOnClose = (socket: Socket): Socket => socket.on('error', () => {}).on('close', () => process.exit(1))
 
 async function dial(port: number): Promise<Socket> {
   const socket = connect({ port, host: '127.0.0.1', noDelay: true })
   await once(socket, 'connect')
-  return essential(socket)
+  return exitOnClose(socket)
 }
 
 const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Promise<BareCalls[C][1]> } = {
   async follow() {
-    const server = createServer({ noDelay: true }, (leader) => follow(essential(leader), save))
+    const server = createServer({ noDelay: true }, (leader) => follow(exitOnClose(leader), save))
     await once(server.listen(0, '127.0.0.1'), 'listening')
     return (server.address() as AddressInfo).port
   },
@@ -50,7 +50,7 @@ const calls: { readonly [C in keyof BareCalls]: (request: BareCalls[C][0]) => Pr
 
 // A failed call crashes the process, which rejects the call in the parent.
 process.on('message', ({ number, call, request }: { number: number; call: keyof BareCalls; request: never }) => {
-  void calls[call](request).then((reply) => process.send?.({ number, reply } satisfies Answered))
+  void calls[call](request).then((reply) => process.send?.({ number, reply } satisfies IpcResponse))
 })
 process.on('disconnect', () => process.exit(0))
 // Ctrl-C goes to the whole process group. Ignore it and let the parent stop the run.

@@ -1,7 +1,7 @@
 // The IPC protocol between the benchmark driver and a node's process. Requests and replies share one channel and are
 // numbered, so that several can be in flight.
 import type { ReadConsistency } from 'helios-raft'
-import type { Moment } from '../measure/hops.js'
+import type { IoEvent } from '../measure/hops.js'
 import type { Load } from '../measure/load.js'
 import type { Credentials } from './protection.js'
 import type { Store } from './stores.js'
@@ -31,13 +31,13 @@ export interface StateShape {
 }
 
 /** Between these two calls, the process records timestamps of its socket and disk activity. */
-export interface MomentCalls {
+export interface IoTraceCalls {
   readonly beginMoments: [request: object, reply: null]
-  readonly endMoments: [request: object, reply: readonly Moment[]]
+  readonly endMoments: [request: object, reply: readonly IoEvent[]]
 }
 
 /** Request and reply of each call. `on` is the id of the target node within the process. */
-export interface Calls extends MomentCalls {
+export interface Calls extends IoTraceCalls {
   readonly listen: [request: object, reply: string]
   /** Resolves when the nodes are ready or, without `untilReady`, when they have started. */
   readonly start: [request: StartRequest, reply: Started]
@@ -137,7 +137,7 @@ export interface Asked {
   readonly call: CallName
   readonly request: unknown
 }
-export interface Answered {
+export interface IpcResponse {
   readonly number: number
   readonly reply: unknown
 }

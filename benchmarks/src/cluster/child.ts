@@ -1,11 +1,11 @@
 // A child process that is called over IPC. Calls are numbered, and pending calls are rejected when the process exits.
 import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
-import type { Answered, Calls } from './calls.js'
+import type { IpcResponse, Calls } from './calls.js'
 
 const NODE_PROCESS = new URL('./node-process.js', import.meta.url)
 
-interface Waiting {
+interface PendingCall {
   readonly resolve: (reply: unknown) => void
   readonly reject: (error: Error) => void
 }
@@ -13,21 +13,21 @@ interface Waiting {
 /** `All` maps each call to its request and reply types. */
 export class Child<All extends { readonly [C in keyof All]: readonly [unknown, unknown] } = Calls> {
   readonly #process: ChildProcess
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #pending = new Map<number, PendingCall>()
   readonly #exited: Promise<void>
   #lastNumber = 0
 
   constructor(setup: object, program: URL = NODE_PROCESS) {
     this.#process = fork(fileURLToPath(program), [JSON.stringify(setup)])
-    this.#process.on('message', ({ number, reply }: Answered) => {
-      this.#waiting.get(number)?.resolve(reply)
-      this.#waiting.delete(number)
+    this.#process.on('message', ({ number, reply }: IpcResponse) => {
+      this.#pending.get(number)?.resolve(reply)
+      this.#pending.delete(number)
     })
     this.#exited = new Promise((resolve) => {
       this.#process.once('exit', (code, signal) => {
-        for (const { reject } of this.#waiting.values())
+        for (const { reject } of this.#pending.values())
           reject(new Error(`a node's process ended with ${code ?? signal} before it answered`))
-        this.#waiting.clear()
+        this.#pending.clear()
         resolve()
       })
     })
@@ -41,14 +41,14 @@ export class Child<All extends { readonly [C in keyof All]: readonly [unknown, u
     return this.#process.pid
   }
 
-  ask<C extends keyof All>(call: C, request: All[C][0]): Promise<All[C][1]> {
+  request<C extends keyof All>(call: C, request: All[C][0]): Promise<All[C][1]> {
     this.#lastNumber += 1
     const asked = { number: this.#lastNumber, call, request }
     return new Promise((resolve, reject) => {
-      this.#waiting.set(asked.number, { resolve: resolve as (reply: unknown) => void, reject })
+      this.#pending.set(asked.number, { resolve: resolve as (reply: unknown) => void, reject })
       // Without a callback, sending on a closed channel would crash this program and orphan the other processes.
       this.#process.send(asked, (error) => {
-        if (error === null || !this.#waiting.delete(asked.number)) return
+        if (error === null || !this.#pending.delete(asked.number)) return
         reject(new Error("a node's process had ended before it was asked", { cause: error }))
       })
     })

@@ -6,7 +6,7 @@ import type { CallName, Calls, LoadRequest, NodeView, StateShape, Started, Usage
 import { Child } from './child.js'
 import { Links } from './links.js'
 import type { Load } from '../measure/load.js'
-import { busyText, usedBy, usedFor } from '../measure/processes.js'
+import { busyText, readUsage, usagePerOperation } from '../measure/processes.js'
 import { profileSummary, readProfile, type Thread } from '../measure/profile.js'
 import { type Credentials, credentialsOf, type Protection } from './protection.js'
 import { running } from './running.js'
@@ -14,7 +14,7 @@ import type { Store } from './stores.js'
 
 let lastNumber = 0
 
-const LOOK_MS = 10
+const POLL_MS = 10
 /** Warm-up load, enough for the JIT to optimize the code. On a busy machine it is repeated, up to `mostTimes` runs. */
 export const WARM = { callers: 64, operations: 50_000, mostTimes: 4 }
 
@@ -37,7 +37,7 @@ export interface ClusterOptions {
   readonly protection?: Protection
 }
 
-interface Place {
+interface NodeHandle {
   readonly id: string
   child: Child
   /** Where the node listens; peers may dial another address. */
@@ -46,7 +46,7 @@ interface Place {
 }
 
 /** The result of a load, and the resources that it used in each node's process. */
-interface Spent {
+interface LoadUsage {
   readonly load: Load
   readonly spent: ReadonlyMap<string, Usage>
 }
@@ -55,7 +55,7 @@ export class Cluster implements AsyncDisposable {
   readonly #options: ClusterOptions
   readonly #directory: string
   readonly #credentials: (id: string) => Credentials
-  readonly #places: readonly Place[]
+  readonly #handles: readonly NodeHandle[]
   readonly #links: Links | null
   #leader = ''
 
@@ -67,7 +67,7 @@ export class Cluster implements AsyncDisposable {
     const ids = Array.from({ length: options.nodes }, (_, position) => `node-${position + 1}`)
     this.#credentials = credentialsOf(options.protection ?? 'plain', ids, this.#directory)
     const shared = options.placement === 'memory' ? this.#fork(ids) : null
-    this.#places = ids.map((id) => ({ id, child: shared ?? this.#fork([id]), bound: '', address: id }))
+    this.#handles = ids.map((id) => ({ id, child: shared ?? this.#fork([id]), bound: '', address: id }))
     this.#links = options.hasLinks === true ? new Links(ids) : null
   }
 
@@ -97,21 +97,21 @@ export class Cluster implements AsyncDisposable {
 
   /** Ids of all nodes except the leader. */
   get followers(): readonly string[] {
-    return this.#places.map(({ id }) => id).filter((id) => id !== this.#leader)
+    return this.#handles.map(({ id }) => id).filter((id) => id !== this.#leader)
   }
 
   /** All processes, leader first. */
   get processes(): readonly Child[] {
-    return [this.#leader, ...this.followers].map((id) => this.#place(id).child)
+    return [this.#leader, ...this.followers].map((id) => this.#handleOf(id).child)
   }
 
-  ask<C extends CallName>(id: string, call: C, request: Omit<Calls[C][0], 'on'>): Promise<Calls[C][1]> {
-    return this.#place(id).child.ask(call, { ...request, on: id } as Calls[C][0])
+  request<C extends CallName>(id: string, call: C, request: Omit<Calls[C][0], 'on'>): Promise<Calls[C][1]> {
+    return this.#handleOf(id).child.request(call, { ...request, on: id } as Calls[C][0])
   }
 
   /** Runs the load in the leader's process, or in that of node `on`. */
   load(request: Omit<LoadRequest, 'on'>, on: string = this.#leader): Promise<Load> {
-    return this.ask(on, 'load', request)
+    return this.request(on, 'load', request)
   }
 
   /** Runs an unmeasured load to warm up the JIT. */
@@ -121,7 +121,7 @@ export class Cluster implements AsyncDisposable {
       operations += (await this.load({ callers: WARM.callers, seconds, ...request })).operations
   }
 
-  async spend(request: Omit<LoadRequest, 'on'>): Promise<Spent> {
+  async loadWithUsage(request: Omit<LoadRequest, 'on'>): Promise<LoadUsage> {
     const before = await this.#usages()
     const load = await this.load(request)
     const after = await this.#usages()
@@ -140,30 +140,30 @@ export class Cluster implements AsyncDisposable {
     { on = this.#leader, ...thread }: Partial<Thread> & { readonly on?: string } = {},
   ): Promise<string> {
     mkdirSync(dirname(file), { recursive: true })
-    await this.ask(on, 'profile', { file: null })
-    const [began, before] = [performance.now(), usedBy(this.pids)]
+    await this.request(on, 'profile', { file: null })
+    const [began, before] = [performance.now(), readUsage(this.pids)]
     await run()
-    const { cpuUs } = usedFor((performance.now() - began) * 1_000, before, usedBy(this.pids))
-    await this.ask(on, 'profile', { file: resolve(file) })
-    const said = profileSummary(readProfile(file), thread)
-    return cpuUs === null ? said : `${busyText(this.#places.length, cpuUs)}; ${said}`
+    const { cpuUs } = usagePerOperation((performance.now() - began) * 1_000, before, readUsage(this.pids))
+    await this.request(on, 'profile', { file: resolve(file) })
+    const summary = profileSummary(readProfile(file), thread)
+    return cpuUs === null ? summary : `${busyText(this.#handles.length, cpuUs)}; ${summary}`
   }
 
   status(id: string): Promise<NodeView> {
-    return this.ask(id, 'status', {})
+    return this.request(id, 'status', {})
   }
 
   /** Kills the node's process immediately, as in a power failure. */
   kill(id: string): Promise<void> {
-    return this.#place(id).child.kill()
+    return this.#handleOf(id).child.kill()
   }
 
   pause(id: string): void {
-    this.#place(id).child.pause()
+    this.#handleOf(id).child.pause()
   }
 
   resume(id: string): void {
-    this.#place(id).child.resume()
+    this.#handleOf(id).child.resume()
   }
 
   /** Isolates the node from all peers until `heal` is called. */
@@ -179,14 +179,14 @@ export class Cluster implements AsyncDisposable {
    * Restarts a killed node at its old address. Resolves when it is ready or, without `untilReady`, when it has started.
    */
   async restart(id: string, { untilReady }: { readonly untilReady: boolean }): Promise<Started> {
-    await this.#revive(id)
-    return await this.#startNodes(this.#place(id).child, untilReady)
+    await this.#respawn(id)
+    return await this.#startNodes(this.#handleOf(id).child, untilReady)
   }
 
   /** Restarts the killed leader. Resolves with a summary of a CPU profile of the node's startup. */
   async profileRestart(file: string): Promise<string> {
-    await this.#revive(this.#leader)
-    const start = () => this.#startNodes(this.#place(this.#leader).child, false)
+    await this.#respawn(this.#leader)
+    const start = () => this.#startNodes(this.#handleOf(this.#leader).child, false)
     return await this.profile(file, start, { name: "the node's thread", waitsFor: 'its files' })
   }
 
@@ -194,22 +194,22 @@ export class Cluster implements AsyncDisposable {
    * Resolves when all nodes are ready, have no pending proposals and agree on the leader. Later loads go to that
    * leader.
    */
-  async whole(): Promise<void> {
+  async waitUntilHealthy(): Promise<void> {
     for (;;) {
-      const views = await Promise.all(this.#places.map(({ id }) => this.status(id)))
+      const views = await Promise.all(this.#handles.map(({ id }) => this.status(id)))
       const [first] = views
       const agrees = (view: NodeView) => view.isReady && view.pendingProposals === 0 && view.leader === first?.leader
       if (first !== undefined && views.every(agrees) && views.some(({ role }) => role === 'leader')) {
         this.#leader = first.leader ?? ''
         return
       }
-      await wait(LOOK_MS)
+      await wait(POLL_MS)
     }
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     const living = this.#children.filter((child) => child.isAlive)
-    await Promise.all(living.map((child) => child.ask('stop', {}))).finally(() => this.end())
+    await Promise.all(living.map((child) => child.request('stop', {}))).finally(() => this.end())
   }
 
   /** Kills all processes immediately and removes the directory. */
@@ -222,14 +222,14 @@ export class Cluster implements AsyncDisposable {
   }
 
   get #children(): readonly Child[] {
-    return [...new Set(this.#places.map(({ child }) => child))]
+    return [...new Set(this.#handles.map(({ child }) => child))]
   }
 
   /** Forks a new process for a killed node, without starting the node. */
-  async #revive(id: string): Promise<void> {
-    const place = this.#place(id)
-    place.child = this.#fork([id], place.bound)
-    await place.child.ask('listen', {})
+  async #respawn(id: string): Promise<void> {
+    const handle = this.#handleOf(id)
+    handle.child = this.#fork([id], handle.bound)
+    await handle.child.request('listen', {})
   }
 
   #fork(ids: readonly string[], listen?: string): Child {
@@ -241,27 +241,27 @@ export class Cluster implements AsyncDisposable {
   async #listen(): Promise<void> {
     if (this.#options.placement === 'memory') return
     await Promise.all(
-      this.#places.map(async (place) => {
-        place.bound = await place.child.ask('listen', {})
-        place.address = (await this.#links?.add(place.id, place.bound)) ?? place.bound
+      this.#handles.map(async (handle) => {
+        handle.bound = await handle.child.request('listen', {})
+        handle.address = (await this.#links?.add(handle.id, handle.bound)) ?? handle.bound
       }),
     )
   }
 
   #startNodes(child: Child, untilReady: boolean): Promise<Started> {
-    const bootstrap = this.#places.map(({ id, address }) => ({ id, address }))
-    return child.ask('start', { bootstrap, untilReady })
+    const bootstrap = this.#handles.map(({ id, address }) => ({ id, address }))
+    return child.request('start', { bootstrap, untilReady })
   }
 
   async #usages(): Promise<ReadonlyMap<string, Usage>> {
-    const ask = async ({ id }: Place) => [id, await this.ask(id, 'usage', { afterGc: false })] as const
-    return new Map(await Promise.all(this.#places.map(ask)))
+    const ask = async ({ id }: NodeHandle) => [id, await this.request(id, 'usage', { afterGc: false })] as const
+    return new Map(await Promise.all(this.#handles.map(ask)))
   }
 
-  #place(id: string): Place {
-    const place = this.#places.find((each) => each.id === id)
-    if (place === undefined) throw new Error(`there is no node ${id}`)
-    return place
+  #handleOf(id: string): NodeHandle {
+    const handle = this.#handles.find((each) => each.id === id)
+    if (handle === undefined) throw new Error(`there is no node ${id}`)
+    return handle
   }
 }
 

@@ -1,8 +1,8 @@
 // A module that only prints the time at which its first line ran. This is the lower bound for application startup.
-import type { Reached } from './app-process.js'
+import type { StartupTimes } from './app-process.js'
 
 const at = Number(process.hrtime.bigint()) / 1e6
 const { user, system } = process.cpuUsage()
 const cpuMs = (user + system) / 1_000
-const reached: Reached = { firstLine: at, loaded: at, opened: at, answered: at, cpuMs, leader: null }
+const reached: StartupTimes = { firstLine: at, loaded: at, opened: at, answered: at, cpuMs, leader: null }
 console.log(JSON.stringify(reached))

@@ -11,7 +11,7 @@ import { walStorage } from 'helios-raft/wal'
 import type { Calls, HoldRequest, LoadRequest, NodeView, Setup, Started, StartRequest, Usage } from './calls.js'
 import { Counter } from './counter.js'
 import { KeyedState } from './keyed-state.js'
-import { Moments } from '../measure/hops.js'
+import { IoRecorder } from '../measure/hops.js'
 import { closedLoop, type Load } from '../measure/load.js'
 import { Profiler } from '../measure/profiler.js'
 import type { Store } from './stores.js'
@@ -20,7 +20,7 @@ import type { Store } from './stores.js'
  * These state machines neither retain nor modify a command, so they can read it from the log without a copy, as with
  * the Go libraries. `bytesCodec` would make a copy for each node.
  */
-const IN_PLACE: Codec<Uint8Array> = { encode: (command) => command, decode: (data) => data }
+const ZERO_COPY_CODEC: Codec<Uint8Array> = { encode: (command) => command, decode: (data) => data }
 
 type Node = RaftNode<Uint8Array, number>
 type Handlers = { readonly [C in keyof Calls]: (request: Calls[C][0]) => Promise<Calls[C][1]> }
@@ -35,12 +35,12 @@ const READY_MS = 300_000
 /** Batch size and number of concurrent calls used to fill a log quickly. */
 const FILL = { entries: 500, calls: 16 }
 /** Interval between write attempts while there is no leader, in ms. */
-const TRY_MS = 5
+const RETRY_MS = 5
 /**
  * Election timeout, in ms, long enough that the leader doesn't step down while its followers are paused and its memory
  * is measured.
  */
-const PATIENCE_MS = 10_000
+const LONG_ELECTION_TIMEOUT_MS = 10_000
 /** Time allowed for the proposals to be written and sent, in ms. */
 const SETTLE_MS = 500
 
@@ -52,7 +52,7 @@ export class Host {
   #nextKey = 0
   #loadEnd: AbortController | null = null
   readonly #profiler = new Profiler()
-  readonly #moments = new Moments()
+  readonly #moments = new IoRecorder()
 
   constructor(setup: Setup) {
     this.#setup = setup
@@ -99,7 +99,15 @@ export class Host {
         if (createdAt !== null) this.#counted.receivingMs = performance.now() - createdAt
       })
       const snapshot = takesSnapshots ? {} : { everyEntries: never, everyBytes: never }
-      const node = new RaftNode({ id, stateMachine, codec: IN_PLACE, transport, bootstrap, snapshot, ...storage })
+      const node = new RaftNode({
+        id,
+        stateMachine,
+        codec: ZERO_COPY_CODEC,
+        transport,
+        bootstrap,
+        snapshot,
+        ...storage,
+      })
       this.#nodes.set(id, node)
     }
     const nodes = [...this.#nodes.values()]
@@ -155,11 +163,11 @@ export class Host {
 function count<K extends string>(
   target: { [M in K]: (...args: never[]) => unknown },
   method: K,
-  notice: () => void,
+  onCall: () => void,
 ): void {
   const original = target[method].bind(target)
   target[method] = (...args) => {
-    notice()
+    onCall()
     return original(...args)
   }
 }
@@ -199,14 +207,14 @@ async function firstCommit(node: Node): Promise<null> {
         () => {},
       )
     }
-    const timer = setInterval(attempt, TRY_MS)
+    const timer = setInterval(attempt, RETRY_MS)
     attempt()
   })
   return null
 }
 
 async function hold(node: Node, { proposals, commandBytes, profile }: Omit<HoldRequest, 'on'>): Promise<number> {
-  node.reconfigure({ electionTimeoutMs: PATIENCE_MS })
+  node.reconfigure({ electionTimeoutMs: LONG_ELECTION_TIMEOUT_MS })
   const calls: Promise<unknown>[] = new Array(proposals)
   collectGarbage()
   const sampler = profile === undefined ? null : new Profiler('heap')

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
-interface Wire {
+interface RelayedConnection {
   readonly to: string
   /** Id of the dialing node, detected from its handshake. */
   from: string | null
@@ -13,7 +13,7 @@ interface Wire {
 export class Links {
   readonly #ids: readonly string[]
   readonly #servers: Server[] = []
-  readonly #wires = new Set<Wire>()
+  readonly #connections = new Set<RelayedConnection>()
   #cutOff: string | null = null
 
   constructor(ids: readonly string[]) {
@@ -43,19 +43,19 @@ export class Links {
 
   /** Ends the partition: closes the connections that were cut, and lets new ones through. */
   heal(): void {
-    const held = [...this.#wires].filter((wire) => this.#isCut(wire))
+    const held = [...this.#connections].filter((wire) => this.#isCut(wire))
     this.#cutOff = null
     for (const { sockets } of held) for (const socket of sockets) socket.destroy()
   }
 
   close(): void {
     for (const server of this.#servers) server.close()
-    for (const { sockets } of this.#wires) for (const socket of sockets) socket.destroy()
+    for (const { sockets } of this.#connections) for (const socket of sockets) socket.destroy()
   }
 
-  #join(wire: Wire): void {
+  #join(wire: RelayedConnection): void {
     const [near, far] = wire.sockets
-    this.#wires.add(wire)
+    this.#connections.add(wire)
     near.on('data', (bytes) => {
       wire.from ??= this.#ids.find((id) => bytes.includes(id)) ?? null
       if (!this.#isCut(wire)) far.write(bytes)
@@ -66,7 +66,7 @@ export class Links {
     for (const socket of wire.sockets) {
       socket.on('error', () => {})
       socket.on('close', () => {
-        this.#wires.delete(wire)
+        this.#connections.delete(wire)
         // Don't propagate the close across a cut link.
         if (this.#isCut(wire)) return
         for (const each of wire.sockets) each.destroy()
@@ -74,7 +74,7 @@ export class Links {
     }
   }
 
-  #isCut({ from, to }: Wire): boolean {
+  #isCut({ from, to }: RelayedConnection): boolean {
     return this.#cutOff !== null && (from === this.#cutOff || to === this.#cutOff)
   }
 }

@@ -7,14 +7,14 @@ export interface LockSetup {
   readonly aliveMs: number
 }
 
-export type LockOrder =
+export type LockCommand =
   /** Requests one lock with `calls` concurrent calls, each of which holds it briefly. */
   | { readonly order: 'queue'; readonly lock: string; readonly calls: number }
   /** Acquires each of the locks in a loop, holding it for `holdMs` each time. */
   | { readonly order: 'cycle'; readonly locks: number; readonly holdMs: number }
   | { readonly order: 'look' }
 
-export type LockNews =
+export type LockEvent =
   | { readonly news: 'ready' | 'queued' }
   /** `at` is in ms, on the monotonic clock that all processes of a machine share. */
   | { readonly news: 'held' | 'ended'; readonly lock: string; readonly token: number; readonly at: number }

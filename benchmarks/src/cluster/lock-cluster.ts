@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { freePorts } from './free-ports.js'
-import type { LockNews, LockOrder, LockSetup } from './lock-calls.js'
+import type { LockEvent, LockCommand, LockSetup } from './lock-calls.js'
 
 const PROGRAM = fileURLToPath(new URL('./lock-process.js', import.meta.url))
 const IDS = ['a', 'b', 'c']
@@ -20,7 +20,7 @@ interface Grant {
   until: number
 }
 
-type News<Name extends LockNews['news']> = Extract<LockNews, { readonly news: Name }>
+type EventOf<Name extends LockEvent['news']> = Extract<LockEvent, { readonly news: Name }>
 
 export class LockCluster {
   readonly #directory = mkdtempSync(join(tmpdir(), 'helios-locks-'))
@@ -45,31 +45,31 @@ export class LockCluster {
     const child = fork(PROGRAM, [JSON.stringify(setup)])
     child.setMaxListeners(0)
     this.#processes.set(id, child)
-    child.on('message', (news: LockNews) => this.#note(id, news))
-    await heard(child, 'ready')
+    child.on('message', (news: LockEvent) => this.#record(id, news))
+    await nextEvent(child, 'ready')
   }
 
   get ids(): readonly string[] {
     return [...this.#processes.keys()]
   }
 
-  tell(id: string, order: LockOrder): void {
+  send(id: string, order: LockCommand): void {
     this.#processes.get(id)?.send(order)
   }
 
   /** Makes all processes contend for one lock. Resolves when every call has held it. */
   async queue(lock: string, calls: number): Promise<void> {
     const shares = this.ids.map((id, at) => ({ id, calls: Math.floor((calls + at) / this.ids.length) }))
-    const done = shares.map(({ id }) => heard(this.#child(id), 'queued'))
-    for (const { id, calls: share } of shares) this.tell(id, { order: 'queue', lock, calls: share })
+    const done = shares.map(({ id }) => nextEvent(this.#child(id), 'queued'))
+    for (const { id, calls: share } of shares) this.send(id, { order: 'queue', lock, calls: share })
     await Promise.all(done)
   }
 
   /** Resolves with each process's leader status and commit index, by id. */
-  async look(): Promise<ReadonlyMap<string, News<'look'>>> {
+  async look(): Promise<ReadonlyMap<string, EventOf<'look'>>> {
     const asked = this.ids.map(async (id) => {
-      const answer = heard(this.#child(id), 'look')
-      this.tell(id, { order: 'look' })
+      const answer = nextEvent(this.#child(id), 'look')
+      this.send(id, { order: 'look' })
       return [id, await answer] as const
     })
     return new Map(await Promise.all(asked))
@@ -104,7 +104,7 @@ export class LockCluster {
     return child
   }
 
-  #note(id: string, news: LockNews): void {
+  #record(id: string, news: LockEvent): void {
     if (news.news !== 'held' && news.news !== 'ended') return
     const { lock, token, at } = news
     const grants = this.#grants.get(lock) ?? []
@@ -118,16 +118,16 @@ export class LockCluster {
 }
 
 /** Resolves with the next event of type `name`. @throws Error if the process exits first */
-function heard<Name extends LockNews['news']>(child: ChildProcess, name: Name): Promise<News<Name>> {
+function nextEvent<Name extends LockEvent['news']>(child: ChildProcess, name: Name): Promise<EventOf<Name>> {
   return new Promise((resolve, reject) => {
     const onEnd = (): void => reject(new Error(`a process ended before it said '${name}'`))
-    const onNews = (news: LockNews): void => {
+    const onEvent = (news: LockEvent): void => {
       if (news.news !== name) return
-      child.off('message', onNews)
+      child.off('message', onEvent)
       child.off('exit', onEnd)
-      resolve(news as News<Name>)
+      resolve(news as EventOf<Name>)
     }
-    child.on('message', onNews)
+    child.on('message', onEvent)
     child.once('exit', onEnd)
   })
 }

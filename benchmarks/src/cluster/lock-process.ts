@@ -2,9 +2,9 @@
 // may kill it.
 import { setTimeout as wait } from 'node:timers/promises'
 import { type Grant, openCluster } from 'helios-raft/cluster'
-import type { LockNews, LockOrder, LockSetup } from './lock-calls.js'
+import type { LockEvent, LockCommand, LockSetup } from './lock-calls.js'
 
-const say = (news: LockNews): void => void process.send?.(news)
+const emit = (news: LockEvent): void => void process.send?.(news)
 const now = (): number => Number(process.hrtime.bigint()) / 1e6
 
 const { id, members, directory, aliveMs } = JSON.parse(process.argv[2] ?? '{}') as LockSetup
@@ -13,8 +13,8 @@ const cluster = await openCluster({ id, members, directory, aliveMs })
 async function hold(lock: string, { token, signal }: Grant, holdMs: number): Promise<void> {
   if (signal.aborted) return
   // Report the release from the abort listener: a later timestamp would overstate the hold time.
-  signal.addEventListener('abort', () => say({ news: 'ended', lock, token, at: now() }), { once: true })
-  say({ news: 'held', lock, token, at: now() })
+  signal.addEventListener('abort', () => emit({ news: 'ended', lock, token, at: now() }), { once: true })
+  emit({ news: 'held', lock, token, at: now() })
   await wait(holdMs, undefined, { signal }).catch(() => {})
 }
 
@@ -22,20 +22,20 @@ async function cycle(lock: string, holdMs: number): Promise<never> {
   for (;;) await cluster.lock(lock).run({}, (held) => hold(lock, held, holdMs))
 }
 
-process.on('message', (order: LockOrder) => {
+process.on('message', (order: LockCommand) => {
   if (order.order === 'look') {
     const { role, commitIndex } = cluster.node.status()
-    say({ news: 'look', isLeader: role === 'leader', entries: commitIndex })
+    emit({ news: 'look', isLeader: role === 'leader', entries: commitIndex })
   } else if (order.order === 'cycle') {
     for (let lock = 1; lock <= order.locks; lock++) void cycle(`lock-${lock}`, order.holdMs)
   } else {
     const { lock, calls } = order
     const all = Array.from({ length: calls }, () => cluster.lock(lock).run({}, (held) => hold(lock, held, 0)))
-    void Promise.all(all).then(() => say({ news: 'queued' }))
+    void Promise.all(all).then(() => emit({ news: 'queued' }))
   }
 })
 process.on('disconnect', () => process.exit(0))
 process.on('SIGINT', () => {})
 
 await cluster.node.ready()
-say({ news: 'ready' })
+emit({ news: 'ready' })

@@ -4,7 +4,7 @@ import { setTimeout as wait } from 'node:timers/promises'
 import { consoleLogger } from 'helios-raft'
 import { type Cluster, type ClusterOptions, openCluster } from 'helios-raft/cluster'
 import { closedLoop, type Load } from '../measure/load.js'
-import type { Answered } from './calls.js'
+import type { IpcResponse } from './calls.js'
 
 /** Request and reply of each call. */
 export interface MapCalls {
@@ -35,7 +35,7 @@ export interface Written {
 /** Kept small, so that a joining process has little state to fetch. */
 const KEYS = 100
 const OPEN_MS = 60_000
-const LOOK_MS = 5
+const POLL_MS = 5
 
 let cluster: Cluster
 
@@ -47,7 +47,7 @@ async function load({ callers, seconds, commandBytes }: Writes): Promise<Written
   const [endedAt, { commitIndex }] = [performance.now(), cluster.node.status()]
   // Wait for slow members, because catching them up is part of the cost of these writes.
   while (cluster.node.status().peers.some(({ matchIndex, silent }) => matchIndex < commitIndex && silent !== true)) {
-    await wait(LOOK_MS)
+    await wait(POLL_MS)
   }
   const { user, system } = process.cpuUsage(before)
   const { role, configuration } = cluster.node.status()
@@ -73,7 +73,7 @@ const calls: { readonly [C in keyof MapCalls]: (request: MapCalls[C][0]) => Prom
 
 process.on('message', ({ number, call, request }: { number: number; call: keyof MapCalls; request: never }) => {
   calls[call](request).then(
-    (reply = null) => process.send?.({ number, reply } satisfies Answered),
+    (reply = null) => process.send?.({ number, reply } satisfies IpcResponse),
     (error: unknown) => {
       console.error(`${call} failed:`, error)
       process.exit(1)

@@ -15,7 +15,7 @@ import type { Measured } from './samples.js'
 const RECYCLED_BYTES = 4 * 1024 * 1024
 const SYSTEM_CALLS = 200_000
 
-export interface Anchors {
+export interface Baselines {
   /** A: one O_DSYNC write to a preallocated file. */
   readonly durableWrite: Measured
   /** A write at the end of a growing file, then fdatasync. */
@@ -28,11 +28,11 @@ export interface Anchors {
   readonly generator: Measured
 }
 
-export async function measureAnchors(options: {
+export async function measureBaselines(options: {
   readonly directory: string
   readonly sizeBytes: number
   readonly seconds: number
-}): Promise<Anchors> {
+}): Promise<Baselines> {
   await mkdir(options.directory, { recursive: true })
   const { seconds } = options
   return {
@@ -44,15 +44,15 @@ export async function measureAnchors(options: {
   }
 }
 
-type Options = Parameters<typeof measureAnchors>[0]
+type Options = Parameters<typeof measureBaselines>[0]
 
 /** Returns A + R for one round, in µs: the lower bound on proposal latency. */
-export function leastUs({ durableWrite, roundTrip }: Anchors): number {
+export function lowerBoundUs({ durableWrite, roundTrip }: Baselines): number {
   return durableWrite.p50Us + roundTrip.p50Us
 }
 
-export function anchorTable(rounds: readonly Anchors[]): Table {
-  const row = (name: string, pick: (anchors: Anchors) => Measured) => [name, ...summaryCells(rounds.map(pick))]
+export function baselineTable(rounds: readonly Baselines[]): Table {
+  const row = (name: string, pick: (anchors: Baselines) => Measured) => [name, ...summaryCells(rounds.map(pick))]
   return {
     title: 'What the machine can do at all, in the same rounds',
     columns: ['anchor', 'operations/s', 'p50 µs', 'p99 µs', 'lowest..highest operations/s'],

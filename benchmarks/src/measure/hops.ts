@@ -7,7 +7,7 @@ import { Socket } from 'node:net'
 
 type Kind = 'call' | 'answer' | 'sent' | 'received' | 'writing' | 'written'
 
-export interface Moment {
+export interface IoEvent {
   readonly kind: Kind
   readonly atUs: number
   readonly bytes: number
@@ -26,29 +26,29 @@ export const HOPS = [
 type Call = (...args: unknown[]) => unknown
 
 /** Records the I/O events of one process. */
-export class Moments {
-  #noted: Moment[] | null = null
+export class IoRecorder {
+  #events: IoEvent[] | null = null
   readonly #undo: (() => void)[] = []
 
   /** Wraps a function to record when it is called and when it resolves. */
   timed(call: () => Promise<unknown>): () => Promise<unknown> {
-    if (this.#noted === null) return call
+    if (this.#events === null) return call
     return async () => {
-      this.#note('call')
+      this.#record('call')
       await call()
-      this.#note('answer')
+      this.#record('answer')
     }
   }
 
   begin(): null {
-    this.#noted = []
-    this.#before(Socket.prototype, 'write', ([bytes]) => this.#note('sent', bytes))
-    this.#before(Socket.prototype, 'push', ([bytes]) => this.#note('received', bytes))
+    this.#events = []
+    this.#before(Socket.prototype, 'write', ([bytes]) => this.#record('sent', bytes))
+    this.#before(Socket.prototype, 'push', ([bytes]) => this.#record('received', bytes))
     this.#before(fs, 'write', (args) => {
-      this.#note('writing', args[1])
+      this.#record('writing', args[1])
       const done = args.pop() as Call
       args.push((...results: unknown[]) => {
-        this.#note('written', args[1])
+        this.#record('written', args[1])
         done(...results)
       })
     })
@@ -56,24 +56,24 @@ export class Moments {
     return null
   }
 
-  end(): readonly Moment[] {
+  end(): readonly IoEvent[] {
     for (const undo of this.#undo.splice(0)) undo()
     syncBuiltinESMExports()
-    const noted = this.#noted ?? []
-    this.#noted = null
+    const noted = this.#events ?? []
+    this.#events = null
     return noted
   }
 
-  #note(kind: Kind, bytes?: unknown): void {
+  #record(kind: Kind, bytes?: unknown): void {
     const atUs = Number(process.hrtime.bigint()) / 1_000
-    this.#noted?.push({ kind, atUs, bytes: bytes instanceof Uint8Array ? bytes.length : 0 })
+    this.#events?.push({ kind, atUs, bytes: bytes instanceof Uint8Array ? bytes.length : 0 })
   }
 
-  #before(target: object, name: string, notice: (args: unknown[]) => void): void {
+  #before(target: object, name: string, onCall: (args: unknown[]) => void): void {
     const methods = target as Record<string, Call>
     const original = methods[name] as Call
     methods[name] = function (this: unknown, ...args) {
-      notice(args)
+      onCall(args)
       return original.apply(this, args)
     }
     this.#undo.push(() => void (methods[name] = original))
@@ -85,8 +85,8 @@ export class Moments {
  * that can't be traced are skipped, for example when a follower is still busy with the previous one.
  */
 export function hopsOf(
-  leader: readonly Moment[],
-  followers: readonly (readonly Moment[])[],
+  leader: readonly IoEvent[],
+  followers: readonly (readonly IoEvent[])[],
   commandBytes: number,
 ): readonly (readonly number[])[] {
   return leader.flatMap(({ kind, atUs: called }) => {
@@ -107,11 +107,11 @@ export function hopsOf(
 }
 
 /** Returns the time of the first matching event at or after `afterUs`, or Infinity if there is none. */
-function firstAfter(moments: readonly Moment[], afterUs: number, kind: Kind, leastBytes = 0): number {
+function firstAfter(moments: readonly IoEvent[], afterUs: number, kind: Kind, leastBytes = 0): number {
   let [low, high] = [0, moments.length]
   while (low < high) {
     const middle = (low + high) >>> 1
-    if ((moments[middle] as Moment).atUs < afterUs) low = middle + 1
+    if ((moments[middle] as IoEvent).atUs < afterUs) low = middle + 1
     else high = middle
   }
   for (let moment = moments[low]; moment !== undefined; moment = moments[++low])

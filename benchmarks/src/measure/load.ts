@@ -16,7 +16,7 @@ export interface Load extends Measured {
 }
 
 /** Sampling interval of the event loop monitor, in ms. */
-const LOOK_MS = 1
+const RESOLUTION_MS = 1
 
 /** Runs the load. Calls still in flight at the deadline are awaited, and their latency is included. */
 export async function closedLoop(options: {
@@ -29,7 +29,7 @@ export async function closedLoop(options: {
   readonly signal?: AbortSignal
 }): Promise<Load> {
   const latencies = new Latencies()
-  const delay = options.watchesStalls === true ? monitorEventLoopDelay({ resolution: LOOK_MS }) : null
+  const delay = options.watchesStalls === true ? monitorEventLoopDelay({ resolution: RESOLUTION_MS }) : null
   delay?.enable()
   const began = performance.now()
   const end = began + options.seconds * 1_000
@@ -52,7 +52,7 @@ export async function closedLoop(options: {
   }
   await Promise.all(Array.from({ length: options.callers }, caller))
   delay?.disable()
-  const stallMs = delay === null ? Number.NaN : Math.max(0, delay.max / 1e6 - LOOK_MS)
+  const stallMs = delay === null ? Number.NaN : Math.max(0, delay.max / 1e6 - RESOLUTION_MS)
   const measured = latencies.measured(performance.now() - began)
   return { ...measured, operations: latencies.count, stallMs, failed, failure }
 }

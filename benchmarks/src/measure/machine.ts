@@ -1,10 +1,10 @@
 // Collects the machine information included in every result: hardware, background load and baseline latencies. These
 // explain why ratios between systems vary from one kind of machine to another.
 import { type Conditions, idleConditions } from '../report/conditions.js'
-import { measureAnchors } from './anchors.js'
+import { measureBaselines } from './anchors.js'
 import type { Progress } from './rounds.js'
 
-const ANCHOR_SECONDS = 0.3
+const BASELINE_SECONDS = 0.3
 /** The command size used by most benchmarks. */
 const SIZE_BYTES = 256
 
@@ -17,7 +17,7 @@ export async function machineConditions(
   progress: Progress,
 ): Promise<Conditions> {
   const conditions = await idleConditions(idleSeconds, progress)
-  const anchors = await measureAnchors({ directory, sizeBytes: SIZE_BYTES, seconds: ANCHOR_SECONDS })
+  const anchors = await measureBaselines({ directory, sizeBytes: SIZE_BYTES, seconds: BASELINE_SECONDS })
   const { durableWrite, roundTrip, systemCall } = anchors
   const bareUs = { durableWrite: durableWrite.p50Us, roundTrip: roundTrip.p50Us, systemCall: systemCall.p50Us }
   return { ...conditions, bareUs }

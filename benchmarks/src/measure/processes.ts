@@ -7,14 +7,14 @@ import { availableParallelism } from 'node:os'
 const TICK_US = 10_000
 
 /** Cumulative resource usage of a set of processes. A field is null if the kernel doesn't provide it. */
-export interface Used {
+export interface ProcessUsage {
   readonly cpuUs: number | null
   /** System calls that read or write files and sockets. */
   readonly readsAndWrites: number | null
 }
 
 /** Returns the total usage, including all threads and exited children. If a process has exited, the values are null. */
-export function usedBy(pids: readonly number[]): Used {
+export function readUsage(pids: readonly number[]): ProcessUsage {
   return {
     cpuUs: sum(pids, 'stat', (text) => parseStat(text) * TICK_US),
     readsAndWrites: sum(pids, 'io', parseIo),
@@ -22,7 +22,7 @@ export function usedBy(pids: readonly number[]): Used {
 }
 
 /** Returns the CPU time of the main JavaScript thread only. */
-export function usedByMainThread(pid: number): Used {
+export function readMainThreadUsage(pid: number): ProcessUsage {
   return { cpuUs: sum([pid], `task/${pid}/stat`, (text) => parseStat(text) * TICK_US), readsAndWrites: null }
 }
 
@@ -33,7 +33,7 @@ export function busyText(servers: number, processors: number): string {
 }
 
 /** Returns the usage per operation between two samples. */
-export function usedFor(operations: number, before: Used, after: Used): Used {
+export function usagePerOperation(operations: number, before: ProcessUsage, after: ProcessUsage): ProcessUsage {
   const each = (from: number | null, to: number | null) =>
     from === null || to === null ? null : (to - from) / operations
   return {

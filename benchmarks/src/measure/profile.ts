@@ -17,10 +17,10 @@ export interface ProfileNode {
   readonly children?: readonly number[] | undefined
 }
 
-const MOST_FUNCTIONS = 25
+const MAX_FUNCTIONS = 25
 const SUMMARY_PARTS = 5
 /** Shares below this are omitted from a summary. */
-const LEAST_SHARE = 0.01
+const MIN_SHARE = 0.01
 const IDLE = '(idle)'
 /** Frames that don't count as work: idle time and the profiler itself. */
 const IGNORED = new Set([IDLE, 'node:inspector'])
@@ -35,12 +35,12 @@ export function profileTables(profile: Profile): readonly Table[] {
   const rows = (of: ReadonlyMap<string, number>) => byTime(of).map(([name, time]) => [name, (100 * time) / busy])
   return [
     { title: "The leader's time by the part that caused it", columns: ['part', '%'], rows: rows(parts) },
-    { title: 'By function', columns: ['function', '%'], rows: rows(functions).slice(0, MOST_FUNCTIONS) },
+    { title: 'By function', columns: ['function', '%'], rows: rows(functions).slice(0, MAX_FUNCTIONS) },
   ]
 }
 
 /** Maps file path prefixes to categories, for readers who don't know the source. The first match wins. */
-const DEEDS: readonly (readonly [deed: string, ...files: readonly string[]])[] = [
+const CATEGORIES: readonly (readonly [deed: string, ...files: readonly string[]])[] = [
   ['messages between nodes', 'transports/'],
   [
     'the snapshot and its hash',
@@ -91,21 +91,21 @@ export function profileSummary(
 
 /** Formats the top categories of busy time, largest first. */
 export function sharesOf(profile: Profile): string {
-  const most = deedsOf(profile)
+  const most = categoryShares(profile)
     .slice(0, SUMMARY_PARTS)
-    .filter(([, share]) => share >= LEAST_SHARE)
-  return most.map(([deed, share]) => `${deed} ${percent(share, 1)}`).join(', ')
+    .filter(([, share]) => share >= MIN_SHARE)
+  return most.map(([category, share]) => `${category} ${percent(share, 1)}`).join(', ')
 }
 
 /** Returns each category's share of busy time, largest first. The shares add up to 1. */
-export function deedsOf(profile: Profile): readonly (readonly [deed: string, share: number])[] {
+export function categoryShares(profile: Profile): readonly (readonly [deed: string, share: number])[] {
   const { files, busy } = timesOf(profile)
-  const deeds = new Map<string, number>()
+  const categories = new Map<string, number>()
   for (const [name, time] of files) {
-    const [deed] = DEEDS.find(([, ...files]) => files.some((file) => name.startsWith(file))) ?? [name]
-    add(deeds, deed, time)
+    const [category] = CATEGORIES.find(([, ...files]) => files.some((file) => name.startsWith(file))) ?? [name]
+    add(categories, category, time)
   }
-  return byTime(deeds).map(([deed, time]) => [deed, time / busy])
+  return byTime(categories).map(([category, time]) => [category, time / busy])
 }
 
 function percent(time: number, of: number): string {

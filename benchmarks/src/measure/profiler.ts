@@ -50,7 +50,7 @@ export class Profiler {
 }
 
 /** Takes a CPU profile of this process during `run`. Resolves with a summary, and writes the full profile to `file`. */
-export async function profileHere(file: string, run: () => unknown, thread: Partial<Thread>): Promise<string> {
+export async function profileThisProcess(file: string, run: () => unknown, thread: Partial<Thread>): Promise<string> {
   const profiler = new Profiler()
   mkdirSync(dirname(file), { recursive: true })
   await profiler.take(null)

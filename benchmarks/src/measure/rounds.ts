@@ -16,7 +16,7 @@ export interface Result {
 }
 
 /** Returns the variants in the order for this round, which is reversed every other round. */
-export function inTurns<T>(variants: readonly T[], round: number): readonly T[] {
+export function orderForRound<T>(variants: readonly T[], round: number): readonly T[] {
   return round % 2 === 1 ? variants : variants.toReversed()
 }
 

@@ -29,14 +29,14 @@ export async function countSystemCalls(pids: readonly number[], run: () => Promi
   errors.on('data', (chunk) => (output += String(chunk)))
   // `perf` may have exited already, for lack of permission.
   commands.on('error', () => {})
-  const tell = async (command: string): Promise<void> => {
+  const sendCommand = async (command: string): Promise<void> => {
     commands.write(`${command}\n`)
     await Promise.race([once(answers, 'line'), ended])
   }
   try {
-    await tell('enable')
+    await sendCommand('enable')
     await run()
-    await tell('disable')
+    await sendCommand('disable')
   } finally {
     perf.kill('SIGINT')
     await ended

@@ -5,13 +5,13 @@ import { freePorts } from '../cluster/free-ports.js'
 import type { Program } from './program.js'
 import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'
-import { found, serverInfo } from './server-info.js'
-import { NODES, type Place, type System } from './system.js'
+import { pollUntil, serverInfo } from './server-info.js'
+import { NODES, type SystemOptions, type System } from './system.js'
 
 /** The unbundled entry point, not the bundle that `bin` starts, because profiles attribute time by file. */
 const program = join(fileURLToPath(new URL('../../..', import.meta.url)), 'examples/atlas-kv/dist/main.js')
 
-export function startAtlas(place: Place): Promise<System> {
+export function startAtlas(place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
     const ports = await freePorts(2 * NODES)
     const nodes = Array.from({ length: NODES }, (_, position) => ({
@@ -33,7 +33,7 @@ export function startAtlas(place: Place): Promise<System> {
       programs.set(resp, group.start({ command: process.execPath, args, isNode: true }))
     }
     const leader = () =>
-      found(
+      pollUntil(
         'Atlas has no leader',
         () => leaderOf(nodes),
         () => group.checkAlive(),

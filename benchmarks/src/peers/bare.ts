@@ -3,11 +3,11 @@ import { fileURLToPath } from 'node:url'
 import { BareCluster } from '../cluster/bare-cluster.js'
 import { startPrograms } from './program-group.js'
 import { RedisBenchmark } from './redis-benchmark.js'
-import { COMMAND_BYTES, type Place, type System } from './system.js'
+import { COMMAND_BYTES, type SystemOptions, type System } from './system.js'
 
 const SERVER = fileURLToPath(new URL('./bare-server.js', import.meta.url))
 
-export async function startBareNode({ directory }: Place): Promise<System> {
+export async function startBareNode({ directory }: SystemOptions): Promise<System> {
   const cluster = await BareCluster.start(directory)
   return {
     pids: cluster.pids,
@@ -18,7 +18,7 @@ export async function startBareNode({ directory }: Place): Promise<System> {
   }
 }
 
-export function startBareServer(place: Place): Promise<System> {
+export function startBareServer(place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
     const port = Number(await group.start({ command: process.execPath, args: [SERVER] }).nextLine())
     const load = new RedisBenchmark()

@@ -3,9 +3,9 @@ import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'
 import { startPrograms } from './program-group.js'
-import { COMMAND_BYTES, KEYS, type Measurement, NODES, type Place, type System } from './system.js'
+import { COMMAND_BYTES, KEYS, type Measurement, NODES, type SystemOptions, type System } from './system.js'
 
-export function startEtcd(place: Place): Promise<System> {
+export function startEtcd(place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
     const urls = (await freePorts(2 * NODES)).map((port) => `http://127.0.0.1:${port}`)
     const [peers, clients] = [urls.slice(0, NODES), urls.slice(NODES)]
@@ -22,7 +22,7 @@ export function startEtcd(place: Place): Promise<System> {
     await load.nextLine()
     const measure = async ({ operation, callers }: Workload, seconds: number) => {
       const request = { operation, callers, seconds, bytes: COMMAND_BYTES }
-      return JSON.parse(await load.ask(JSON.stringify(request))) as Measurement
+      return JSON.parse(await load.request(JSON.stringify(request))) as Measurement
     }
     return { measure }
   })

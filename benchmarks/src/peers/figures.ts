@@ -2,9 +2,9 @@
 // rounds.
 import { median } from '../measure/samples.js'
 import { cellText } from '../report/report.js'
-import { type Judged, judged } from '../report/targets.js'
+import { type TargetResult, evaluateTarget } from '../report/targets.js'
 import { type Comparison, type SystemName, targetOf, type Workload, workloadName } from './comparisons.js'
-import type { Round, Taken } from './one-system.js'
+import type { Round, WorkloadResults } from './one-system.js'
 
 /** Our result divided by theirs, summarized over the rounds. */
 interface Ratio {
@@ -22,7 +22,7 @@ export interface Compared {
   readonly why: string | null
 }
 
-export function compare(comparisons: readonly Comparison[], taken: readonly Taken[]): readonly Compared[] {
+export function compare(comparisons: readonly Comparison[], taken: readonly WorkloadResults[]): readonly Compared[] {
   return comparisons.map((comparison) => {
     const [ours, theirs] = [comparison.ours, comparison.theirs].map((name) => find(taken, name, comparison.workload))
     const ratio = (pick: (round: Round) => number) => {
@@ -33,7 +33,7 @@ export function compare(comparisons: readonly Comparison[], taken: readonly Take
       comparison,
       throughput: ratio(({ perSecond }) => perSecond),
       cost: ratio(cpuUsOf),
-      why: ours === undefined || ours.why === null ? null : `${bill(ours, theirs)}${ours.why}`,
+      why: ours === undefined || ours.why === null ? null : `${describeCpuCost(ours, theirs)}${ours.why}`,
     }
   })
 }
@@ -44,7 +44,7 @@ const cpuUsOf = ({ used }: Round) => used.cpuUs ?? Number.NaN
  * Describes the CPU time per operation of both systems, which is their limit when CPU-bound. Empty if the OS doesn't
  * report it.
  */
-function bill(ours: Taken, theirs: Taken | undefined): string {
+function describeCpuCost(ours: WorkloadResults, theirs: WorkloadResults | undefined): string {
   const costs = [ours, theirs].map((taken) => median(taken?.rounds.map(cpuUsOf) ?? []))
   if (costs.some(Number.isNaN)) return ''
   const [here, there] = costs.map(cellText)
@@ -52,10 +52,10 @@ function bill(ours: Taken, theirs: Taken | undefined): string {
 }
 
 /** Evaluates each target against its measured value. */
-export function verdicts(of: readonly Compared[]): readonly Judged[] {
+export function verdicts(of: readonly Compared[]): readonly TargetResult[] {
   return of.flatMap(({ comparison, cost, why }) => {
     const target = targetOf(comparison)
-    return target === null ? [] : [judged(target, cost.median, why)]
+    return target === null ? [] : [evaluateTarget(target, cost.median, why)]
   })
 }
 
@@ -63,6 +63,6 @@ function spread(values: readonly number[]): Ratio {
   return { median: median(values), lowest: Math.min(...values), highest: Math.max(...values) }
 }
 
-function find(taken: readonly Taken[], system: SystemName, workload: Workload): Taken | undefined {
+function find(taken: readonly WorkloadResults[], system: SystemName, workload: Workload): WorkloadResults | undefined {
   return taken.find((each) => each.system === system && workloadName(each.workload) === workloadName(workload))
 }

@@ -3,9 +3,9 @@ import type { Workload } from './comparisons.js'
 import { freePorts } from '../cluster/free-ports.js'
 import { goProgram } from './go-programs.js'
 import { startPrograms } from './program-group.js'
-import { COMMAND_BYTES, type Measurement, NODES, type Place, type System } from './system.js'
+import { COMMAND_BYTES, type Measurement, NODES, type SystemOptions, type System } from './system.js'
 
-export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: Place): Promise<System> {
+export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: SystemOptions): Promise<System> {
   return startPrograms(place, async (group) => {
     const addresses = (await freePorts(NODES)).map((port) => `127.0.0.1:${port}`).join(',')
     const start = (id: number) => {
@@ -20,7 +20,7 @@ export function startHashicorp(store: 'boltdb' | 'wal' | 'memory', place: Place)
     const leader = start(0)
     await leader.nextLine()
     const measure = async ({ callers }: Workload, seconds: number) =>
-      JSON.parse(await leader.ask(JSON.stringify({ callers, seconds, bytes: COMMAND_BYTES }))) as Measurement
+      JSON.parse(await leader.request(JSON.stringify({ callers, seconds, bytes: COMMAND_BYTES }))) as Measurement
     return { measure }
   })
 }

@@ -5,7 +5,7 @@ import { machineConditions } from '../measure/machine.js'
 import { errorText } from '../base/error-text.js'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'
 import { markdown, writeJson } from '../report/report.js'
-import { statusOf, targetLine } from '../report/targets.js'
+import { exitCodeOf, targetLine } from '../report/targets.js'
 import { selected, SYSTEMS, systemsOf } from './comparisons.js'
 import { compare, verdicts } from './figures.js'
 import { buildGoPrograms, goVersions } from './go-programs.js'
@@ -50,7 +50,7 @@ async function run(args: readonly string[]): Promise<number> {
   progress(`written to ${options.json}`)
   const targets = verdicts(compared)
   console.log([markdown(report), '', ...skipped, ...targets.map(targetLine)].join('\n'))
-  return hasBuilt && failures.size === 0 ? statusOf(targets, options.strict) : 1
+  return hasBuilt && failures.size === 0 ? exitCodeOf(targets, options.strict) : 1
 }
 
 const help = { usage: USAGE, command: 'npm run bench:peers -- --help' }

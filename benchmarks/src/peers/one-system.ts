@@ -3,7 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { errorText } from '../base/error-text.js'
-import { busyText, type Used, usedBy, usedFor } from '../measure/processes.js'
+import { busyText, type ProcessUsage, readUsage, usagePerOperation } from '../measure/processes.js'
 import { profileSummary, readProfile } from '../measure/profile.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls } from '../measure/system-calls.js'
@@ -12,7 +12,7 @@ import { type SystemName, type Workload, workloadName } from './comparisons.js'
 import { type Measurement, NODES, type System } from './system.js'
 
 /** Length of the cold-start measurement. */
-const FRESH_SECONDS = 5
+const COLD_START_SECONDS = 5
 /**
  * The cold-start load runs in slices of this length, because redis-benchmark counts requests and its rate has to be
  * calibrated.
@@ -24,15 +24,15 @@ export const COUNTED_SECONDS = 1
 /** Duration of the unmeasured load before each measurement. */
 export const SETTLE_SECONDS = 0.4
 /** Maximum number of retries while a system rejects the load during an election. */
-const MOST_REFUSALS = 30
-const REFUSED_MS = 100
+const MAX_RETRIES = 30
+const RETRY_MS = 100
 
 /** A measurement, plus the resources that the system's processes used per operation. */
 export interface Round extends Measurement {
-  readonly used: Used
+  readonly used: ProcessUsage
 }
 
-export interface Taken {
+export interface WorkloadResults {
   readonly system: SystemName
   readonly workload: Workload
   readonly rounds: Round[]
@@ -45,15 +45,15 @@ export interface Taken {
 }
 
 /** A system's cold-start performance, in its first seconds under load. */
-export interface Fresh {
+export interface ColdStart {
   readonly system: SystemName
   readonly workload: Workload
   readonly perSecond: number
-  readonly used: Used
+  readonly used: ProcessUsage
 }
 
 /** Profiles the leader under load and resolves with a summary. The profile is saved under `directory`. */
-export async function profiled(system: System, { system: name, workload, rounds }: Taken, directory: string) {
+export async function profiled(system: System, { system: name, workload, rounds }: WorkloadResults, directory: string) {
   if (system.profile === undefined) return null
   const file = resolve(directory, 'profiles', `${name}-${workloadName(workload)}.cpuprofile`)
   mkdirSync(dirname(file), { recursive: true })
@@ -61,8 +61,8 @@ export async function profiled(system: System, { system: name, workload, rounds 
   await system.measure(workload, COUNTED_SECONDS)
   await system.profile(file)
   const processors = median(rounds.map(({ perSecond, used }) => (perSecond * (used.cpuUs ?? Number.NaN)) / 1e6))
-  const said = profileSummary(readProfile(file))
-  return Number.isNaN(processors) ? said : `${busyText(NODES, processors)}; ${said}`
+  const summary = profileSummary(readProfile(file))
+  return Number.isNaN(processors) ? summary : `${busyText(NODES, processors)}; ${summary}`
 }
 
 export async function systemCallsOf(system: System, workload: Workload): Promise<number | null> {
@@ -79,17 +79,17 @@ export async function warmUp(
   system: System,
   workloads: readonly Workload[],
   seconds: number,
-): Promise<Fresh> {
+): Promise<ColdStart> {
   const operation = workloads.some((each) => each.operation === 'propose') ? 'propose' : 'set'
   const workload: Workload = { operation, callers: 64, pipeline: 1 }
-  const freshSeconds = Math.min(FRESH_SECONDS, seconds)
-  const [began, before] = [performance.now(), usedBy(system.pids)]
+  const freshSeconds = Math.min(COLD_START_SECONDS, seconds)
+  const [began, before] = [performance.now(), readUsage(system.pids)]
   const end = began + freshSeconds * 1_000
   let operations = 0
   for (let now = began; now < end; now = performance.now())
     operations += (await system.measure(workload, Math.min(PART_SECONDS, (end - now) / 1_000))).operations
   const perSecond = (operations / (performance.now() - began)) * 1_000
-  const used = usedFor(operations, before, usedBy(system.pids))
+  const used = usagePerOperation(operations, before, readUsage(system.pids))
   const share = (seconds - freshSeconds) / workloads.length
   if (share > 0) for (const each of workloads) await system.measure(each, share)
   return { system: name, workload, perSecond, used }
@@ -103,13 +103,13 @@ export async function settle(system: System, workload: Workload): Promise<void> 
   for (let refusals = 0; ; refusals += 1) {
     const failure = await system.measure(workload, SETTLE_SECONDS).then((result) => result.failure, errorText)
     if (failure === null) return
-    if (refusals === MOST_REFUSALS) throw new Error(`it refuses its load after a pause: ${failure}`)
-    await wait(REFUSED_MS)
+    if (refusals === MAX_RETRIES) throw new Error(`it refuses its load after a pause: ${failure}`)
+    await wait(RETRY_MS)
   }
 }
 
 export async function measureRound(system: System, workload: Workload, seconds: number): Promise<Round> {
-  const before = usedBy(system.pids)
+  const before = readUsage(system.pids)
   const result = await system.measure(workload, seconds)
-  return { ...result, used: usedFor(result.operations, before, usedBy(system.pids)) }
+  return { ...result, used: usagePerOperation(result.operations, before, readUsage(system.pids)) }
 }

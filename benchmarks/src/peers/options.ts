@@ -1,5 +1,5 @@
 // Parses the command line of `npm run bench:peers`.
-import { numberOf, parseFlags, UsageError } from '../base/command-line.js'
+import { parseNumberFlag, parseFlags, UsageError } from '../base/command-line.js'
 import { SYSTEMS, type SystemName } from './comparisons.js'
 
 export const USAGE: string = `usage: npm run bench:peers [-- options]
@@ -33,10 +33,10 @@ export function parsePeersOptions(args: readonly string[]): PeersOptions {
   const values = parse(args)
   const directory = values.directory ?? 'data/bench'
   return {
-    rounds: numberOf('rounds', values.rounds ?? '5', { least: 3, most: 1_000, isWhole: true }),
-    seconds: numberOf('seconds', values.seconds ?? '1.5', { least: 0.1, most: 3_600, isWhole: false }),
-    warmUpSeconds: numberOf('warm-up', values['warm-up'] ?? '25', { least: 0.1, most: 3_600, isWhole: false }),
-    idleSeconds: numberOf('idle', values.idle ?? '20', { least: 0, most: 3_600, isWhole: false }),
+    rounds: parseNumberFlag('rounds', values.rounds ?? '5', { least: 3, most: 1_000, isWhole: true }),
+    seconds: parseNumberFlag('seconds', values.seconds ?? '1.5', { least: 0.1, most: 3_600, isWhole: false }),
+    warmUpSeconds: parseNumberFlag('warm-up', values['warm-up'] ?? '25', { least: 0.1, most: 3_600, isWhole: false }),
+    idleSeconds: parseNumberFlag('idle', values.idle ?? '20', { least: 0, most: 3_600, isWhole: false }),
     only: (values.only ?? []).flatMap((text) => text.split(',')).map(systemName),
     directory,
     json: values.json ?? `${directory}/peers.json`,

@@ -2,15 +2,15 @@
 // thread's total, and a profile provides the shares.
 import { mkdirSync } from 'node:fs'
 import { resolve } from 'node:path'
-import { usedBy, usedByMainThread, usedFor } from '../measure/processes.js'
-import { deedsOf, readProfile } from '../measure/profile.js'
+import { readUsage, readMainThreadUsage, usagePerOperation } from '../measure/processes.js'
+import { categoryShares, readProfile } from '../measure/profile.js'
 import type { Table } from '../report/report.js'
 import { type SystemName, type Workload, workloadName } from './comparisons.js'
 import type { Member, System } from './system.js'
 
 const SECONDS = 3
 /** Components that cost less than this on every node are merged into one row, in µs. */
-const LEAST_US = 0.5
+const MIN_US = 0.5
 const REST = 'the rest'
 const OTHER_THREADS = 'other threads: disk, garbage collection, compiler'
 
@@ -30,7 +30,9 @@ export async function partsOf(
   await system.measure(workload, SECONDS)
   await Promise.all(members.map((member, at) => member.profile(fileOf(at))))
   const [leader, follower] = times.map(([allUs, mainUs], at) => {
-    const parts = deedsOf(readProfile(fileOf(at))).map(([deed, share]) => [deed, share * mainUs] as const)
+    const parts = categoryShares(readProfile(fileOf(at))).map(
+      ([category, share]) => [category, share * mainUs] as const,
+    )
     return new Map([...parts, [OTHER_THREADS, allUs - mainUs]])
   }) as [Map<string, number>, Map<string, number>]
   return partsTable(`What each part of ${name} costs with ${workloadName(workload)}, µs an operation`, leader, follower)
@@ -41,11 +43,12 @@ export async function partsOf(
  * overhead.
  */
 async function timesOf(system: System, members: readonly Member[], workload: Workload) {
-  const read = () => members.map(({ pid = 0 }) => [usedBy([pid]), usedByMainThread(pid)] as const)
+  const read = () => members.map(({ pid = 0 }) => [readUsage([pid]), readMainThreadUsage(pid)] as const)
   const before = read()
   const { operations } = await system.measure(workload, SECONDS)
   return read().map((after, at) => {
-    const cpuUs = (which: 0 | 1) => usedFor(operations, (before[at] ?? after)[which], after[which]).cpuUs ?? Number.NaN
+    const cpuUs = (which: 0 | 1) =>
+      usagePerOperation(operations, (before[at] ?? after)[which], after[which]).cpuUs ?? Number.NaN
     return [cpuUs(0), cpuUs(1)] as const
   })
 }
@@ -60,7 +63,7 @@ export function partsTable(
     const sum = (times: ReadonlyMap<string, number>) => of.reduce((total, part) => total + (times.get(part) ?? 0), 0)
     return [name, sum(leader), sum(follower), sum(leader) + 2 * sum(follower)] as const
   }
-  const small = parts.filter((part) => Math.max(leader.get(part) ?? 0, follower.get(part) ?? 0) < LEAST_US)
+  const small = parts.filter((part) => Math.max(leader.get(part) ?? 0, follower.get(part) ?? 0) < MIN_US)
   const rows = parts.filter((part) => !small.includes(part)).map((part) => rowOf(part, [part]))
   return {
     title,

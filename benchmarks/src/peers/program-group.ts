@@ -4,21 +4,21 @@ import { mkdirSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { errorText } from '../base/error-text.js'
 import { Program, type ProgramOptions } from './program.js'
-import type { Place, System } from './system.js'
+import type { SystemOptions, System } from './system.js'
 
 /** Number of output lines shown per server when a load fails. */
-const TOLD_LINES = 6
+const SHOWN_LINES = 6
 
 const running = new Set<ProgramGroup>()
 let lastNumber = 0
 let isEnding = false
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, endBy)
+for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, shutDownOnSignal)
 
 /**
  * Cleans up, then re-raises the signal. Directories can be removed only after the programs exit, so further signals are
  * ignored until then.
  */
-function endBy(signal: NodeJS.Signals): void {
+function shutDownOnSignal(signal: NodeJS.Signals): void {
   if (isEnding) return
   isEnding = true
   void Promise.allSettled([...running].map((group) => group[Symbol.asyncDispose]())).then(() => {
@@ -85,7 +85,7 @@ class ProgramGroup implements AsyncDisposable {
     } catch (error) {
       const text = errorText(error)
       const lines = this.#servers.flatMap(({ pid, lastLines }) =>
-        lastLines.slice(-TOLD_LINES).map((line) => `  process ${pid}: ${line}`),
+        lastLines.slice(-SHOWN_LINES).map((line) => `  process ${pid}: ${line}`),
       )
       throw new Error([text, ...lines].join('\n'), { cause: error })
     }
@@ -102,7 +102,7 @@ class ProgramGroup implements AsyncDisposable {
  * Starts a system with `begin`. Its programs are killed when the system is disposed, or immediately if startup fails.
  */
 export async function startPrograms(
-  { directory }: Place,
+  { directory }: SystemOptions,
   begin: (group: ProgramGroup) => Promise<Pick<System, 'measure' | 'profile' | 'leaderAndFollower'>>,
 ): Promise<System> {
   const group = new ProgramGroup(directory)

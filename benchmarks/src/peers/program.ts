@@ -44,8 +44,8 @@ export class Program {
     })
     // Writing to an exited program fails. Ignore that here, because the exit handler above rejects the waiting caller.
     this.#child.stdin?.on('error', () => {})
-    this.#hear(this.#child.stdout, (line) => this.#answer(line))
-    this.#hear(this.#child.stderr, () => false)
+    this.#readLines(this.#child.stdout, (line) => this.#answer(line))
+    this.#readLines(this.#child.stderr, () => false)
   }
 
   /** The process id; undefined if spawning failed. */
@@ -64,7 +64,7 @@ export class Program {
     })
   }
 
-  ask(line: string): Promise<string> {
+  request(line: string): Promise<string> {
     const answer = this.nextLine()
     this.#child.stdin?.write(`${line}\n`)
     return answer
@@ -98,7 +98,7 @@ export class Program {
     await this.#exited
   }
 
-  #hear(stream: NodeJS.ReadableStream | null, isTaken: (line: string) => boolean): void {
+  #readLines(stream: NodeJS.ReadableStream | null, isTaken: (line: string) => boolean): void {
     if (stream === null) return
     createInterface({ input: stream }).on('line', (line) => {
       if (isTaken(line)) return

@@ -7,7 +7,7 @@ import { startEtcd } from './etcd.js'
 import { startHashicorp } from './hashicorp.js'
 import { startHelios } from './helios.js'
 import { startRedis } from './redis.js'
-import type { Place, System } from './system.js'
+import type { SystemOptions, System } from './system.js'
 
 type Tool = 'go' | 'redis-server' | 'redis-benchmark'
 
@@ -19,7 +19,7 @@ const WHERE_TO_GET = {
 
 interface Entry {
   readonly tools: readonly Tool[]
-  readonly start: (place: Place) => Promise<System>
+  readonly start: (place: SystemOptions) => Promise<System>
 }
 
 const ENTRIES: { readonly [N in SystemName]: Entry } = {
@@ -36,7 +36,7 @@ const ENTRIES: { readonly [N in SystemName]: Entry } = {
   redis: { tools: ['redis-server', 'redis-benchmark'], start: startRedis },
 }
 
-export function startSystem(name: SystemName, place: Place): Promise<System> {
+export function startSystem(name: SystemName, place: SystemOptions): Promise<System> {
   return ENTRIES[name].start(place)
 }
 

@@ -1,5 +1,5 @@
 // Builds the comparison report: each system's results, and the ratios of ours to the others.
-import { type Anchors, anchorTable } from '../measure/anchors.js'
+import { type Baselines, baselineTable } from '../measure/anchors.js'
 import type { Conditions } from '../report/conditions.js'
 import type { Report, Table } from '../report/report.js'
 import { summaryCells } from '../measure/rounds.js'
@@ -8,7 +8,7 @@ import { UNCOUNTED } from '../measure/system-calls.js'
 import { bareFor, comparisonName, workloadName } from './comparisons.js'
 import { compare, type Compared, verdicts } from './figures.js'
 import type { PeersOptions } from './options.js'
-import type { Fresh, Taken } from './one-system.js'
+import type { ColdStart, WorkloadResults } from './one-system.js'
 import { COMMAND_BYTES } from './system.js'
 import { CAN_PAUSE } from './systems.js'
 
@@ -17,9 +17,9 @@ interface Measured {
   /** Versions of the other systems and their compilers. */
   readonly versions: readonly string[]
   readonly options: PeersOptions
-  readonly anchors: readonly Anchors[]
-  readonly fresh: readonly Fresh[]
-  readonly taken: readonly Taken[]
+  readonly anchors: readonly Baselines[]
+  readonly fresh: readonly ColdStart[]
+  readonly taken: readonly WorkloadResults[]
   readonly compared: readonly Compared[]
 }
 
@@ -39,9 +39,9 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
       ...(taken.some(({ systemCalls }) => systemCalls === null) ? [UNCOUNTED] : []),
     ],
     tables: [
-      anchorTable(anchors),
+      baselineTable(anchors),
       systemTable(taken),
-      freshTable(fresh, taken),
+      coldStartTable(fresh, taken),
       ratioTable(compared),
       ...taken.flatMap(({ parts }) => parts ?? []),
     ],
@@ -50,7 +50,7 @@ export function peersReport({ conditions, versions, options, anchors, fresh, tak
   }
 }
 
-function systemTable(taken: readonly Taken[]): Table {
+function systemTable(taken: readonly WorkloadResults[]): Table {
   const rows = taken.map(({ system, workload, rounds, systemCalls }) => {
     const cpuUs = median(rounds.map(({ used }) => used.cpuUs ?? Number.NaN))
     const readsAndWrites = median(rounds.map(({ used }) => used.readsAndWrites ?? Number.NaN))
@@ -68,7 +68,7 @@ function systemTable(taken: readonly Taken[]): Table {
 }
 
 /** Builds the table that compares cold-start and warm performance under the same load. */
-function freshTable(fresh: readonly Fresh[], taken: readonly Taken[]): Table {
+function coldStartTable(fresh: readonly ColdStart[], taken: readonly WorkloadResults[]): Table {
   const rows = fresh.map(({ system, workload, perSecond, used }) => {
     const load = workloadName(workload)
     const warm = taken.find((each) => each.system === system && workloadName(each.workload) === load)?.rounds ?? []

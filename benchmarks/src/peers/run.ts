@@ -1,19 +1,19 @@
 // Runs the comparison. Each system is started once and warmed up. Each round then measures the hardware baselines, and
 // each system with each of its workloads while the others are paused. Every other round runs in reverse order, so that
 // machine drift affects all systems equally. A system that fails is skipped from then on.
-import { type Anchors, measureAnchors } from '../measure/anchors.js'
-import { inTurns, type Progress } from '../measure/rounds.js'
+import { type Baselines, measureBaselines } from '../measure/anchors.js'
+import { orderForRound, type Progress } from '../measure/rounds.js'
 import { errorText } from '../base/error-text.js'
 import { type Comparison, type SystemName, systemsOf, workloadName, workloadsOf } from './comparisons.js'
 import {
   COUNTED_SECONDS,
-  type Fresh,
+  type ColdStart,
   measureRound,
   profiled,
   settle,
   SETTLE_SECONDS,
   systemCallsOf,
-  type Taken,
+  type WorkloadResults,
   warmUp,
 } from './one-system.js'
 import type { PeersOptions } from './options.js'
@@ -23,14 +23,14 @@ import { COMMAND_BYTES, type System } from './system.js'
 import { Systems } from './systems.js'
 import { TimeLeft } from './time-left.js'
 
-const ANCHOR_SECONDS = 0.3
+const BASELINE_SECONDS = 0.3
 /** Typical startup time of a system. */
 const START_SECONDS = 1
 
 interface Run {
-  readonly anchors: readonly Anchors[]
-  readonly fresh: readonly Fresh[]
-  readonly taken: readonly Taken[]
+  readonly anchors: readonly Baselines[]
+  readonly fresh: readonly ColdStart[]
+  readonly taken: readonly WorkloadResults[]
   /** Systems that failed, and why. */
   readonly failures: ReadonlyMap<SystemName, string>
 }
@@ -44,12 +44,12 @@ export async function runRounds(
   const names = systemsOf(comparisons)
   const taken = names.flatMap((system) =>
     workloadsOf(system, comparisons).map(
-      (workload): Taken => ({ system, workload, rounds: [], systemCalls: null, why: null }),
+      (workload): WorkloadResults => ({ system, workload, rounds: [], systemCalls: null, why: null }),
     ),
   )
   const left = new TimeLeft(planOf(options, names.length, taken.length))
-  const [anchors, fresh]: [Anchors[], Fresh[]] = [[], []]
-  const attempts = new Attempts(progress)
+  const [anchors, fresh]: [Baselines[], ColdStart[]] = [[], []]
+  const attempts = new FailureTracker(progress)
   await using systems = new Systems()
   for (const name of names) {
     progress(`${name} is started and gets its load for ${warmUpSeconds} s; ${left.text()}`)
@@ -58,31 +58,34 @@ export async function runRounds(
         fresh.push(await warmUp(name, system, workloadsOf(name, comparisons), warmUpSeconds))
       })
     })
-    left.pass('start')
+    left.completeStep('start')
   }
   /** Resumes each system in turn and measures all of its workloads. */
-  const inOrder = async (order: readonly SystemName[], look: (system: System, each: Taken) => Promise<void>) => {
+  const inOrder = async (
+    order: readonly SystemName[],
+    measure: (system: System, each: WorkloadResults) => Promise<void>,
+  ) => {
     for (const name of order)
       await attempts.make(name, () =>
         systems.resume(name, async (system) => {
           for (const each of taken.filter((each) => each.system === name)) {
             await settle(system, each.workload)
-            await look(system, each)
+            await measure(system, each)
           }
         }),
       )
   }
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}; ${left.text()}`)
-    anchors.push(await measureAnchors({ directory, sizeBytes: COMMAND_BYTES, seconds: ANCHOR_SECONDS }))
-    await inOrder(inTurns(names, round), async (system, each) => {
+    anchors.push(await measureBaselines({ directory, sizeBytes: COMMAND_BYTES, seconds: BASELINE_SECONDS }))
+    await inOrder(orderForRound(names, round), async (system, each) => {
       const result = await measureRound(system, each.workload, seconds)
       each.rounds.push(result)
       const { perSecond, failed, failure } = result
       const refused = failure === null ? '' : `; ${failed} failed, one with: ${failure}`
       progress(`  ${each.system} ${workloadName(each.workload)}: ${perSecond.toFixed(0)} a second${refused}`)
     })
-    left.pass('round')
+    left.completeStep('round')
   }
   progress(`system calls are counted, and our leaders profiled; ${left.text()}`)
   await inOrder(names, async (system, each) => {
@@ -92,20 +95,20 @@ export async function runRounds(
     if (workloadName(workload) === 'set-at-64') each.parts = await partsOf(system, { name, workload, directory })
   })
   const { failures } = attempts
-  const isWhole = ({ system }: { readonly system: SystemName }) => !failures.has(system)
-  return { anchors, fresh: fresh.filter(isWhole), taken: taken.filter(isWhole), failures }
+  const hasSucceeded = ({ system }: { readonly system: SystemName }) => !failures.has(system)
+  return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
 }
 
 function planOf({ rounds, seconds, warmUpSeconds }: PeersOptions, systems: number, loads: number) {
   return {
     start: { parts: systems, seconds: START_SECONDS + warmUpSeconds },
-    round: { parts: rounds, seconds: 4 * ANCHOR_SECONDS + loads * (SETTLE_SECONDS + seconds) },
+    round: { parts: rounds, seconds: 4 * BASELINE_SECONDS + loads * (SETTLE_SECONDS + seconds) },
     last: { parts: 1, seconds: loads * (SETTLE_SECONDS + 2 * COUNTED_SECONDS) },
   }
 }
 
 /** Isolates failures, so that one system failing minutes into a run doesn't discard the results of the others. */
-class Attempts {
+class FailureTracker {
   readonly failures = new Map<SystemName, string>()
   readonly #progress: Progress
 

@@ -3,8 +3,8 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
 
-const LOOK_MS = 25
-const LONGEST_MS = 30_000
+const POLL_MS = 25
+const TIMEOUT_MS = 30_000
 
 /** Resolves with the section's fields, or null if the server is unreachable or returns none. */
 export async function serverInfo(port: number, section: string): Promise<ReadonlyMap<string, string> | null> {
@@ -27,11 +27,11 @@ export async function serverInfo(port: number, section: string): Promise<Readonl
 }
 
 /** Polls until the result is not null. `check` runs before each attempt, and throws to abort the wait. */
-export async function found<T>(what: string, look: () => Promise<T | null>, check: () => void): Promise<T> {
-  for (const end = performance.now() + LONGEST_MS; performance.now() < end; await wait(LOOK_MS)) {
+export async function pollUntil<T>(what: string, poll: () => Promise<T | null>, check: () => void): Promise<T> {
+  for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await wait(POLL_MS)) {
     check()
-    const value = await look()
+    const value = await poll()
     if (value !== null) return value
   }
-  throw new Error(`${what} after ${LONGEST_MS / 1_000} s`)
+  throw new Error(`${what} after ${TIMEOUT_MS / 1_000} s`)
 }

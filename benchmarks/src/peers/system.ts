@@ -34,7 +34,7 @@ export interface Member {
   profile(file: string | null): Promise<unknown>
 }
 
-export interface Place {
+export interface SystemOptions {
   /** A directory on the disk under test. */
   readonly directory: string
 }

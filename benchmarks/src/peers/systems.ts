@@ -2,7 +2,7 @@
 // are paused, because even idle systems have timers that compete for CPU time and caches.
 import type { SystemName } from './comparisons.js'
 import { startSystem } from './registry.js'
-import type { Place, System } from './system.js'
+import type { SystemOptions, System } from './system.js'
 
 /** Windows can't pause a process. */
 export const CAN_PAUSE = process.platform !== 'win32'
@@ -16,7 +16,7 @@ export class Systems implements AsyncDisposable {
   }
 
   /** Starts a system, runs `use`, and then pauses the system. */
-  async start(name: SystemName, place: Place, use: (system: System) => Promise<void>): Promise<void> {
+  async start(name: SystemName, place: SystemOptions, use: (system: System) => Promise<void>): Promise<void> {
     const system = await this.#start(name, place)
     this.#started.set(name, system)
     await use(system).finally(() => pause(system))

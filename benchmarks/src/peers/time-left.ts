@@ -18,7 +18,7 @@ export class TimeLeft<Kind extends string> {
   }
 
   /** Records that a step has finished and the next one begins. */
-  pass(kind: Kind, now: number = performance.now()): void {
+  completeStep(kind: Kind, now: number = performance.now()): void {
     const { parts, seconds } = this.#done.get(kind) ?? { parts: 0, seconds: 0 }
     this.#done.set(kind, { parts: parts + 1, seconds: seconds + (now - this.#since) / 1_000 })
     this.#since = now

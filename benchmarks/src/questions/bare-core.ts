@@ -18,7 +18,7 @@ const STEP_MS = 10
 const BATCH_MS = 0.25
 const WALL_TIME = 1_700_000_000_000
 
-interface Mail {
+interface QueuedMessage {
   readonly from: string
   readonly to: BareNode
   readonly bytes: Uint8Array
@@ -27,7 +27,7 @@ interface Mail {
 /** Nodes in one process, with encoded messages between them. */
 export class BareCluster {
   readonly #nodes = new Map<string, BareNode>()
-  #mail: Mail[] = []
+  #mail: QueuedMessage[] = []
   #now = 0
   #leader: BareNode
   #lastId = 0
@@ -117,10 +117,10 @@ class BareNode {
   }
 
   step(event: CoreEvent): void {
-    this.#carryOut(this.core.step(event), event.now)
+    this.#handleOutput(this.core.step(event), event.now)
   }
 
-  #carryOut(output: Output, now: number): void {
+  #handleOutput(output: Output, now: number): void {
     this.deadline = output.deadline
     const { append, hardState = null, compactTo } = output
     if (append !== undefined) this.#append(append.entries)

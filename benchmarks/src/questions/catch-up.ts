@@ -10,34 +10,34 @@ import type { Progress, Result } from '../measure/rounds.js'
 const NODES = 3
 /** Number of proposers that generate the writes while the node is down. */
 const FILLING_PROPOSERS = 256
-const LONGEST_SECONDS = 600
+const MAX_SECONDS = 600
 /**
  * The node counts as caught up when it lags by at most this many entries, which may simply be in flight at this load.
  */
 const CAUGHT_UP_ENTRIES = 1_000
 /** Interval for polling the node's progress, in ms. */
-const LOOK_MS = 50
+const POLL_MS = 50
 
 export async function catchUpBenchmark(options: OptionsOf<'catch-up'>, progress: Progress): Promise<Result> {
   const { store, directory, commandBytes, keys, proposers: callers, seconds } = options
   const state = { keys: 0, valueBytes: commandBytes }
   await using cluster = await Cluster.start({ nodes: NODES, store, directory, state })
-  const away = cluster.followers[0] ?? ''
+  const laggingId = cluster.followers[0] ?? ''
   const measured = { callers, commandBytes, keys }
-  await cluster.kill(away)
+  await cluster.kill(laggingId)
   const { commitIndex: began, currentTerm } = await cluster.status(cluster.leader)
   await missWrites(cluster, options, progress)
   progress(`${seconds} s of ${callers} proposers without it`)
   const before = await cluster.load({ ...measured, seconds })
-  progress(`${away} is started again`)
-  const load = cluster.load({ ...measured, seconds: LONGEST_SECONDS })
+  progress(`${laggingId} is started again`)
+  const load = cluster.load({ ...measured, seconds: MAX_SECONDS })
   const [missed, leaderBytes] = [await cluster.status(cluster.leader), await residentBytes(cluster, cluster.leader)]
   const since = performance.now()
-  await cluster.restart(away, { untilReady: false })
-  const caughtUp = await untilCaughtUp(cluster, away)
+  await cluster.restart(laggingId, { untilReady: false })
+  const caughtUp = await untilCaughtUp(cluster, laggingId)
   const catchUpSeconds = (performance.now() - since) / 1_000
-  const { receivingMs } = await cluster.ask(away, 'usage', { afterGc: false })
-  await cluster.ask(cluster.leader, 'endLoad', {})
+  const { receivingMs } = await cluster.request(laggingId, 'usage', { afterGc: false })
+  await cluster.request(cluster.leader, 'endLoad', {})
   const during = await load
   progress(`${seconds} s of ${callers} proposers with all three`)
   const after = await cluster.load({ ...measured, seconds })
@@ -84,21 +84,21 @@ function rows({ before, during, after }: Readonly<Record<'before' | 'during' | '
 }
 
 async function residentBytes(cluster: Cluster, id: string): Promise<number> {
-  return (await cluster.ask(id, 'usage', { afterGc: false })).residentBytes
+  return (await cluster.request(id, 'usage', { afterGc: false })).residentBytes
 }
 
 /**
  * Waits until the node has applied nearly all committed entries. Resolves with its snapshot index, and the peak memory
  * of the node and the leader.
  */
-async function untilCaughtUp(cluster: Cluster, away: string) {
+async function untilCaughtUp(cluster: Cluster, laggingId: string) {
   let [leaderBytes, nodeBytes] = [0, 0]
   for (;;) {
-    const [leader, node] = await Promise.all([cluster.status(cluster.leader), cluster.status(away)])
+    const [leader, node] = await Promise.all([cluster.status(cluster.leader), cluster.status(laggingId)])
     leaderBytes = Math.max(leaderBytes, await residentBytes(cluster, cluster.leader))
-    nodeBytes = Math.max(nodeBytes, await residentBytes(cluster, away))
+    nodeBytes = Math.max(nodeBytes, await residentBytes(cluster, laggingId))
     if (node.lastApplied >= leader.commitIndex - CAUGHT_UP_ENTRIES)
       return { snapshotIndex: node.snapshotIndex, leaderBytes, nodeBytes }
-    await wait(LOOK_MS)
+    await wait(POLL_MS)
   }
 }

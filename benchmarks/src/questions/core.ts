@@ -1,10 +1,10 @@
 // Measures the CPU cost of the protocol alone: three cores in this process, with the real codec and no I/O. The `cost`
 // benchmark measures whole nodes, so the difference is the driver, the sockets and the disk.
 import { join } from 'node:path'
-import { profileHere } from '../measure/profiler.js'
+import { profileThisProcess } from '../measure/profiler.js'
 import { BareCluster } from './bare-core.js'
 import type { OptionsOf } from './options.js'
-import { inTurns, type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
 /** Batch size for the target. The proposals of 64 proposers usually land in one batch. */
@@ -17,11 +17,11 @@ export async function coreBenchmark(options: OptionsOf<'core'>, progress: Progre
   for (const batch of batches) measure(cluster, { batch, commandBytes, seconds: warmUpSeconds / batches.length })
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const batch of inTurns(batches, round))
+    for (const batch of orderForRound(batches, round))
       costs.get(batch)?.push(measure(cluster, { batch, commandBytes, seconds: seconds / batches.length }))
   }
   const again = () => measure(cluster, { batch: USUAL_BATCH, commandBytes, seconds })
-  const why = await profileHere(join(directory, 'profiles/core.cpuprofile'), again, { name: 'the only thread' })
+  const why = await profileThisProcess(join(directory, 'profiles/core.cpuprofile'), again, { name: 'the only thread' })
   const rows = batches.map((batch) => [batch, ...spreadCells(costs.get(batch) ?? [])])
   return {
     notes: [`Three cores in one process, ${commandBytes} B a command, encoded and decoded for each message.`],

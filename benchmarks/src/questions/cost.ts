@@ -5,12 +5,12 @@ import type { Usage } from '../cluster/calls.js'
 import type { Cluster } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
 import { closedLoop, type Load } from '../measure/load.js'
-import { usedBy, usedFor } from '../measure/processes.js'
+import { readUsage, usagePerOperation } from '../measure/processes.js'
 import { earlySpeed, type FirstLoad, firstLoadTables, type Part, spansOf } from './first-seconds.js'
 import type { OptionsOf } from './options.js'
 import { profileTables, readProfile } from '../measure/profile.js'
 import type { Cell } from '../report/report.js'
-import { inTurns, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { orderForRound, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import { countSystemCalls, UNCOUNTED } from '../measure/system-calls.js'
 import { BEST_STORE, type Store } from '../cluster/stores.js'
@@ -54,8 +54,8 @@ export async function costBenchmark(options: OptionsOf<'cost'>, progress: Progre
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
     generatorUs.push(await generatorCost())
-    for (const { variant: store, cluster } of inTurns(clusters.all, round)) {
-      for (const callers of inTurns(proposers, round)) {
+    for (const { variant: store, cluster } of orderForRound(clusters.all, round)) {
+      for (const callers of orderForRound(proposers, round)) {
         const cost = await costOf(cluster, { callers, seconds, commandBytes })
         costs.set(key(store, callers), [...(costs.get(key(store, callers)) ?? []), cost])
       }
@@ -134,10 +134,10 @@ function result(options: OptionsOf<'cost'>, { costs, systemCalls, fresh, generat
   }
 }
 
-async function costOf(cluster: Cluster, load: Parameters<Cluster['spend']>[0]): Promise<Cost> {
-  const before = usedBy(cluster.pids)
-  const { load: done, spent } = await cluster.spend(load)
-  const { readsAndWrites } = usedFor(done.operations, before, usedBy(cluster.pids))
+async function costOf(cluster: Cluster, load: Parameters<Cluster['loadWithUsage']>[0]): Promise<Cost> {
+  const before = readUsage(cluster.pids)
+  const { load: done, spent } = await cluster.loadWithUsage(load)
+  const { readsAndWrites } = usagePerOperation(done.operations, before, readUsage(cluster.pids))
   const total = (pick: (usage: Usage) => number, ids: readonly string[]) =>
     ids.reduce((sum, id) => sum + pick(spent.get(id) ?? NOTHING), 0) / done.operations
   const { leader, followers } = cluster
@@ -164,7 +164,7 @@ async function warmUp(cluster: Cluster, seconds: number, commandBytes: number): 
   const parts: Part[] = []
   for (const span of spansOf(seconds)) {
     const length = span[1] - span[0]
-    const { load, spent } = await cluster.spend({ callers: PROPOSERS, seconds: length, commandBytes })
+    const { load, spent } = await cluster.loadWithUsage({ callers: PROPOSERS, seconds: length, commandBytes })
     const { operations, perSecond } = load
     const cpuUs = [...spent.values()].reduce((sum, usage) => sum + usage.cpuUs, 0)
     parts.push({ span, operations, cpuUs, seconds: operations === 0 ? length : operations / perSecond })

@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import { Cluster } from '../cluster/cluster.js'
 import type { FaultName, OptionsOf } from './options.js'
-import { inTurns, type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 
 const NODES = 3
@@ -39,7 +39,7 @@ export async function failoverBenchmark(options: OptionsOf<'failover'>, progress
   await using cluster = await Cluster.start({ nodes: NODES, store, directory, hasLinks: faults.includes('cut') })
   await cluster.load({ callers: 16, seconds: 1 })
   for (let round = 1; round <= rounds; round += 1) {
-    for (const fault of inTurns(faults, round)) {
+    for (const fault of orderForRound(faults, round)) {
       const ms = await failover(cluster, FAULTS[fault])
       progress(`round ${round} of ${rounds}: ${FAULTS[fault].name}: ${ms.toFixed(0)} ms`)
       times.get(fault)?.push(ms)
@@ -71,7 +71,7 @@ async function failover(cluster: Cluster, fault: Fault): Promise<number> {
   await untilCommit(cluster, fault)
   const ms = performance.now() - began
   await fault.repair(cluster, leader)
-  await cluster.whole()
+  await cluster.waitUntilHealthy()
   return ms
 }
 
@@ -80,7 +80,7 @@ async function untilCommit(cluster: Cluster, { strike }: Fault): Promise<void> {
   const { leader, followers } = cluster
   await strike(cluster, leader)
   // Try both followers, because a client can't know which will become the leader.
-  await Promise.any(followers.map((id) => cluster.ask(id, 'firstCommit', {})))
+  await Promise.any(followers.map((id) => cluster.request(id, 'firstCommit', {})))
 }
 
 /** Kills the leader once more. Resolves with a summary of a surviving node's CPU profile. */

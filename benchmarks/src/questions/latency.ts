@@ -2,26 +2,26 @@
 // multiple of the machine's lower bound: one durable write plus one round trip, measured just before. bare-node shows
 // how close three Node processes can get to that bound.
 import { join } from 'node:path'
-import { type Anchors, anchorTable, leastUs, measureAnchors } from '../measure/anchors.js'
+import { type Baselines, baselineTable, lowerBoundUs, measureBaselines } from '../measure/anchors.js'
 import { BareCluster } from '../cluster/bare-cluster.js'
-import type { MomentCalls } from '../cluster/calls.js'
+import type { IoTraceCalls } from '../cluster/calls.js'
 import type { Child } from '../cluster/child.js'
 import { type Cluster, WARM } from '../cluster/cluster.js'
 import { Clusters } from '../cluster/clusters.js'
 import type { OptionsOf } from './options.js'
-import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { orderForRound, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
 import { HOPS, hopsOf } from '../measure/hops.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
 import { BEST_STORE } from '../cluster/stores.js'
 
 const NODES = 3
-const ANCHOR_SECONDS = 0.5
+const BASELINE_SECONDS = 0.5
 const BARE = 'bare-node'
 
 export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: Progress): Promise<Result> {
   const { directory, rounds, seconds, warmUpSeconds, stores, commandBytes } = options
-  const anchors: Anchors[] = []
+  const anchors: Baselines[] = []
   const loads = new Loads('One proposer', ['store'])
   await using clusters = await Clusters.start(
     stores,
@@ -33,8 +33,8 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
   const all = [...clusters.all, { variant: BARE, cluster: bare }]
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}: bare writes and round trips, then one proposer`)
-    anchors.push(await measureAnchors({ directory, sizeBytes: commandBytes, seconds: ANCHOR_SECONDS }))
-    for (const { variant: store, cluster } of inTurns(all, round))
+    anchors.push(await measureBaselines({ directory, sizeBytes: commandBytes, seconds: BASELINE_SECONDS }))
+    for (const { variant: store, cluster } of orderForRound(all, round))
       loads.add([store], await cluster.load({ callers: 1, seconds, commandBytes }))
   }
   const hops = await hopsTable(all, options)
@@ -44,7 +44,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
     () => best.load({ callers: 1, seconds, commandBytes }),
     { waitsFor: 'the disk and the followers' },
   )
-  const least = anchors.map(leastUs)
+  const least = anchors.map(lowerBoundUs)
   const bareP50 = loads.of(BARE).map(({ p50Us }) => p50Us)
   const rows = all.map(({ variant: store }) => {
     const p50 = loads.of(store).map(({ p50Us }) => p50Us)
@@ -58,7 +58,7 @@ export async function latencyBenchmark(options: OptionsOf<'latency'>, progress: 
       `${BARE} is three processes without the library that only send, write with O_DSYNC and count a majority.`,
     ],
     tables: [
-      anchorTable(anchors),
+      baselineTable(anchors),
       loads.table(),
       {
         title: 'As a multiple of A + R of the same round',
@@ -80,10 +80,10 @@ async function hopsTable(
   const followed = all.filter(({ variant }) => variant === BEST_STORE || variant === BARE)
   const columns: (readonly (readonly number[])[])[] = []
   for (const { cluster } of followed) {
-    const processes = cluster.processes as readonly unknown[] as readonly Child<MomentCalls>[]
-    await Promise.all(processes.map((each) => each.ask('beginMoments', {})))
+    const processes = cluster.processes as readonly unknown[] as readonly Child<IoTraceCalls>[]
+    await Promise.all(processes.map((each) => each.request('beginMoments', {})))
     await cluster.load({ callers: 1, seconds: 3 * seconds, commandBytes })
-    const [leader = [], ...followers] = await Promise.all(processes.map((each) => each.ask('endMoments', {})))
+    const [leader = [], ...followers] = await Promise.all(processes.map((each) => each.request('endMoments', {})))
     const calls = hopsOf(leader, followers, commandBytes)
     // Discard the first half, during which V8 is still compiling the tracing code.
     columns.push(calls.slice(calls.length / 2))

@@ -5,7 +5,7 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Child } from '../cluster/child.js'
 import type { MapCalls, Written } from '../cluster/map-process.js'
-import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { orderForRound, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Table } from '../report/report.js'
 import { freePorts } from '../cluster/free-ports.js'
@@ -27,17 +27,17 @@ export async function learnersBenchmark(options: OptionsOf<'learners'>, progress
   const loads = new Loads('Processes without a vote', ['proposers', 'without a vote'])
   const all: Measurement[] = []
   try {
-    const setCount = doorFor(others, await found(voters, directory))
+    const setCount = createScaler(others, await bootstrapVoters(voters, directory))
     await setCount(others.length)
-    await leader.ask('lead', {})
-    await leader.ask('load', { callers: Math.max(...proposers), seconds: warmUpSeconds, commandBytes })
+    await leader.request('lead', {})
+    await leader.request('load', { callers: Math.max(...proposers), seconds: warmUpSeconds, commandBytes })
     for (let round = 1; round <= rounds; round += 1) {
       progress(`round ${round} of ${rounds}`)
-      for (const count of inTurns(counts, round)) {
+      for (const count of orderForRound(counts, round)) {
         await setCount(count)
-        await leader.ask('lead', {})
+        await leader.request('lead', {})
         for (const callers of proposers) {
-          const written = await leader.ask('load', { callers, seconds, commandBytes })
+          const written = await leader.request('load', { callers, seconds, commandBytes })
           if (written.learners !== count) throw new Error(`${written.learners} members had no vote, not ${count}`)
           loads.add([callers, count], written.load)
           all.push({ ...written, callers })
@@ -53,10 +53,10 @@ export async function learnersBenchmark(options: OptionsOf<'learners'>, progress
 }
 
 /** Bootstraps a cluster of the voters, and resolves with their addresses. */
-async function found(voters: readonly Process[], directory: string): Promise<readonly string[]> {
+async function bootstrapVoters(voters: readonly Process[], directory: string): Promise<readonly string[]> {
   const ports = await freePorts(VOTERS.length)
   const members = Object.fromEntries(VOTERS.map((id, at) => [id, `127.0.0.1:${ports[at]}`]))
-  await Promise.all(voters.map((voter, at) => voter.ask('open', { id: VOTERS[at], members, directory })))
+  await Promise.all(voters.map((voter, at) => voter.request('open', { id: VOTERS[at], members, directory })))
   return Object.values(members)
 }
 
@@ -64,11 +64,11 @@ async function found(voters: readonly Process[], directory: string): Promise<rea
  * Returns a function that joins or removes processes until `count` of them are members. Processes that have left use no
  * CPU time.
  */
-function doorFor(processes: readonly Process[], addresses: readonly string[]): (count: number) => Promise<void> {
+function createScaler(processes: readonly Process[], addresses: readonly string[]): (count: number) => Promise<void> {
   let present = 0
   return async (count) => {
-    await Promise.all(processes.slice(present, count).map((process) => process.ask('open', { join: addresses })))
-    for (const process of processes.slice(count, present)) await process.ask('close', {})
+    await Promise.all(processes.slice(present, count).map((process) => process.request('open', { join: addresses })))
+    for (const process of processes.slice(count, present)) await process.request('close', {})
     present = count
   }
 }

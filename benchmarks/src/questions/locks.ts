@@ -44,7 +44,7 @@ async function killLeaders(
   { locks, kills }: OptionsOf<'locks'>,
   progress: Progress,
 ): Promise<readonly (readonly [string, number])[]> {
-  const cycle = (id: string): void => cluster.tell(id, { order: 'cycle', locks, holdMs: HOLD_MS })
+  const cycle = (id: string): void => cluster.send(id, { order: 'cycle', locks, holdMs: HOLD_MS })
   for (const id of cluster.ids) cycle(id)
   for (let kill = 1; kill <= kills; kill += 1) {
     await wait(ALIVE_MS)
@@ -58,11 +58,11 @@ async function killLeaders(
     cycle(leader)
   }
   await wait(ALIVE_MS)
-  return judge(cluster, kills)
+  return checkGrants(cluster, kills)
 }
 
 /** @throws Error if a token was issued twice, or two holders of a lock overlapped */
-function judge(cluster: LockCluster, kills: number): readonly (readonly [string, number])[] {
+function checkGrants(cluster: LockCluster, kills: number): readonly (readonly [string, number])[] {
   const all = [...cluster.grants].filter(([lock]) => lock.startsWith('lock-'))
   const grants = all.flatMap(([, each]) => each)
   const repeated = grants.length - new Set(grants.map(({ token }) => token)).size

@@ -10,9 +10,9 @@ import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 
 const NODES = 3
 /** Command size that the target is defined for, in bytes. */
-const USUAL_BYTES = 256
+const TARGET_COMMAND_BYTES = 256
 /** Maximum total size of the pending proposals, in bytes: half of a leader's default limit. */
-const MOST_BYTES = 32 * 1024 * 1024
+const MAX_BYTES = 32 * 1024 * 1024
 
 export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Progress): Promise<Result> {
   const { directory, rounds, store, proposals, sizes } = options
@@ -28,14 +28,14 @@ export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Pr
   }
   const profile = resolve(directory, 'profiles/memory.heapprofile')
   mkdirSync(dirname(profile), { recursive: true })
-  await held(cluster, { proposals, commandBytes: USUAL_BYTES, profile })
+  await held(cluster, { proposals, commandBytes: TARGET_COMMAND_BYTES, profile })
   const above = (size: number) => (all.get(size) ?? []).map((bytes) => bytes - 2 * size)
   const rows = sizes.map((size) => [size, ...spreadCells(all.get(size) ?? []), spreadCells(above(size))[0]])
   const columns = ['command B', 'held B', 'lowest', 'highest', 'above twice the command B']
   return {
     notes: [`${store} store, up to ${proposals} proposals that no follower answers; medians of ${rounds} rounds.`],
     tables: [{ title: 'Memory of a proposal in flight', columns, rows }],
-    figures: { 'memory-in-flight-above-payload-B': spreadCells(above(USUAL_BYTES))[0] },
+    figures: { 'memory-in-flight-above-payload-B': spreadCells(above(TARGET_COMMAND_BYTES))[0] },
     reasons: { 'memory-in-flight-above-payload-B': heapSummary(readHeapProfile(profile)) },
   }
 }
@@ -45,10 +45,10 @@ export async function memoryBenchmark(options: OptionsOf<'memory'>, progress: Pr
  */
 async function held(cluster: Cluster, request: Omit<HoldRequest, 'on'>): Promise<number> {
   const { leader, followers } = cluster
-  const proposals = Math.min(request.proposals, Math.floor(MOST_BYTES / request.commandBytes))
+  const proposals = Math.min(request.proposals, Math.floor(MAX_BYTES / request.commandBytes))
   for (const id of followers) cluster.pause(id)
-  const bytes = await cluster.ask(leader, 'hold', { ...request, proposals })
+  const bytes = await cluster.request(leader, 'hold', { ...request, proposals })
   for (const id of followers) cluster.resume(id)
-  await cluster.whole()
+  await cluster.waitUntilHealthy()
   return bytes
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { Clusters } from '../cluster/clusters.js'
 import type { Figures } from '../report/library-targets.js'
 import type { OptionsOf } from './options.js'
-import { inTurns, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
+import { orderForRound, Loads, medianRatio, type Progress, type Result } from '../measure/rounds.js'
 
 const USUAL = 3
 
@@ -18,7 +18,7 @@ export async function nodesBenchmark(options: OptionsOf<'nodes'>, progress: Prog
   )
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const { variant: count, cluster } of inTurns(clusters.all, round))
+    for (const { variant: count, cluster } of orderForRound(clusters.all, round))
       loads.add([count], await cluster.load({ callers, seconds, commandBytes }))
   }
   const reasons = new Map<number, string>()

@@ -1,7 +1,7 @@
 // Parses the command line of `npm run bench`. A benchmark accepts the options that it has defaults for, and each
 // default also determines the option's type: a list, a number, a string or a boolean flag.
 import type { Placement } from '../cluster/cluster.js'
-import { type Help, numberOf, parseFlags, type Range, UsageError } from '../base/command-line.js'
+import { type Help, parseNumberFlag, parseFlags, type Range, UsageError } from '../base/command-line.js'
 import { PROTECTIONS } from '../cluster/protection.js'
 import { BEST_STORE, DURABLE_STORES, STORES } from '../cluster/stores.js'
 
@@ -226,15 +226,15 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
   const defaults: Readonly<Record<string, unknown>> = BENCHMARKS[benchmark].defaults
   const options: Record<string, unknown> = {}
   const known = new Set(['json'])
-  for (const [field, assumed] of Object.entries(defaults)) {
+  for (const [field, defaultValue] of Object.entries(defaults)) {
     const flag = FLAGS[field]
     if (flag === undefined) continue
     known.add(flag.flag)
     const given = values[flag.flag]
-    options[field] = given === undefined ? assumed : valueLike(assumed, given, flag)
+    options[field] = given === undefined ? defaultValue : valueLike(defaultValue, given, flag)
   }
-  const stranger = Object.keys(values).find((name) => !known.has(name))
-  if (stranger !== undefined) throw new UsageError(`${benchmark} has no option --${stranger}`)
+  const unknownFlag = Object.keys(values).find((name) => !known.has(name))
+  if (unknownFlag !== undefined) throw new UsageError(`${benchmark} has no option --${unknownFlag}`)
   options['json'] = values['json'] ?? `${String(options['directory'])}/${benchmark}.json`
   return { benchmark, options } as unknown as CommandLine
 }
@@ -254,9 +254,9 @@ function parse(args: readonly string[]): { values: Readonly<Record<string, Given
 }
 
 /** Parses a value as the same type as its default. */
-function valueLike(assumed: unknown, given: Given, flag: Flag): unknown {
+function valueLike(defaultValue: unknown, given: Given, flag: Flag): unknown {
   if (typeof given === 'boolean') return given
-  if (!Array.isArray(assumed)) return valueOf(flag, given)
+  if (!Array.isArray(defaultValue)) return valueOf(flag, given)
   const items = given.split(',').filter((item) => item !== '')
   if (items.length === 0) throw new UsageError(`--${flag.flag} is empty`)
   return items.map((item) => valueOf(flag, item))
@@ -264,7 +264,7 @@ function valueLike(assumed: unknown, given: Given, flag: Flag): unknown {
 
 function valueOf({ flag, range, words }: Flag, text: string): number | string {
   if (words?.includes(text) === false) throw new UsageError(`--${flag} has '${text}': use ${words.join(', ')}`)
-  return range === undefined ? text : numberOf(flag, text, range)
+  return range === undefined ? text : parseNumberFlag(flag, text, range)
 }
 
 const STATUSES = 'exit: 0, 1 when something failed, 2 for a wrong command line'
@@ -285,10 +285,10 @@ function usageOf(name: BenchmarkName): string {
 }
 
 function optionLines(defaults: readonly (readonly [field: string, assumed: unknown])[]): readonly string[] {
-  return defaults.flatMap(([field, assumed]) => {
+  return defaults.flatMap(([field, defaultValue]) => {
     const flag = FLAGS[field]
     if (flag === undefined) return []
-    const hasNone = typeof assumed === 'boolean' || String(assumed) === ''
-    return `  --${flag.flag.padEnd(12)}${flag.help}${hasNone ? '' : ` (default ${String(assumed)})`}`
+    const hasNone = typeof defaultValue === 'boolean' || String(defaultValue) === ''
+    return `  --${flag.flag.padEnd(12)}${flag.help}${hasNone ? '' : ` (default ${String(defaultValue)})`}`
   })
 }

@@ -2,7 +2,7 @@
 // security mode. CPU time is the figure to trust on a busy machine.
 import type { Protection } from '../cluster/protection.js'
 import { Clusters } from '../cluster/clusters.js'
-import { inTurns, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { orderForRound, Loads, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import type { OptionsOf } from './options.js'
 
 /** Results of one round. */
@@ -24,8 +24,8 @@ export async function protectionBenchmark(options: OptionsOf<'protection'>, prog
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
     for (const callers of proposers) {
-      for (const { variant: protection, cluster } of inTurns(clusters.all, round)) {
-        const { load, spent } = await cluster.spend({ callers, seconds, commandBytes })
+      for (const { variant: protection, cluster } of orderForRound(clusters.all, round)) {
+        const { load, spent } = await cluster.loadWithUsage({ callers, seconds, commandBytes })
         loads.add([protection, callers], load)
         const cpuUs = [...spent.values()].reduce((sum, usage) => sum + usage.cpuUs, 0)
         const key = `${protection} ${callers}`

@@ -3,7 +3,7 @@
 import type { ReadConsistency } from 'helios-raft'
 import { Cluster } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'
-import { inTurns, Loads, type Progress, type Result } from '../measure/rounds.js'
+import { orderForRound, Loads, type Progress, type Result } from '../measure/rounds.js'
 
 const NODES = 3
 const LEVELS: readonly ReadConsistency[] = ['linearizable', 'lease', 'local']
@@ -24,7 +24,7 @@ export async function readsBenchmark(options: OptionsOf<'reads'>, progress: Prog
     for (const read of LEVELS) await cluster.load({ callers: 16, seconds: warmUpSeconds / LEVELS.length, read }, on)
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const { read, name, on, callers } of inTurns(variants, round))
+    for (const { read, name, on, callers } of orderForRound(variants, round))
       loads.add([read, name, callers], await cluster.load({ callers, seconds, read }, on))
   }
   const notes = [`Three processes on one machine, nobody writes; medians of ${rounds} rounds of ${seconds} s.`]

@@ -4,7 +4,7 @@
 import { join } from 'node:path'
 import { Clusters } from '../cluster/clusters.js'
 import type { OptionsOf } from './options.js'
-import { inTurns, type Progress, type Result, spreadCells } from '../measure/rounds.js'
+import { orderForRound, type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { Store } from '../cluster/stores.js'
 
@@ -28,11 +28,11 @@ export async function restartBenchmark(options: OptionsOf<'restart'>, progress: 
   await using clusters = await Clusters.start(
     variants,
     ({ store }) => ({ nodes: 1, store, directory, takesSnapshots: false }),
-    (cluster, { count }) => cluster.ask(cluster.leader, 'fill', { entries: count, commandBytes }),
+    (cluster, { count }) => cluster.request(cluster.leader, 'fill', { entries: count, commandBytes }),
   )
   for (let round = 1; round <= rounds; round += 1) {
     progress(`round ${round} of ${rounds}`)
-    for (const { variant, cluster } of inTurns(clusters.all, round)) {
+    for (const { variant, cluster } of orderForRound(clusters.all, round)) {
       await cluster.kill(cluster.leader)
       const { startMs, readyMs } = await cluster.restart(cluster.leader, { untilReady: round === REPLAYED_ROUND })
       variant.open.push(startMs / 1_000)

@@ -11,7 +11,7 @@ import { type Progress, type Result, spreadCells } from '../measure/rounds.js'
 import { cellText } from '../report/report.js'
 
 const NODES = 3
-const LONGEST_SECONDS = 600
+const MAX_SECONDS = 600
 /** Time for a node to become idle after a load, in ms. */
 const SETTLE_MS = 500
 
@@ -34,9 +34,9 @@ export async function snapshotBenchmark(options: OptionsOf<'snapshot'>, progress
   const taken: Round[] = []
   /** Takes a snapshot under load. Requires new writes since the previous snapshot. */
   const snapshotUnderLoad = async () => {
-    const during = cluster.load({ ...load, seconds: LONGEST_SECONDS })
+    const during = cluster.load({ ...load, seconds: MAX_SECONDS })
     const rate = await snapshotRate(cluster)
-    await cluster.ask(cluster.leader, 'endLoad', {})
+    await cluster.request(cluster.leader, 'endLoad', {})
     return { during: await during, rate }
   }
   for (let round = 1; round <= rounds; round += 1) {
@@ -67,7 +67,7 @@ export async function snapshotBenchmark(options: OptionsOf<'snapshot'>, progress
 }
 
 async function snapshotRate(cluster: Cluster): Promise<number> {
-  const { sizeBytes, seconds } = await cluster.ask(cluster.leader, 'snapshot', {})
+  const { sizeBytes, seconds } = await cluster.request(cluster.leader, 'snapshot', {})
   return sizeBytes / 1e6 / seconds
 }
 

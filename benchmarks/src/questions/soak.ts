@@ -9,7 +9,7 @@ import { median } from '../measure/samples.js'
 
 const NODES = 3
 /** Sampling interval, in seconds. */
-const LOOK_SECONDS = 5
+const SAMPLE_SECONDS = 5
 const MILLION = 1_000_000
 /**
  * Ranges of entries in which the cost per proposal is measured. Each spans several samples, so that one outlier doesn't
@@ -18,7 +18,7 @@ const MILLION = 1_000_000
 const EARLY = { from: 0.1 * MILLION, to: 0.6 * MILLION }
 const LATE = { from: 2.6 * MILLION, to: 3.1 * MILLION }
 
-interface Look {
+interface Sample {
   readonly entries: number
   readonly cpuUs: number
   readonly perSecond: number
@@ -30,17 +30,17 @@ interface Look {
 export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progress): Promise<Result> {
   const { directory, store, proposals, proposers: callers, commandBytes } = options
   await using cluster = await Cluster.start({ nodes: NODES, store, directory })
-  const looks: Look[] = []
+  const samples: Sample[] = []
   for (let entries = 0; entries < proposals; ) {
-    const { load, spent } = await cluster.spend({ callers, commandBytes, seconds: LOOK_SECONDS })
+    const { load, spent } = await cluster.loadWithUsage({ callers, commandBytes, seconds: SAMPLE_SECONDS })
     entries += load.operations
     const cpuUs = [...spent.values()].reduce((sum, usage) => sum + usage.cpuUs, 0) / load.operations
-    const { heapBytes, residentBytes } = await cluster.ask(cluster.leader, 'usage', { afterGc: true })
-    looks.push({ entries, cpuUs, perSecond: load.perSecond, p99Us: load.p99Us, heapBytes, residentBytes })
+    const { heapBytes, residentBytes } = await cluster.request(cluster.leader, 'usage', { afterGc: true })
+    samples.push({ entries, cpuUs, perSecond: load.perSecond, p99Us: load.p99Us, heapBytes, residentBytes })
     progress(`${entries} of ${proposals}: ${cpuUs.toFixed(1)} µs each, heap ${(heapBytes / 2 ** 20).toFixed(1)} MiB`)
   }
   const why = await cluster.profile(join(directory, 'profiles/soak.cpuprofile'), () =>
-    cluster.load({ callers, commandBytes, seconds: LOOK_SECONDS }),
+    cluster.load({ callers, commandBytes, seconds: SAMPLE_SECONDS }),
   )
   return {
     notes: [`Three processes on one machine, ${store} store, ${callers} proposers, ${commandBytes} B a command.`],
@@ -48,28 +48,28 @@ export async function soakBenchmark(options: OptionsOf<'soak'>, progress: Progre
       {
         title: 'As the log grows',
         columns: ['entries', 'three nodes µs a proposal', 'proposals/s', 'p99 µs', 'heap MiB', 'resident MiB'],
-        rows: spaced(looks).map((look) => [
-          look.entries,
-          look.cpuUs,
-          look.perSecond,
-          look.p99Us,
-          look.heapBytes / 2 ** 20,
-          look.residentBytes / 2 ** 20,
+        rows: downsample(samples).map((sample) => [
+          sample.entries,
+          sample.cpuUs,
+          sample.perSecond,
+          sample.p99Us,
+          sample.heapBytes / 2 ** 20,
+          sample.residentBytes / 2 ** 20,
         ]),
         chart: { x: 'entries', y: 'three nodes µs a proposal', series: [] },
       },
     ],
-    figures: soakFigures(looks),
+    figures: soakFigures(samples),
     reasons: { 'cost-at-3M-entries-in-that-at-0.1M': why },
   }
 }
 
 /** Returns the target figures, omitting those that the run was too short for. */
-export function soakFigures(looks: readonly Pick<Look, 'entries' | 'cpuUs' | 'heapBytes'>[]): Figures {
+export function soakFigures(samples: readonly Pick<Sample, 'entries' | 'cpuUs' | 'heapBytes'>[]): Figures {
   const cost = ({ from, to }: typeof EARLY) =>
-    median(looks.filter(({ entries }) => entries >= from && entries <= to).map(({ cpuUs }) => cpuUs))
-  const afterMillion = looks.find(({ entries }) => entries >= MILLION)
-  const last = looks.at(-1)
+    median(samples.filter(({ entries }) => entries >= from && entries <= to).map(({ cpuUs }) => cpuUs))
+  const afterMillion = samples.find(({ entries }) => entries >= MILLION)
+  const last = samples.at(-1)
   const figures: { -readonly [N in keyof Figures]: Figures[N] } = {}
   if (last === undefined || afterMillion === undefined) return figures
   if (last.entries >= LATE.to) figures['cost-at-3M-entries-in-that-at-0.1M'] = cost(LATE) / cost(EARLY)
@@ -78,7 +78,7 @@ export function soakFigures(looks: readonly Pick<Look, 'entries' | 'cpuUs' | 'he
 }
 
 /** Downsamples to about twenty samples, keeping the first and the last. */
-function spaced(looks: readonly Look[]): readonly Look[] {
-  const step = Math.max(1, Math.ceil(looks.length / 20))
-  return looks.filter((_, at) => at % step === 0 || at === looks.length - 1)
+function downsample(samples: readonly Sample[]): readonly Sample[] {
+  const step = Math.max(1, Math.ceil(samples.length / 20))
+  return samples.filter((_, at) => at % step === 0 || at === samples.length - 1)
 }

@@ -18,7 +18,7 @@ export interface Conditions {
 
 /** CPU utilization below which the machine counts as idle. */
 const IDLE_RATIO = 0.1
-const LOOK_MS = 500
+const SAMPLE_MS = 500
 
 /** Waits up to `idleSeconds` for the machine to become idle. If it stays busy, that is noted in the report. */
 export async function idleConditions(idleSeconds: number, progress: (line: string) => void): Promise<Conditions> {
@@ -45,7 +45,7 @@ function conditions(busyRatio: number): Conditions {
 
 async function measureBusy(): Promise<number> {
   const before = processorTimes()
-  await wait(LOOK_MS)
+  await wait(SAMPLE_MS)
   const after = processorTimes()
   const all = after.all - before.all
   return all === 0 ? 0 : 1 - (after.idle - before.idle) / all

@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Conditions } from './conditions.js'
-import type { Judged } from './targets.js'
+import type { TargetResult } from './targets.js'
 
 export interface Report {
   readonly benchmark: string
@@ -16,7 +16,7 @@ export interface Report {
   /** Measured values, by target name. */
   readonly figures: Readonly<Record<string, number>>
   /** The benchmark's targets, with their verdicts. */
-  readonly targets?: readonly Judged[]
+  readonly targets?: readonly TargetResult[]
 }
 
 export interface Table {
@@ -45,7 +45,7 @@ export function writeJson(file: string, value: unknown): void {
 /** Formats a report's conditions, notes and tables as Markdown. */
 export function markdown(report: Report): string {
   const notes = report.notes.map((note) => `${note}  `)
-  return [where(report.conditions), ...notes, ...report.tables.flatMap(tableLines)].join('\n').trimEnd()
+  return [describeConditions(report.conditions), ...notes, ...report.tables.flatMap(tableLines)].join('\n').trimEnd()
 }
 
 export function tableLines({ title, columns, rows }: Table): readonly string[] {
@@ -53,7 +53,7 @@ export function tableLines({ title, columns, rows }: Table): readonly string[] {
 }
 
 /** Describes the environment: machine, Node version, commit, date, background load and baseline latencies. */
-export function where({ machine, node, commit, date, busyRatio, bareUs }: Conditions): string {
+export function describeConditions({ machine, node, commit, date, busyRatio, bareUs }: Conditions): string {
   const busy =
     busyRatio > 0.1 ? `; others took ${Math.round(busyRatio * 100)} % of the processors at the beginning` : ''
   const first = `${machine}; Node ${node}; commit ${commit}; ${date}${busy}  `

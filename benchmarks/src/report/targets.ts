@@ -24,14 +24,14 @@ const EXPLAINED_RATIO = 1.25
 type Verdict = 'GOAL' | 'FLOOR' | 'MISS'
 
 /** Returns the verdict for a measured value. `FLOOR` means that the floor is met but the goal isn't. NaN is a miss. */
-export function judge({ floor, goal, better }: Target, figure: number): Verdict {
+export function verdictOf({ floor, goal, better }: Target, figure: number): Verdict {
   const holds = (bound: number) => (better === 'higher' ? figure >= bound : figure <= bound)
   if (holds(goal)) return 'GOAL'
   return holds(floor) ? 'FLOOR' : 'MISS'
 }
 
 /** A target with its measured value and verdict, as printed and as stored for the documentation. */
-export interface Judged {
+export interface TargetResult {
   readonly name: string
   readonly figure: number
   readonly floor: number
@@ -42,9 +42,9 @@ export interface Judged {
 }
 
 /** @param found - the profile summary from this run */
-export function judged(target: Target, figure: number, found: string | null = null): Judged {
+export function evaluateTarget(target: Target, figure: number, found: string | null = null): TargetResult {
   const { name, floor, goal } = target
-  const verdict = judge(target, figure)
+  const verdict = verdictOf(target, figure)
   const reason = verdict === 'GOAL' ? null : reasonOf(target, figure, found)
   return { name, figure: rounded(target, figure), floor, goal, verdict, reason }
 }
@@ -55,14 +55,14 @@ export function judged(target: Target, figure: number, found: string | null = nu
  */
 function reasonOf(target: Target, figure: number, found: string | null): string | null {
   const { known } = target
-  if (known === undefined || judge(target, figure) === 'MISS') return found
+  if (known === undefined || verdictOf(target, figure) === 'MISS') return found
   const ratio = figure / known.at
   if (ratio > EXPLAINED_RATIO || ratio < 1 / EXPLAINED_RATIO) return found
   return found === null ? known.why : `${known.why}; ${found}`
 }
 
 /** `GOAL|FLOOR|MISS name figure floor goal`, followed by `#` and the reason if the goal is missed. */
-export function targetLine({ verdict, name, figure, floor, goal, reason }: Judged): string {
+export function targetLine({ verdict, name, figure, floor, goal, reason }: TargetResult): string {
   return [verdict, name, figure, floor, goal, ...(reason === null ? [] : ['#', reason])].join(' ')
 }
 
@@ -70,18 +70,18 @@ export function targetLine({ verdict, name, figure, floor, goal, reason }: Judge
  * Returns the exit code. A missed floor fails only in strict mode, because a machine may simply be too slow for the
  * targets.
  */
-export function statusOf(targets: readonly Judged[], isStrict: boolean): 0 | 1 {
+export function exitCodeOf(targets: readonly TargetResult[], isStrict: boolean): 0 | 1 {
   return isStrict && targets.some(({ verdict }) => verdict === 'MISS') ? 1 : 0
 }
 
-const FEWEST_DIGITS = 3
-const MOST_DIGITS = 17
+const MIN_DIGITS = 3
+const MAX_DIGITS = 17
 
 /** Rounds to the fewest digits (at least three) that don't change the verdict. */
 function rounded(target: Target, figure: number): number {
-  for (let digits = FEWEST_DIGITS; digits < MOST_DIGITS; digits += 1) {
+  for (let digits = MIN_DIGITS; digits < MAX_DIGITS; digits += 1) {
     const short = Number(figure.toPrecision(digits))
-    if (judge(target, short) === judge(target, figure)) return short
+    if (verdictOf(target, short) === verdictOf(target, figure)) return short
   }
   return figure
 }

@@ -2,8 +2,8 @@
 import { join } from 'node:path'
 import { progress } from '../base/command-line.js'
 import { closedLoop, type Load } from '../measure/load.js'
-import { profileHere } from '../measure/profiler.js'
-import { inTurns, Loads, medianRatio } from '../measure/rounds.js'
+import { profileThisProcess } from '../measure/profiler.js'
+import { orderForRound, Loads, medianRatio } from '../measure/rounds.js'
 import type { StoreOptions } from './options.js'
 import { bareWriter, LOG_STORES, storeWriter, type Writer } from './writers.js'
 
@@ -20,7 +20,7 @@ export async function measureBatches({ rounds, seconds, directory }: StoreOption
   for (let round = 1; round <= rounds; round++) {
     progress(`round ${round} of ${rounds}`)
     for (const batch of BATCHES) {
-      for (const [name, writer] of inTurns(writers, round)) {
+      for (const [name, writer] of orderForRound(writers, round)) {
         const load = await closedLoop({ callers: 1, seconds, call: () => writer.write(batch) })
         if (load.failure !== null) throw new Error(`${name}: ${load.failure}`)
         loads.add([name, batch], { ...load, perSecond: load.perSecond * batch })
@@ -32,7 +32,7 @@ export async function measureBatches({ rounds, seconds, directory }: StoreOption
   for (const batch of BATCHES.slice(1)) {
     const write = () => closedLoop({ callers: 1, seconds: PROFILED_SECONDS, call: async () => await wal?.write(batch) })
     const file = join(directory, `profiles/store-wal-at-${batch}.cpuprofile`)
-    const why = await profileHere(file, write, { name: 'the thread that writes to wal', waitsFor: 'the disk' })
+    const why = await profileThisProcess(file, write, { name: 'the thread that writes to wal', waitsFor: 'the disk' })
     reasons[`entries/s-wal-in-level-at-${batch}`] = why
     reasons[`entries/s-bare-write-in-wal-at-${batch}`] = why
   }

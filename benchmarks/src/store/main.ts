@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { checkDirectory, progress, runProgram } from '../base/command-line.js'
 import { machineConditions } from '../measure/machine.js'
 import { markdown, type Report, writeJson } from '../report/report.js'
-import { judged, statusOf, type Target, targetLine } from '../report/targets.js'
+import { evaluateTarget, exitCodeOf, type Target, targetLine } from '../report/targets.js'
 import { measureBatches } from './batches.js'
 import { measureOpenings } from './openings.js'
 import { parseStoreOptions, type StoreOptions, USAGE } from './options.js'
@@ -29,7 +29,7 @@ async function run(args: readonly string[]): Promise<number> {
   progress(`written to ${options.json}`)
   console.log(markdown(report))
   for (const target of report.targets ?? []) console.log(targetLine(target))
-  return statusOf(report.targets ?? [], options.strict)
+  return exitCodeOf(report.targets ?? [], options.strict)
 }
 
 async function measure(options: StoreOptions): Promise<Report> {
@@ -48,7 +48,7 @@ async function measure(options: StoreOptions): Promise<Report> {
     const reasons = { ...batches.reasons, ...openings.reasons }
     const targets = TARGETS.flatMap((target) => {
       const figure = figures[target.name]
-      return figure === undefined ? [] : [judged(target, figure, reasons[target.name])]
+      return figure === undefined ? [] : [evaluateTarget(target, figure, reasons[target.name])]
     })
     return { benchmark: 'store', conditions, options, notes, tables, figures, targets }
   } finally {

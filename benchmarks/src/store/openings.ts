@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { progress } from '../base/command-line.js'
-import { inTurns, spreadCells } from '../measure/rounds.js'
+import { orderForRound, spreadCells } from '../measure/rounds.js'
 import { median } from '../measure/samples.js'
 import type { StoreOptions } from './options.js'
 import { ENTRY_BYTES, LOG_STORES, type LogStoreName } from './writers.js'
@@ -24,7 +24,7 @@ export async function measureOpenings({ entries, directory }: StoreOptions, root
   }
   // The first open isn't measured, because it follows a clean close.
   for (let round = 0; round <= OPENINGS; round++) {
-    for (const name of inTurns(names, round)) {
+    for (const name of orderForRound(names, round)) {
       const ms = Number(open(name, join(root, `long-${name}`)))
       if (round > 0) seconds.get(name)?.push(ms / 1_000)
     }

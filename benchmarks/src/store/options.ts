@@ -1,6 +1,6 @@
 // The command line of `npm run bench:store`.
 import { join } from 'node:path'
-import { numberOf, parseFlags } from '../base/command-line.js'
+import { parseNumberFlag, parseFlags } from '../base/command-line.js'
 
 export const USAGE: string = `usage: npm run bench:store -- [--rounds N] [--seconds S] [--entries N] [--directory PATH] [--json FILE] [--strict]
   --rounds N        times each variant is measured, in turns, at least 3 (default 15)
@@ -33,9 +33,9 @@ export function parseStoreOptions(args: readonly string[]): StoreOptions {
   const { values } = parseFlags({ args: [...args], options })
   const directory = values.directory ?? 'data/bench'
   return {
-    rounds: numberOf('rounds', values.rounds ?? '15', { least: 3, most: 1e9, isWhole: true }),
-    seconds: numberOf('seconds', values.seconds ?? '0.25', { least: 0.1, most: 1e9, isWhole: false }),
-    entries: numberOf('entries', values.entries ?? '1000000', { least: 1_000, most: 1e9, isWhole: true }),
+    rounds: parseNumberFlag('rounds', values.rounds ?? '15', { least: 3, most: 1e9, isWhole: true }),
+    seconds: parseNumberFlag('seconds', values.seconds ?? '0.25', { least: 0.1, most: 1e9, isWhole: false }),
+    entries: parseNumberFlag('entries', values.entries ?? '1000000', { least: 1_000, most: 1e9, isWhole: true }),
     directory,
     json: values.json ?? join(directory, 'store.json'),
     strict: values.strict ?? false,

@@ -9,8 +9,8 @@ const began = new Date()
 rmSync(MARK, { force: true })
 try {
   // The bundler has no binary for some systems.
-  const { joinPrograms } = await import('./packed-programs.mjs')
-  await joinPrograms({ from: dist, to: dist })
+  const { bundlePrograms } = await import('./packed-programs.mjs')
+  await bundlePrograms({ from: dist, to: dist })
   writeFileSync(MARK, '')
   utimesSync(MARK, began, began)
 } catch (error) {

@@ -7,13 +7,13 @@ import { fileURLToPath } from 'node:url'
 import { FOLDER } from './clone-programs.mjs'
 import { packDocs } from './packed-docs.mjs'
 import { pack } from '../../../scripts/release/packed-library.mjs'
-import { joinPrograms, PROGRAMS } from './packed-programs.mjs'
+import { bundlePrograms, PROGRAMS } from './packed-programs.mjs'
 
 const root = fileURLToPath(new URL('../../..', import.meta.url))
 const source = join(root, 'examples/atlas-kv')
 const LIBRARY = 'helios-raft'
 /** Files that only a debugger, the next build or Jest reads. Programs that embed Atlas need the types. */
-const NOT_RUN = /\.(map|tsbuildinfo|joined)$|dist[\\/]commonjs$/
+const EXCLUDED_FILES = /\.(map|tsbuildinfo|joined)$|dist[\\/]commonjs$/
 
 const manifestIn = (directory) => JSON.parse(readFileSync(join(directory, 'package.json'), 'utf8'))
 
@@ -27,8 +27,8 @@ function installed(name, from) {
 }
 
 /** Copies the files that users need at run time from one of this repository's packages. */
-function copyOwn(from, to, folders) {
-  const filter = (path) => !NOT_RUN.test(path)
+function copyWorkspacePackage(from, to, folders) {
+  const filter = (path) => !EXCLUDED_FILES.test(path)
   for (const name of ['package.json', 'LICENSE', 'README.md', ...folders]) {
     const path = join(from, name)
     if (existsSync(path)) cpSync(path, join(to, name), { recursive: true, filter })
@@ -44,7 +44,7 @@ function copyDependencies(from, stage, done = new Set()) {
     if (found === null) throw new Error(`${name} is not installed: run npm ci`)
     if (done.has(found)) continue
     done.add(found)
-    if (found === root) copyOwn(root, join(stage, 'node_modules', LIBRARY), ['dist'])
+    if (found === root) copyWorkspacePackage(root, join(stage, 'node_modules', LIBRARY), ['dist'])
     else
       cpSync(found, join(stage, relative(root, found)), { recursive: true, filter: (path) => !isNested(found, path) })
     copyDependencies(found, stage, done)
@@ -61,8 +61,8 @@ const target = resolve(process.argv[2] ?? source)
 const stage = mkdtempSync(join(tmpdir(), 'atlas-kv-pack-'))
 try {
   const { devDependencies: _, private: __, scripts: ___, ...manifest } = manifestIn(source)
-  copyOwn(source, stage, manifest.files)
-  await joinPrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
+  copyWorkspacePackage(source, stage, manifest.files)
+  await bundlePrograms({ from: join(source, 'dist'), to: join(stage, 'dist') })
   for (const name of PROGRAMS) writeFileSync(join(stage, 'dist', `${name}.js`), `import './${FOLDER}/${name}.js'\n`)
   packDocs({ root, source, stage })
   // Alerts link to their doc pages by repository path, which differs in the package.

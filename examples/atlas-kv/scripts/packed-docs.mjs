@@ -13,7 +13,7 @@ import { LINK } from '../../../scripts/release/packed-library.mjs'
 export function packDocs({ root, source, stage }) {
   for (const from of [root, source]) cpSync(join(from, 'docs'), join(stage, 'docs'), { recursive: true })
   /** Maps a repository path to its path in the package, or to null if the file isn't included. */
-  const placeOf = (path) => {
+  const packedPathOf = (path) => {
     const from = [source, root].find((directory) => isWithin(directory, path))
     if (from === undefined || (from === root && !isWithin(join(root, 'docs'), path))) return null
     const place = join(stage, relative(from, path))
@@ -21,7 +21,7 @@ export function packDocs({ root, source, stage }) {
   }
   const fixLinks = (page, original) => {
     const text = readFileSync(page, 'utf8').replace(LINK, (_, image, label, target, place = '') => {
-      const found = placeOf(join(dirname(original), target))
+      const found = packedPathOf(join(dirname(original), target))
       if (found === null) return label
       return `${image}[${label}](${relative(dirname(page), found).replaceAll(sep, '/') || '.'}${place})`
     })
@@ -35,6 +35,6 @@ export function packDocs({ root, source, stage }) {
 }
 
 function isWithin(directory, path) {
-  const way = relative(directory, path)
-  return way !== '..' && !way.startsWith(`..${sep}`)
+  const relativePath = relative(directory, path)
+  return relativePath !== '..' && !relativePath.startsWith(`..${sep}`)
 }

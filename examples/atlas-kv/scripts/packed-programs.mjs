@@ -10,16 +10,24 @@ export const PROGRAMS = ['main', 'atlasctl', 'raft-example']
 /**
  * Packages that are bundled too. They also stay in node_modules, with their licences. The others have native code or are loaded on demand.
  */
-const JOINED = ['helios-raft', 'msgpackr', 'eventemitter3', 'yaml', 'hono', '@hono/node-server', 'prom-client']
+const BUNDLED_PACKAGES = [
+  'helios-raft',
+  'msgpackr',
+  'eventemitter3',
+  'yaml',
+  'hono',
+  '@hono/node-server',
+  'prom-client',
+]
 
 const isOf = (id) => (name) => id === name || id.startsWith(`${name}/`)
 
 /** @param places - `from`: the compiled `dist`; `to`: the `dist` in which to create the bundle directory */
-export async function joinPrograms({ from, to }) {
+export async function bundlePrograms({ from, to }) {
   const bundle = await rolldown({
     input: PROGRAMS.map((name) => join(from, `${name}.js`)),
     platform: 'node',
-    external: (id) => isPackage(id) && !JOINED.some(isOf(id)),
+    external: (id) => isPackage(id) && !BUNDLED_PACKAGES.some(isOf(id)),
     onLog: failOnWarning,
   })
   // Function and class names may appear in a program's output.

@@ -19,39 +19,39 @@ const WATCH_MS = 1_000
 
 async function main(): Promise<void> {
   const command = resolveAtlasctlOptions(process.argv.slice(2), process.env)
-  if (command === 'help') return say(atlasctlHelp())
-  if (command === 'version') return say(`${NAME} ${VERSION}\n`)
+  if (command === 'help') return print(atlasctlHelp())
+  if (command === 'version') return print(`${NAME} ${VERSION}\n`)
   switch (command.command) {
     case 'backup':
       return backUp(command)
     case 'backup verify': {
       const { verifyBackup } = await import('./tools/backup-file.js')
-      return say(`${oneLine(command.file)} is whole: ${summaryText(await verifyBackup(command.file))}\n`)
+      return print(`${oneLine(command.file)} is whole: ${summaryText(await verifyBackup(command.file))}\n`)
     }
     case 'restore': {
       const { restoreFile } = await import('./tools/backup-file.js')
       const { startLine } = await import('./tools/start-line.js')
       const { lastIncludedIndex } = await restoreFile(command)
       const where = `${oneLine(command.raftDirectory)}: the state of index ${lastIncludedIndex}`
-      return say(`${where}\nstart it: ${startLine(command)}\n`)
+      return print(`${where}\nstart it: ${startLine(command)}\n`)
     }
     case 'drill': {
       const { drill } = await import('./tools/drill.js')
       const { text, isSame } = await drill(command, untilSignal())
-      return conclude(text, isSame)
+      return printResult(text, isSame)
     }
     case 'recover': {
       const { recoverDirectory } = await import('./tools/recover-directory.js')
-      return say(await recoverDirectory(command))
+      return print(await recoverDirectory(command))
     }
     case 'log verify': {
       const { verifyLog } = await import('./tools/log-verify.js')
       const { text, isHealthy } = await verifyLog(command.directory)
-      return conclude(text, isHealthy)
+      return printResult(text, isHealthy)
     }
     case 'log dump': {
       const { dumpLog } = await import('./tools/log-dump.js')
-      return dumpLog(command, { write: tell, warn: (line) => process.stderr.write(`${NAME}: ${line}\n`) })
+      return dumpLog(command, { write: writeOutput, warn: (line) => process.stderr.write(`${NAME}: ${line}\n`) })
     }
     case 'get':
     case 'put':
@@ -59,12 +59,12 @@ async function main(): Promise<void> {
       const { accessData } = await import('./tools/data-access.js')
       const { text, isThere } = await accessData(command)
       // A terminal would interpret control characters in a value. A file or a pipe gets the raw bytes.
-      return conclude(process.stdout.isTTY ? oneLine(text.toString()) : text, isThere)
+      return printResult(process.stdout.isTTY ? oneLine(text.toString()) : text, isThere)
     }
     case 'bench': {
       const { bench } = await import('./tools/bench.js')
       const { text, isHealthy } = await bench(command, untilSignal())
-      return conclude(text, isHealthy)
+      return printResult(text, isHealthy)
     }
     default:
       return operate(command)
@@ -78,17 +78,17 @@ async function backUp(command: BackupCommand): Promise<void> {
   const { fetchBackup } = await import('./tools/backup-file.js')
   const summary = summaryText(await fetchBackup(command, untilSignal()))
   if (file === null) process.stderr.write(`${NAME}: ${summary}\n`)
-  else say(`${oneLine(file)}: ${summary}\n`)
+  else print(`${oneLine(file)}: ${summary}\n`)
 }
 
 function summaryText({ index, term, sizeBytes }: BackupSummary): string {
   return `index ${index}, term ${term}, ${sizeBytes} bytes`
 }
 
-function conclude(text: string | Uint8Array, isGood: boolean): void {
+function printResult(text: string | Uint8Array, isGood: boolean): void {
   process.exitCode = isGood ? 0 : 1
   process.stdout.write(text)
-  say('\n')
+  print('\n')
 }
 
 /** Runs an admin command, and sets a non-zero exit code if the cluster is unhealthy. */
@@ -107,7 +107,7 @@ async function operate(command: OperatorCommand): Promise<void> {
       return { text: isJson ? jsonText({ healthy: false, problems: [text] }) : text, isHealthy: false }
     })
     // On a terminal, clear the screen so that each table replaces the previous one.
-    say(`${isWatching && process.stdout.isTTY ? '\u001b[2J\u001b[H' : ''}${text}\n`)
+    print(`${isWatching && process.stdout.isTTY ? '\u001b[2J\u001b[H' : ''}${text}\n`)
     process.exitCode = isHealthy ? 0 : 1
     if (!isWatching) return
     await wait(WATCH_MS)
@@ -127,13 +127,13 @@ function untilSignal(): AbortSignal {
 }
 
 /** Writes to stdout. Resolves to false if the reader has closed the pipe, as `head` does. */
-async function tell(text: string): Promise<boolean> {
+async function writeOutput(text: string): Promise<boolean> {
   // A write failure is also emitted as an 'error' event, which must be handled.
   if (process.stdout.listenerCount('error') === 0) process.stdout.on('error', () => {})
   return await new Promise((resolve) => process.stdout.write(text, (error) => resolve(!error)))
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(text)
 }
 

@@ -19,7 +19,7 @@ const nodes = QUICK_START.map((spec) => ({ ...spec, process: new BackgroundNode(
 async function main(): Promise<void> {
   const [action = '', ...rest] = process.argv.slice(2)
   if (wantsHelp(process.argv.slice(2)))
-    return say(`${NAME}: ${USAGE} three nodes of Atlas KV on this machine, data in ${DIRECTORY}`)
+    return print(`${NAME}: ${USAGE} three nodes of Atlas KV on this machine, data in ${DIRECTORY}`)
   if (rest.length > 0) throw new UsageError(`unexpected argument ${quote(rest[0] ?? '')}`)
   if (action === 'start') return start()
   if (action === 'stop') return stop()
@@ -31,13 +31,13 @@ async function main(): Promise<void> {
 async function start(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.start()))
   for (const [at, { id, resp, http, process: node }] of nodes.entries()) {
-    say(`${id} runs, process ${pids[at]}: redis-cli -p ${resp}, http://127.0.0.1:${http}, log in ${node.log}`)
+    print(`${id} runs, process ${pids[at]}: redis-cli -p ${resp}, http://127.0.0.1:${http}, log in ${node.log}`)
   }
 }
 
 async function stop(): Promise<void> {
   const hadRun = await Promise.all(nodes.map(({ process: node }) => node.stop()))
-  for (const [at, { id }] of nodes.entries()) say(`${id} ${hadRun[at] === true ? 'has ended' : "didn't run"}`)
+  for (const [at, { id }] of nodes.entries()) print(`${id} ${hadRun[at] === true ? 'has ended' : "didn't run"}`)
 }
 
 /** Prints the output of `atlasctl status` for the first running node. */
@@ -45,18 +45,18 @@ async function status(): Promise<void> {
   const pids = await Promise.all(nodes.map(({ process: node }) => node.runningPid()))
   const one = nodes.find((_, at) => pids[at] !== null)
   if (one === undefined) {
-    say('none of the nodes runs: start-cluster starts them')
+    print('none of the nodes runs: start-cluster starts them')
     process.exitCode = 1
     return
   }
   const command = resolveAtlasctlOptions(['status', '--addr', `127.0.0.1:${one.http}`], {})
   if (typeof command === 'string' || command.command !== 'status') throw new Error('atlasctl status is no command')
   const { text, isHealthy } = await runOperatorCommand(command)
-  say(text)
+  print(text)
   if (!isHealthy) process.exitCode = 1
 }
 
-function say(line: string): void {
+function print(line: string): void {
   process.stdout.write(`${line}\n`)
 }
 

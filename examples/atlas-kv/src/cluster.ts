@@ -4,7 +4,7 @@ import { join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { parseFlags, wantsHelp } from './config/flags.js'
 import { STORE_FLAG, storeOf } from './config/store.js'
-import { lineWriter, neverWait } from './log/line-writer.js'
+import { lineWriter, makeNonBlocking } from './log/line-writer.js'
 import { oneLine } from './log/one-line.js'
 import { exitWith } from './server/program.js'
 import { nodeFlags, QUICK_START } from './tools/local-cluster.js'
@@ -19,7 +19,7 @@ const SERVER = relative('', fileURLToPath(new URL('../bin/helios-atlasd.js', imp
 const PARENT_CHECK_MS = 1_000
 
 /** A stalled terminal must not keep this process from stopping the nodes. */
-const write = lineWriter(neverWait(process.stdout), ({ lines }) =>
+const write = lineWriter(makeNonBlocking(process.stdout), ({ lines }) =>
   lineOf('', `${lines} lines left out: the terminal took none for too long`),
 )
 

@@ -23,42 +23,42 @@ const DEADLINE_MS = 90_000
 const WRITES = 20
 
 async function showLibrary(apps: DemoApps): Promise<void> {
-  say("# The library: three processes call openCluster() and cluster.lead('mailer', job)")
+  print("# The library: three processes call openCluster() and cluster.lead('mailer', job)")
   await apps.start()
-  say((await apps.nextMail()).line)
+  print((await apps.nextMail()).line)
   const last = await apps.nextMail()
-  say(last.line)
+  print(last.line)
   const killedAt = performance.now()
   await apps.kill(last.id)
-  say(`${last.id} killed with SIGKILL`)
+  print(`${last.id} killed with SIGKILL`)
   const next = await apps.nextMail()
   const seconds = ((performance.now() - killedAt) / 1_000).toFixed(1)
   if (next.number <= last.number) throw new Error(`mail ${next.number} was sent after mail ${last.number}`)
-  say(next.line)
-  say(`Takeover: the job moved to ${next.id} in ${seconds} s (aliveMs: ${apps.aliveMs}, default 10000)`)
+  print(next.line)
+  print(`Takeover: the job moved to ${next.id} in ${seconds} s (aliveMs: ${apps.aliveMs}, default 10000)`)
   await apps.end()
-  say('# Atlas KV: a Redis-compatible server built on the library')
+  print('# Atlas KV: a Redis-compatible server built on the library')
 }
 
 async function run(cluster: DemoCluster, apps: DemoApps | null): Promise<void> {
   if (apps !== null) await Promise.race([showLibrary(apps), apps.failure])
-  say(`starting ${cluster.nodes.map(({ id }) => id).join(', ')} with data in ${cluster.directory}`)
+  print(`starting ${cluster.nodes.map(({ id }) => id).join(', ')} with data in ${cluster.directory}`)
   for (const { id } of cluster.nodes) cluster.start(id)
   const leader = await cluster.agreedLeader()
-  say(`${leader} is the leader`)
+  print(`${leader} is the leader`)
   const survivor = cluster.nodes.find(({ id }) => id !== leader)?.id ?? ''
   expect(await cluster.call(survivor, 'SET', 'greeting', VALUE), 'OK', `SET on ${survivor}`)
   for (const { id } of cluster.nodes) {
     expect(await cluster.call(id, 'GET', 'greeting'), VALUE, `GET on ${id}`)
-    say(`GET greeting on ${id}: ${VALUE}`)
+    print(`GET greeting on ${id}: ${VALUE}`)
   }
   await failOver(cluster, leader, survivor)
-  say(`restarting ${leader}`)
+  print(`restarting ${leader}`)
   cluster.start(leader)
   await cluster.agreedLeader()
   const rows = await cluster.settled()
-  say(formatTable(['node', 'state', 'term', 'commit', 'applied', 'leader'], rows))
-  say('All commit indices match - cluster is consistent!')
+  print(formatTable(['node', 'state', 'term', 'commit', 'applied', 'leader'], rows))
+  print('All commit indices match - cluster is consistent!')
 }
 
 /** Writes sequentially through a follower while the leader is killed. */
@@ -72,7 +72,7 @@ async function failOver(cluster: DemoCluster, leader: string, survivor: string):
     if (acknowledged >= WRITES && !killed) {
       killed = true
       await cluster.kill(leader)
-      say(`${leader} killed with SIGKILL`)
+      print(`${leader} killed with SIGKILL`)
     }
     const reply = await cluster.call(survivor, 'INCR', 'writes')
     const now = performance.now()
@@ -90,14 +90,14 @@ async function failOver(cluster: DemoCluster, leader: string, survivor: string):
   if (!(count >= acknowledged && count <= acknowledged + unknown)) {
     throw new Error(`${acknowledged} writes were acknowledged and ${unknown} unknown, but ${count} are there`)
   }
-  say(`Failover: writes were away for ${gapMs} ms`)
+  print(`Failover: writes were away for ${gapMs} ms`)
 }
 
 function expect(actual: unknown, expected: string, what: string): void {
   if (actual !== expected) throw new Error(`${what} gave ${String(actual)}, expected ${expected}`)
 }
 
-function say(text: string): void {
+function print(text: string): void {
   process.stdout.write(`${text}\n`)
 }
 
@@ -109,7 +109,7 @@ async function untilSignal(): Promise<void> {
 
 async function main(): Promise<void> {
   if (wantsHelp(process.argv.slice(2))) {
-    say(
+    print(
       'npm run demo [-- --keep] [--secure] [--store wal|level]: shows a job that survives its process, then an Atlas KV cluster that survives its leader. With a flag, only Atlas KV runs. --keep: on the ports of npm start, until Ctrl+C; --secure: TLS on every port, and a password',
     )
     return
@@ -130,7 +130,7 @@ async function main(): Promise<void> {
         nodes.map(({ id }) => id),
       )
     : null
-  if (security !== null) say(`TLS on every port by certificates in ${security.certificates}, and a password`)
+  if (security !== null) print(`TLS on every port by certificates in ${security.certificates}, and a password`)
   const cluster = new DemoCluster({ nodes, directory, store, security })
   // All flags apply to Atlas KV, so any flag skips the library part.
   const apps = process.argv.length > 2 ? null : new DemoApps(directory)
@@ -143,9 +143,9 @@ async function main(): Promise<void> {
     await Promise.race([run(cluster, apps), late, cluster.failure, ...(interrupted === null ? [] : [interrupted])])
     if (keep) {
       for (const { resp, http } of cluster.nodes) {
-        for (const line of clientLines({ resp, http }, security)) say(line)
+        for (const line of clientLines({ resp, http }, security)) print(line)
       }
-      say('The cluster stays up; Ctrl+C ends it.')
+      print('The cluster stays up; Ctrl+C ends it.')
       await untilSignal()
     }
   } catch (error) {

@@ -1,7 +1,7 @@
 // Entry point of helios-atlasd: runs one server, configured by flags, the environment and a configuration file.
 import { Access } from './access/access.js'
 import { type AtlasOptions, atlasHelp } from './config/options.js'
-import { raftWords } from './log/raft-words.js'
+import { raftLogAdapter } from './log/raft-words.js'
 import { textLogger } from './log/text-logger.js'
 import { AtlasService } from './server/atlas-service.js'
 import { serverStorage } from './node/storage.js'
@@ -23,7 +23,7 @@ async function main(): Promise<void> {
   let { logLevel, logFormat } = options
   const form = { level: () => logLevel, format: () => logFormat }
   const logger = textLogger({ ...form, source: 'atlas' })
-  const raftLogger = raftWords(textLogger({ ...form, source: 'raft' }))
+  const raftLogger = raftLogAdapter(textLogger({ ...form, source: 'raft' }))
   const access = await Access.open({ sources: options.passwords, logger })
   const tracing = await openTracing(process.env, { ...options, version: VERSION, logger })
   await leaveUnusedCluster(options, logger)

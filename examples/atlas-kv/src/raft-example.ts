@@ -9,7 +9,7 @@ import { HELP_FLAG, parseFlags, quote, valueFlag } from './config/flags.js'
 import type { AtlasOptions } from './config/options.js'
 import { UsageError } from './config/usage-error.js'
 import { formatAddress, memberAddress } from './config/values.js'
-import { raftWords } from './log/raft-words.js'
+import { raftLogAdapter } from './log/raft-words.js'
 import { textLogger } from './log/text-logger.js'
 import { listenError, nodeError } from './node/start-error.js'
 import { type NodeStorage, serverStorage } from './node/storage.js'
@@ -173,7 +173,7 @@ async function main(): Promise<void> {
   const options = (await loadAtlasOptions(settings, {})) as AtlasOptions
   const storage = await serverStorage(options)
   const form = { level: options.logLevel, format: () => options.logFormat }
-  const logger = raftWords(textLogger(form))
+  const logger = raftLogAdapter(textLogger(form))
   await runService(
     NAME,
     textLogger({ ...form, source: 'example' }),

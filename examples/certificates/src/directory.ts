@@ -11,7 +11,7 @@ export const AUTHORITY = 'ca'
 /** The request can't be carried out as given; the message says what to do instead. */
 export class UsageError extends Error {}
 
-export interface Order {
+export interface CertificateRequest {
   readonly directory: string
   /** Node ids. If empty, all nodes that already have a certificate in the directory. */
   readonly nodes: readonly string[]
@@ -23,7 +23,7 @@ export interface Order {
   readonly newKeys: boolean
 }
 
-export interface Made {
+export interface CertificateResult {
   readonly name: string
   readonly what: 'made' | 'renewed' | 'kept'
   readonly until: Date
@@ -33,7 +33,7 @@ export interface Made {
  * Creates or renews the requested certificates, and returns the outcome for each, the authority first.
  * @throws UsageError if the request is invalid, before anything is written
  */
-export async function fillDirectory(order: Order): Promise<readonly Made[]> {
+export async function fillDirectory(order: CertificateRequest): Promise<readonly CertificateResult[]> {
   const { directory, cluster } = order
   const present = nodesIn(directory)
   const nodes = order.nodes.length > 0 ? order.nodes : present
@@ -50,7 +50,9 @@ export async function fillDirectory(order: Order): Promise<readonly Made[]> {
     writeKey(fileOf(directory, AUTHORITY, 'key'), authority.key)
     replace(fileOf(directory, AUTHORITY, 'crt'), authority.cert)
   }
-  const made: Made[] = [{ name: AUTHORITY, what: former === null ? 'made' : 'kept', until: endOf(authority.cert) }]
+  const made: CertificateResult[] = [
+    { name: AUTHORITY, what: former === null ? 'made' : 'kept', until: expiryOf(authority.cert) },
+  ]
   for (const node of nodes) {
     const until = await makeNode(order, authority, { node, hosts: hosts.get(node) ?? [] })
     made.push({ name: node, what: present.includes(node) ? 'renewed' : 'made', until })
@@ -59,7 +61,7 @@ export async function fillDirectory(order: Order): Promise<readonly Made[]> {
 }
 
 /** Reads and validates the existing authority. Returns null if there is none yet. */
-function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null {
+function readAuthority({ directory, cluster }: CertificateRequest): KeyAndCertificate | null {
   const [certFile, keyFile] = [fileOf(directory, AUTHORITY, 'crt'), fileOf(directory, AUTHORITY, 'key')]
   if (!existsSync(certFile) && !existsSync(keyFile)) return null
   for (const file of [certFile, keyFile]) {
@@ -74,7 +76,7 @@ function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null 
   ) {
     throw new UsageError(`${keyFile} is not the P-256 key of ${certFile}: use another directory with --out`)
   }
-  if (endOf(authority.cert).getTime() < Date.now()) {
+  if (expiryOf(authority.cert).getTime() < Date.now()) {
     throw new UsageError(`the authority in ${certFile} has expired: make a new one in another directory with --out`)
   }
   const own = clusterOf(authority.cert)
@@ -89,7 +91,7 @@ function readAuthority({ directory, cluster }: Order): KeyAndCertificate | null 
 
 /** Writes a node's certificate, and its key if needed. Resolves with the expiry date. */
 async function makeNode(
-  { directory, days, newKeys }: Order,
+  { directory, days, newKeys }: CertificateRequest,
   authority: KeyAndCertificate,
   { node, hosts }: { readonly node: string; readonly hosts: readonly string[] },
 ): Promise<Date> {
@@ -103,7 +105,7 @@ async function makeNode(
   if (!hasKey) writeKey(keyFile, key)
   else if (newKeys) replace(keyFile, key)
   replace(fileOf(directory, node, 'crt'), cert)
-  return endOf(cert)
+  return expiryOf(cert)
 }
 
 /**
@@ -130,7 +132,7 @@ function fileOf(directory: string, name: string, kind: 'crt' | 'key'): string {
   return join(directory, `${name}.${kind}`)
 }
 
-function endOf(certificate: string): Date {
+function expiryOf(certificate: string): Date {
   return new Date(new X509Certificate(certificate).validTo)
 }
 

@@ -1,6 +1,6 @@
 // helios-certs: creates the certificates for a cluster with one command.
 import { join } from 'node:path'
-import { AUTHORITY, fillDirectory, type Made, type Order, UsageError } from './directory.js'
+import { AUTHORITY, fillDirectory, type CertificateResult, type CertificateRequest, UsageError } from './directory.js'
 import { HELP, resolveOptions } from './options.js'
 
 try {
@@ -11,7 +11,7 @@ try {
   process.exitCode = error instanceof UsageError ? 2 : 1
 }
 
-function report({ directory }: Order, made: readonly Made[]): string {
+function report({ directory }: CertificateRequest, made: readonly CertificateResult[]): string {
   const width = Math.max(...made.map(({ name }) => name.length))
   const lines = made.map(
     ({ name, what, until }) =>

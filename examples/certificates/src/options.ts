@@ -1,7 +1,7 @@
 // The helios-certs command line. No I/O.
 import { isIP } from 'node:net'
 import { parseArgs } from 'node:util'
-import { AUTHORITY, type Order, UsageError } from './directory.js'
+import { AUTHORITY, type CertificateRequest, UsageError } from './directory.js'
 
 const ID = /^[A-Za-z0-9._-]{1,64}$/
 const HOST = /^(\*\.)?[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$/
@@ -21,7 +21,7 @@ nodes and renews certificates; without --nodes it renews all.
 `
 
 /** @throws UsageError */
-export function resolveOptions(argv: readonly string[]): Order | 'help' {
+export function resolveOptions(argv: readonly string[]): CertificateRequest | 'help' {
   const values = parse(argv)
   if (values.help) return 'help'
   const { cluster, out = 'certs', days = '365' } = values

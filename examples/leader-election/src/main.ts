@@ -11,7 +11,7 @@ import { fileURLToPath } from 'node:url'
 const FAULTS = ['kill', 'pause', 'kill', 'pause']
 /** Number of runs that a process starts before a fault is injected. */
 const RUNS_BEFORE_FAULT = 8
-const GIVE_UP_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 const directory = mkdtempSync(join(tmpdir(), 'leader-election-'))
 const processes = new Map<string, ChildProcess>()
@@ -31,8 +31,8 @@ function start(id: string): void {
   const child = fork(program, [id, directory, JSON.stringify(members)], {
     stdio: ['pipe', 'inherit', 'inherit', 'ipc'],
   })
-  child.on('message', (said) => {
-    if (said === 'began') onBegun(id)
+  child.on('message', (message) => {
+    if (message === 'began') onBegun(id)
     else ended += 1
   })
   processes.set(id, child)
@@ -49,7 +49,7 @@ const busyProcess = (except?: string): Promise<string> =>
     }
   })
 
-async function disturb(id: string, fault: string): Promise<void> {
+async function injectFault(id: string, fault: string): Promise<void> {
   console.log(`${id} leads: ${fault} it`)
   const child = processes.get(id)
   if (fault === 'pause') {
@@ -73,14 +73,14 @@ async function endAll(): Promise<void> {
 }
 
 const watchdog = setTimeout(() => {
-  console.error(`not done after ${GIVE_UP_MS} ms`)
+  console.error(`not done after ${TIMEOUT_MS} ms`)
   process.exit(1)
-}, GIVE_UP_MS)
+}, TIMEOUT_MS)
 const members: Record<string, string> = {}
 for (const id of ['n1', 'n2', 'n3']) members[id] = `127.0.0.1:${await freePort()}`
 try {
   for (const id of Object.keys(members)) start(id)
-  for (const fault of FAULTS) await disturb(await busyProcess(), fault)
+  for (const fault of FAULTS) await injectFault(await busyProcess(), fault)
   await busyProcess()
   await endAll()
   const runs = readFileSync(join(directory, 'runs'), 'utf8').trimEnd().split('\n')

@@ -9,9 +9,9 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { Storage, type Write } from './storage.js'
 
-const GIVE_UP_MS = 60_000
+const TIMEOUT_MS = 60_000
 
-interface Answered {
+interface WriteResult {
   readonly id: string
   readonly token: number
   readonly isTaken: boolean
@@ -20,7 +20,7 @@ interface Answered {
 const directory = mkdtempSync(join(tmpdir(), 'lock-'))
 const storage = new Storage()
 const children = new Map<string, ChildProcess>()
-let onWrite: (answered: Answered) => void = () => undefined
+let onWrite: (answered: WriteResult) => void = () => undefined
 
 async function freePort(): Promise<number> {
   const server = createServer().listen(0, '127.0.0.1')
@@ -44,15 +44,15 @@ function start(id: string): void {
 }
 
 /** Resolves with the next write from a process that matches the predicate. */
-const nextWrite = (isMeant: (id: string) => boolean): Promise<Answered> =>
+const nextWrite = (matches: (id: string) => boolean): Promise<WriteResult> =>
   new Promise((resolve) => {
-    onWrite = (write) => isMeant(write.id) && resolve(write)
+    onWrite = (write) => matches(write.id) && resolve(write)
   })
 
 const watchdog = setTimeout(() => {
-  console.error(`not done after ${GIVE_UP_MS} ms`)
+  console.error(`not done after ${TIMEOUT_MS} ms`)
   process.exit(1)
-}, GIVE_UP_MS)
+}, TIMEOUT_MS)
 const members: Record<string, string> = {}
 for (const id of ['ann', 'bob', 'cat']) members[id] = `127.0.0.1:${await freePort()}`
 try {

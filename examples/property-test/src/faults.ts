@@ -63,7 +63,7 @@ const workload = Array.from({ length: 10 }, (_, at): WorkloadStep<Change> => {
 })
 const command = fc.record({ item: fc.constantFrom('bolts', 'nuts'), by: fc.integer({ min: 1, max: 5 }) })
 
-const sentenceOf = (run: Promise<unknown>): Promise<string | null> =>
+const errorMessageOf = (run: Promise<unknown>): Promise<string | null> =>
   run.then(
     () => null,
     (error: Error) => error.message,
@@ -72,8 +72,8 @@ const sentenceOf = (run: Promise<unknown>): Promise<string | null> =>
 let mistaken = 0
 for (const Machine of [Stock, RestoresNothing, ForgetsCount, ReadsClock]) {
   const found = {
-    simulate: await sentenceOf(simulate({ stateMachine: () => new Machine(), workload, seed: 1 })),
-    testStateMachine: await sentenceOf(testStateMachine(() => new Machine(), { command, seed: 1 })),
+    simulate: await errorMessageOf(simulate({ stateMachine: () => new Machine(), workload, seed: 1 })),
+    testStateMachine: await errorMessageOf(testStateMachine(() => new Machine(), { command, seed: 1 })),
   }
   console.log(`${Machine.name}`)
   for (const [tool, sentence] of Object.entries(found)) {

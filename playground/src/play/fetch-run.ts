@@ -3,7 +3,7 @@ import { isRaftError } from '../../../dist/errors.js'
 import { openRun, type RecordedRun } from './recorded-run.js'
 
 /** Size limit for a trace. A typical simulator run is a few MB. */
-const MOST_BYTES = 64 * 1024 * 1024
+const MAX_BYTES = 64 * 1024 * 1024
 
 /** An error whose message is shown to the user. */
 export class OpenError extends Error {}
@@ -12,7 +12,7 @@ export type Progress = (lines: number) => void
 
 /** @throws OpenError */
 export async function runOfFile(file: File, progress: Progress): Promise<RecordedRun> {
-  if (file.size > MOST_BYTES) throw tooLarge(`'${file.name}'`)
+  if (file.size > MAX_BYTES) throw tooLarge(`'${file.name}'`)
   return readRun(`'${file.name}'`, chunksOf(file.stream()), progress)
 }
 
@@ -40,20 +40,20 @@ export async function runOfUrl(address: string, base: string, progress: Progress
 }
 
 async function readRun(name: string, chunks: AsyncIterable<Uint8Array>, progress: Progress): Promise<RecordedRun> {
-  const breathe = async (lines: number): Promise<void> => {
+  const yieldToBrowser = async (lines: number): Promise<void> => {
     progress(lines)
     await new Promise((resolve) => setTimeout(resolve))
   }
   try {
-    return await openRun(bounded(name, chunks), breathe)
+    return await openRun(bounded(name, chunks), yieldToBrowser)
   } catch (error) {
     if (error instanceof OpenError) throw error
-    throw new OpenError(`${name} can’t be played: ${whyNot(error)}`, { cause: error })
+    throw new OpenError(`${name} can’t be played: ${describeError(error)}`, { cause: error })
   }
 }
 
 /** Explains why a trace can't be played. The trace reader's errors already include the line and the fix. */
-function whyNot(error: unknown): string {
+function describeError(error: unknown): string {
   if (!isRaftError(error)) return `${error instanceof Error ? error.message : String(error)}.`
   if (/^line 1 .*'seed \d+'/.test(error.message)) {
     return 'it is a script. `npm run sim -- --script FILE --trace OTHER` records a trace of it.'
@@ -68,14 +68,14 @@ async function* bounded(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
-    if (bytes > MOST_BYTES) throw tooLarge(name)
+    if (bytes > MAX_BYTES) throw tooLarge(name)
     yield chunk
   }
 }
 
 const tooLarge = (name: string): OpenError =>
   new OpenError(
-    `${name} is larger than this page’s limit of ${MOST_BYTES / 1024 / 1024} MB. Read it with \`npm run replay -- FILE\`.`,
+    `${name} is larger than this page’s limit of ${MAX_BYTES / 1024 / 1024} MB. Read it with \`npm run replay -- FILE\`.`,
   )
 
 /** Iterates over a stream, because not every browser supports async iteration of streams. */

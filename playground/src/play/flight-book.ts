@@ -6,7 +6,7 @@ import type { Flight } from '../world/network.js'
 /** How long a lost message is shown, in simulated ms. */
 const LOST_AFTER_MS = 5
 
-export class FlightBook {
+export class FlightTracker {
   readonly flights: Flight[] = []
   /** Messages in flight, by content. */
   readonly #open = new Map<string, Flight[]>()

@@ -4,16 +4,16 @@ import type { LogEntry } from 'helios-raft/core'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
 import type { Scene } from '../scenes/scene.js'
-import { Chronicle } from '../story/chronicle.js'
+import { Timeline } from '../story/chronicle.js'
 import { plainText } from '../story/entries.js'
 import type { EntryView, Moment } from '../story/moment.js'
-import type { Deed } from '../world/deed.js'
+import type { ClusterAction } from '../world/deed.js'
 import type { Flight } from '../world/network.js'
 import { type Setup, World } from '../world/world.js'
 import { nodeNames, type Run } from './run.js'
 
 /** Maximum number of moments kept for rewinding. */
-const MOST_MOMENTS = 20_000
+const MAX_MOMENTS = 20_000
 
 export interface LiveSettings {
   readonly scene: Scene
@@ -23,8 +23,8 @@ export interface LiveSettings {
   readonly isRuleBroken: boolean
 }
 
-interface DoneDeed {
-  readonly deed: Deed
+interface RecordedAction {
+  readonly deed: ClusterAction
   readonly atMs: number
   /** Number of simulation steps before the action. */
   readonly steps: number
@@ -36,17 +36,17 @@ export class LiveRun implements Run {
   readonly settings: LiveSettings
   readonly flights: Flight[] = []
   readonly endsAt: number = Number.POSITIVE_INFINITY
-  readonly #chronicle: Chronicle
+  readonly #timeline: Timeline
   readonly #world: World
-  readonly #deeds: DoneDeed[] = []
+  readonly #actions: RecordedAction[] = []
   #lines = 0
 
   constructor(settings: LiveSettings) {
     this.settings = settings
-    this.#chronicle = new Chronicle({
+    this.#timeline = new Timeline({
       nodes: nodeNames(settings.nodes),
       texts: new Map(Object.entries(settings.scene.disks ?? {}).map(([id, { log }]) => [id, log.map(viewOf)])),
-      mostMoments: MOST_MOMENTS,
+      mostMoments: MAX_MOMENTS,
       judges: true,
       hasBug: settings.isRuleBroken,
     })
@@ -57,15 +57,15 @@ export class LiveRun implements Run {
   }
 
   get moments(): readonly Moment[] {
-    return this.#chronicle.moments
+    return this.#timeline.moments
   }
 
   get tellings(): readonly Moment[] {
-    return this.#chronicle.tellings
+    return this.#timeline.tellings
   }
 
   get forgotten(): number {
-    return this.#chronicle.forgotten
+    return this.#timeline.forgotten
   }
 
   get now(): number {
@@ -76,7 +76,7 @@ export class LiveRun implements Run {
     while (this.#world.nextAt <= atMs) this.#world.step()
     this.#world.runTo(this.#world.steps, atMs)
     const [oldest] = this.moments
-    if (this.flights.length > 2 * MOST_MOMENTS && oldest !== undefined) this.flights.splice(0, MOST_MOMENTS)
+    if (this.flights.length > 2 * MAX_MOMENTS && oldest !== undefined) this.flights.splice(0, MAX_MOMENTS)
   }
 
   extend(): boolean {
@@ -85,16 +85,16 @@ export class LiveRun implements Run {
     return true
   }
 
-  do(deed: Deed): void {
+  do(deed: ClusterAction): void {
     const { now: atMs, steps } = this.#world
-    this.#deeds.push({ deed, atMs, steps, lines: this.#lines })
+    this.#actions.push({ deed, atMs, steps, lines: this.#lines })
     this.#world.do(deed)
   }
 
   /** Replays this run up to `moment` and returns the copy, which can then continue differently. */
   upTo(moment: Moment): LiveRun {
     const again = new LiveRun(this.settings)
-    for (const { deed, atMs, steps, lines } of this.#deeds) {
+    for (const { deed, atMs, steps, lines } of this.#actions) {
       if (lines >= moment.line) break
       again.#world.runTo(steps, atMs)
       again.do(deed)
@@ -107,7 +107,7 @@ export class LiveRun implements Run {
   get trace(): string {
     const lines: string[] = []
     const world = new World(setupOf(this.settings), { line: (text) => lines.push(text), flight: () => undefined })
-    for (const { deed, atMs, steps } of this.#deeds) {
+    for (const { deed, atMs, steps } of this.#actions) {
       world.runTo(steps, atMs)
       world.do(deed)
     }
@@ -121,7 +121,7 @@ export class LiveRun implements Run {
     if (this.#lines === 1) return
     const { number, atMs, node, ...body } = JSON.parse(text) as { number: number; atMs: number; node: string }
     const core = node === 'world' ? null : (world.machine(node).core?.state ?? null)
-    this.#chronicle.take({ number, atMs, node, body: body as unknown as StepBody }, core, world.steps)
+    this.#timeline.take({ number, atMs, node, body: body as unknown as StepBody }, core, world.steps)
   }
 }
 

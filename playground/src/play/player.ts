@@ -1,13 +1,13 @@
 // Playback state: the position in a run and the speed. Independent of the DOM.
-import type { Broken, Moment, Told } from '../story/moment.js'
+import type { SafetyViolation, Moment, Narration } from '../story/moment.js'
 import { momentAt, type Run } from './run.js'
 
 /** Longest idle gap in the playback of a recorded run, in seconds. */
-const LONGEST_WAIT_S = 0.5
+const MAX_IDLE_S = 0.5
 /** Duration of a step's animation, in seconds. */
 const STEP_S = 0.45
 /** How far one step may advance, in simulated ms. */
-const FARTHEST_STEP_MS = 3_000
+const MAX_STEP_MS = 3_000
 
 export class Player {
   run: Run
@@ -17,11 +17,11 @@ export class Player {
   /** Playback speed, in simulated ms per real second. */
   speed = 50
   /** Whether to jump between steps without animation (reduced motion). */
-  isCalm = false
+  reducedMotion = false
   /** Index of the current moment from the start of the run, including dropped moments. */
   #index: number
   /** The step that is being animated. */
-  #glide: { readonly index: number; readonly atMs: number; readonly speed: number } | null = null
+  #animation: { readonly index: number; readonly atMs: number; readonly speed: number } | null = null
   readonly #onChange: () => void
 
   constructor(run: Run, onChange: () => void) {
@@ -35,7 +35,7 @@ export class Player {
   }
 
   get isMoving(): boolean {
-    return this.isPlaying || this.#glide !== null
+    return this.isPlaying || this.#animation !== null
   }
 
   get isAtEnd(): boolean {
@@ -53,18 +53,18 @@ export class Player {
   }
 
   /** The first rule that was violated up to this moment; null if none was. */
-  get broken(): Broken | null {
+  get broken(): SafetyViolation | null {
     const { line } = this.moment
     return this.run.tellings.find((moment) => moment.line <= line && moment.broken !== null)?.broken ?? null
   }
 
   /** Advances playback by `seconds` of real time. */
-  pass(seconds: number): void {
-    const glide = this.#glide
-    if (glide !== null) {
-      this.atMs = Math.min(glide.atMs, this.atMs + glide.speed * seconds)
-      if (this.atMs >= glide.atMs) this.#arrive(glide.index)
-      else this.#index = Math.min(glide.index, momentAt(this.run, this.atMs))
+  advance(seconds: number): void {
+    const animation = this.#animation
+    if (animation !== null) {
+      this.atMs = Math.min(animation.atMs, this.atMs + animation.speed * seconds)
+      if (this.atMs >= animation.atMs) this.#arrive(animation.index)
+      else this.#index = Math.min(animation.index, momentAt(this.run, this.atMs))
     } else if (this.isPlaying) {
       this.#play(seconds)
     }
@@ -73,7 +73,7 @@ export class Player {
 
   /** Finishes the animation of a step. */
   settle(): void {
-    if (this.#glide !== null) this.#arrive(this.#glide.index)
+    if (this.#animation !== null) this.#arrive(this.#animation.index)
   }
 
   play(isPlaying: boolean): void {
@@ -84,28 +84,28 @@ export class Player {
   }
 
   /** Advances to the next event that the page lists. */
-  step(isWorthIt: (told: Told) => boolean): void {
+  step(isListed: (told: Narration) => boolean): void {
     this.isPlaying = false
     this.settle()
-    const index = this.#next(isWorthIt)
+    const index = this.#next(isListed)
     const atMs = this.run.moments[index - this.run.forgotten]?.atMs ?? this.atMs
-    if (this.isCalm || atMs <= this.atMs) this.#arrive(index)
-    else this.#glide = { index, atMs, speed: (atMs - this.atMs) / STEP_S }
+    if (this.reducedMotion || atMs <= this.atMs) this.#arrive(index)
+    else this.#animation = { index, atMs, speed: (atMs - this.atMs) / STEP_S }
     this.#onChange()
   }
 
-  back(isWorthIt: (told: Told) => boolean): void {
+  back(isListed: (told: Narration) => boolean): void {
     const { moments, forgotten } = this.run
     this.isPlaying = false
     let at = this.#index - forgotten - 1
-    while (at > 0 && !(moments[at] as Moment).told.some(isWorthIt)) at -= 1
+    while (at > 0 && !(moments[at] as Moment).told.some(isListed)) at -= 1
     // The nodes start one by one at time 0. Before the last of these moments, some would look dead.
     this.#arrive(Math.max(forgotten + at, momentAt(this.run, 0)))
     this.#onChange()
   }
 
   jump(atMs: number): void {
-    this.#glide = null
+    this.#animation = null
     this.atMs = atMs
     this.#index = momentAt(this.run, atMs)
     this.#onChange()
@@ -118,7 +118,7 @@ export class Player {
   }
 
   #arrive(index: number): void {
-    this.#glide = null
+    this.#animation = null
     this.#index = index
     this.atMs = this.moment.atMs
   }
@@ -137,18 +137,18 @@ export class Player {
       return
     }
     if (this.isAtEnd) this.isPlaying = false
-    else if (run.endsAt < Number.POSITIVE_INFINITY) this.#skipSilence()
+    else if (run.endsAt < Number.POSITIVE_INFINITY) this.#skipIdleGap()
   }
 
   /** Skips idle gaps, which can last for minutes in a recorded run. */
-  #skipSilence(): void {
+  #skipIdleGap(): void {
     const next = this.run.moments[this.#index + 1 - this.run.forgotten]
-    if (next !== undefined) this.atMs = Math.max(this.atMs, next.atMs - this.speed * LONGEST_WAIT_S)
+    if (next !== undefined) this.atMs = Math.max(this.atMs, next.atMs - this.speed * MAX_IDLE_S)
   }
 
-  #next(isWorthIt: (told: Told) => boolean): number {
+  #next(isListed: (told: Narration) => boolean): number {
     const { run } = this
-    const farthest = Math.min(run.endsAt, this.atMs + FARTHEST_STEP_MS)
+    const farthest = Math.min(run.endsAt, this.atMs + MAX_STEP_MS)
     for (let index = this.#index + 1; ; index++) {
       // Simulate no further than needed: the user may want to act at exactly that moment.
       while (index - run.forgotten >= run.moments.length && (run.moments.at(-1)?.atMs ?? 0) < farthest) {
@@ -156,7 +156,7 @@ export class Player {
       }
       const moment = run.moments[index - run.forgotten]
       if (moment === undefined) return index - 1
-      if (moment.broken !== null || moment.told.some(isWorthIt)) return index
+      if (moment.broken !== null || moment.told.some(isListed)) return index
     }
   }
 }

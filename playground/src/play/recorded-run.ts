@@ -3,17 +3,17 @@
 import { TraceReplay } from '../../../dist/testing/flight/trace-replay.js'
 import type { TraceHeader } from '../../../dist/testing/trace/format.js'
 import { openTrace, type TraceLine } from '../../../dist/testing/trace/trace-lines.js'
-import { Chronicle } from '../story/chronicle.js'
-import type { Broken, Moment } from '../story/moment.js'
-import { FlightBook } from './flight-book.js'
+import { Timeline } from '../story/chronicle.js'
+import type { SafetyViolation, Moment } from '../story/moment.js'
+import { FlightTracker } from './flight-book.js'
 import { nodeNames, type Run } from './run.js'
 
 /** Number of lines to read before yielding to the browser. */
-const LINES_AT_ONCE = 500
+const LINES_PER_BATCH = 500
 /** The largest initial size of a simulated cluster. */
-const MOST_NODES = 7
+const MAX_NODES = 7
 /** The limit for all nodes that ever appear in a run, plus `world`. */
-const MOST_NAMES = 24
+const MAX_NAMES = 24
 
 export interface RecordedRun extends Run {
   readonly header: TraceHeader
@@ -22,44 +22,44 @@ export interface RecordedRun extends Run {
   /** The first line at which this core behaves differently; null if there is none. */
   readonly divergedAt: number | null
   /** The violation and its moment; null if no rule was violated. */
-  readonly verdict: { readonly broken: Broken; readonly moment: Moment } | null
+  readonly verdict: { readonly broken: SafetyViolation; readonly moment: Moment } | null
 }
 
 /** @throws RaftError as `replay` does, for anything that isn't a complete trace of this version */
 export async function openRun(
   trace: string | AsyncIterable<Uint8Array>,
-  breathe: (lines: number) => Promise<void>,
+  yieldToBrowser: (lines: number) => Promise<void>,
 ): Promise<RecordedRun> {
   const { header, lines } = await openTrace(trace)
   const { voters } = (header.cluster ?? {}) as { readonly voters?: number }
-  const chronicle = new Chronicle({
-    nodes: nodeNames(typeof voters === 'number' ? Math.min(voters, MOST_NODES) : 0),
+  const timeline = new Timeline({
+    nodes: nodeNames(typeof voters === 'number' ? Math.min(voters, MAX_NODES) : 0),
     judges: header.source === 'playground',
     hasBug: typeof header.bug === 'string',
   })
   const replay = new TraceReplay(header, {})
-  const book = new FlightBook()
+  const tracker = new FlightTracker()
   const names = new Set<string>()
   let divergedAt: number | null = null
   let end: TraceLine | null = null
   for await (const line of lines) {
     if (divergedAt === null && !replay.take(line)) divergedAt = line.number
     names.add(line.node)
-    if (names.size > MOST_NAMES) throw new RangeError('it has too many nodes for this page')
+    if (names.size > MAX_NAMES) throw new RangeError('it has too many nodes for this page')
     if (line.body.step === 'end') end = line
-    else chronicle.take(line, divergedAt === null ? replay.stateOf(line.node) : null)
-    book.take(line)
-    if (line.number % LINES_AT_ONCE === 0) await breathe(line.number)
+    else timeline.take(line, divergedAt === null ? replay.stateOf(line.node) : null)
+    tracker.take(line)
+    if (line.number % LINES_PER_BATCH === 0) await yieldToBrowser(line.number)
   }
-  const verdict = verdictOf(chronicle.moments, end)
+  const verdict = verdictOf(timeline.moments, end)
   // Drop the moments after a violation, which only show the simulator stopping all nodes.
-  const last = verdict === null ? undefined : chronicle.moments.indexOf(verdict.moment) + 1
-  const moments = chronicle.moments.slice(0, last)
+  const last = verdict === null ? undefined : timeline.moments.indexOf(verdict.moment) + 1
+  const moments = timeline.moments.slice(0, last)
   const endsAt = moments.at(-1)?.atMs ?? 0
-  const flights = book.flights.filter(({ sentAt }) => sentAt <= endsAt)
+  const flights = tracker.flights.filter(({ sentAt }) => sentAt <= endsAt)
   const extendTo = (): void => undefined
   const extend = (): boolean => false
-  const { tellings } = chronicle
+  const { tellings } = timeline
   return {
     header,
     moments,

@@ -21,14 +21,14 @@ export interface Run {
 
 /** Returns the messages in flight at `atMs`. */
 export function flightsAt({ flights }: Run, atMs: number): readonly Flight[] {
-  const aloft: Flight[] = []
+  const inFlight: Flight[] = []
   // Search backwards, and stop after 500 finished messages: no earlier message can still be in flight.
   for (let at = flights.length - 1, old = 0; at >= 0 && old < 500; at--) {
     const flight = flights[at] as Flight
     if (flight.endsAt <= atMs) old += 1
-    else if (flight.sentAt <= atMs) aloft.push(flight)
+    else if (flight.sentAt <= atMs) inFlight.push(flight)
   }
-  return aloft
+  return inFlight
 }
 
 /** Returns the index of the last moment at or before `atMs`, counted from the start of the run. */

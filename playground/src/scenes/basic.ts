@@ -1,9 +1,9 @@
 // The introductory scenes: an election, a command, a lost leader, a partition, a snapshot.
-import type { Deed } from '../world/deed.js'
+import type { ClusterAction } from '../world/deed.js'
 import type { World } from '../world/world.js'
-import { after, allKnow, followersOf, leaderOf, leads, type Scene } from './scene.js'
+import { after, committedEverywhere, followersOf, leaderOf, leads, type Scene } from './scene.js'
 
-const ask = (command: string): Deed => ({ type: 'propose', command, node: 'leader' })
+const ask = (command: string): ClusterAction => ({ type: 'propose', command, node: 'leader' })
 
 export const ELECTION: Scene = {
   name: 'election',
@@ -14,7 +14,7 @@ export const ELECTION: Scene = {
   nodes: 5,
   cues: [
     {
-      when: allKnow(1),
+      when: committedEverywhere(1),
       says: 'There is a leader, and it keeps sending heartbeats. Send it a command, or select it and kill it.',
       deeds: () => [],
     },
@@ -69,8 +69,8 @@ export const REPLICATION: Scene = {
   ],
   nodes: 5,
   cues: [
-    { when: allKnow(1), deeds: () => [ask('x=1')] },
-    { when: allKnow(2), deeds: () => [ask('x=2'), ask('y=7')] },
+    { when: committedEverywhere(1), deeds: () => [ask('x=1')] },
+    { when: committedEverywhere(2), deeds: () => [ask('x=2'), ask('y=7')] },
   ],
 }
 
@@ -82,9 +82,9 @@ export const LOST_LEADER: Scene = {
   tries: ['Restart the old leader and watch it catch up.'],
   nodes: 5,
   cues: [
-    { when: allKnow(1), deeds: () => [ask('x=1')] },
+    { when: committedEverywhere(1), deeds: () => [ask('x=1')] },
     {
-      when: allKnow(2),
+      when: committedEverywhere(2),
       says: 'The leader accepts one more command, and dies before any other node has it.',
       deeds: (world) => [ask('x=2'), { type: 'kill', node: leaderOf(world), takesMessages: true }],
     },
@@ -106,7 +106,7 @@ export const PARTITION: Scene = {
   isFixed: true,
   cues: [
     {
-      when: allKnow(1),
+      when: committedEverywhere(1),
       says: 'The old leader can reach only one other node. A client still sends it a command.',
       deeds: (world) => [
         { type: 'partition', groups: [minority(world), followersOf(world).slice(1)] },
@@ -131,9 +131,9 @@ export const SNAPSHOT: Scene = {
   isFixed: true,
   cues: [
     { when: after(30), deeds: () => [{ type: 'timeout', node: 'n1' }] },
-    { when: allKnow(1), deeds: () => [{ type: 'kill', node: 'n3' }, ask('x=1'), ask('x=2'), ask('x=3')] },
-    { when: allKnow(4), deeds: () => ['n1', 'n2'].map((node) => ({ type: 'snapshot', node })) },
+    { when: committedEverywhere(1), deeds: () => [{ type: 'kill', node: 'n3' }, ask('x=1'), ask('x=2'), ask('x=3')] },
+    { when: committedEverywhere(4), deeds: () => ['n1', 'n2'].map((node) => ({ type: 'snapshot', node })) },
     { when: (world) => leads('n1')(world) && world.machine('n1').disk.baseIndex >= 4, deeds: () => [ask('x=4')] },
-    { when: allKnow(5), deeds: () => [{ type: 'restart', node: 'n3' }] },
+    { when: committedEverywhere(5), deeds: () => [{ type: 'restart', node: 'n3' }] },
   ],
 }

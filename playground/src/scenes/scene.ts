@@ -53,7 +53,7 @@ export const leads =
     world.machine(node).core?.state.role === 'leader'
 
 /** A cue condition: there is a leader, and all running nodes know that everything up to `index` is committed. */
-export const allKnow =
+export const committedEverywhere =
   (index: number) =>
   (world: World): boolean =>
     world.leader !== null &&

@@ -5,9 +5,9 @@ import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
 import { dropOldEntries, entriesOf, restoredEntries } from './entries.js'
 import { cutsAfter } from './links.js'
-import type { Broken, Cuts, EntryView, Moment, NodeView, Told } from './moment.js'
-import { RuleWatch } from './rule-watch.js'
-import { tell } from './words.js'
+import type { SafetyViolation, Cuts, EntryView, Moment, NodeView, Narration } from './moment.js'
+import { SafetyChecker } from './rule-watch.js'
+import { narrate } from './words.js'
 
 /** Steps that are consequences of the preceding event. */
 const FOLLOWING: ReadonlySet<string> = new Set([
@@ -18,7 +18,7 @@ const FROM_LEADER: ReadonlySet<string> = new Set(['appendEntries', 'heartbeat', 
 
 type Fields = Readonly<Record<string, unknown>>
 
-interface ChronicleOptions {
+interface TimelineOptions {
   /** The nodes to show before they start. */
   readonly nodes: readonly NodeId[]
   /** The initial entries on each node's disk. A trace records only their terms. */
@@ -33,24 +33,24 @@ interface ChronicleOptions {
   readonly hasBug: boolean
 }
 
-export class Chronicle {
+export class Timeline {
   readonly moments: Moment[] = []
   /** The subset of moments that have narration. */
   readonly tellings: Moment[] = []
   /** How many earlier moments have been dropped. */
   forgotten = 0
-  readonly #rules = new RuleWatch()
+  readonly #rules = new SafetyChecker()
   #nodes: ReadonlyMap<NodeId, NodeView> = new Map()
   #cuts: Cuts = new Set()
 
-  readonly #mostMoments: number
-  readonly #judges: boolean
+  readonly #maxMoments: number
+  readonly #checksSafety: boolean
   readonly #hasBug: boolean
 
-  constructor({ nodes, texts = new Map(), mostMoments = Number.POSITIVE_INFINITY, judges, hasBug }: ChronicleOptions) {
+  constructor({ nodes, texts = new Map(), mostMoments = Number.POSITIVE_INFINITY, judges, hasBug }: TimelineOptions) {
     this.#hasBug = hasBug
-    this.#mostMoments = mostMoments
-    this.#judges = judges
+    this.#maxMoments = mostMoments
+    this.#checksSafety = judges
     this.#nodes = new Map(nodes.map((id) => [id, { ...UNKNOWN, id, log: texts.get(id) ?? [] }]))
   }
 
@@ -62,13 +62,13 @@ export class Chronicle {
   take({ number, atMs, node: id, body }: TraceLine, core: CoreView | null = null, steps: number = 0): void {
     const before = this.#nodes.get(id) ?? { ...UNKNOWN, id }
     if (id !== 'world') {
-      const after = { ...changed(before, atMs, body), patience: patienceOf(before, atMs, core) }
+      const after = { ...changed(before, atMs, body), patience: electionTimerOf(before, atMs, core) }
       this.#nodes = new Map(this.#nodes).set(id, after)
     }
     this.#cuts = cutsAfter(this.#cuts, body, [...this.#nodes.keys()])
-    const told = tell({ id, atMs, body, before, nodes: this.#nodes, hasBug: this.#hasBug })
+    const told = narrate({ id, atMs, body, before, nodes: this.#nodes, hasBug: this.#hasBug })
     const breach = this.#rules.take(id, body, this.#nodes.get(id))
-    const broken = brokenIn(body) ?? (this.#judges ? breach : null)
+    const broken = violationIn(body) ?? (this.#checksSafety ? breach : null)
     const { committed } = this.#rules
     const last = this.moments.at(-1)
     const node = id === 'world' ? null : id
@@ -87,11 +87,11 @@ export class Chronicle {
         committed,
         steps,
       })
-    this.#noteTelling()
-    this.#forget()
+    this.#recordNarration()
+    this.#dropOldMoments()
   }
 
-  #noteTelling(): void {
+  #recordNarration(): void {
     const moment = this.moments.at(-1) as Moment
     if (moment.told.length === 0 && moment.broken === null) return
     if (this.tellings.at(-1)?.line === moment.line) this.tellings.pop()
@@ -99,9 +99,9 @@ export class Chronicle {
   }
 
   /** Drops the oldest moments to bound memory, because a run can last for hours. */
-  #forget(): void {
-    if (this.moments.length <= this.#mostMoments) return
-    const dropped = Math.floor(this.#mostMoments / 2)
+  #dropOldMoments(): void {
+    if (this.moments.length <= this.#maxMoments) return
+    const dropped = Math.floor(this.#maxMoments / 2)
     this.moments.splice(0, dropped)
     const oldest = this.moments[0] as Moment
     this.tellings.splice(
@@ -114,7 +114,7 @@ export class Chronicle {
     this.forgotten += dropped
   }
 
-  #joined(last: Moment, told: readonly Told[], broken: Broken | null): Moment {
+  #joined(last: Moment, told: readonly Narration[], broken: SafetyViolation | null): Moment {
     return {
       ...last,
       nodes: this.#nodes,
@@ -127,13 +127,13 @@ export class Chronicle {
 
 const UNKNOWN: NodeView = { id: '', isUp: false, state: null, log: [], baseIndex: 0, heardAt: 0, patience: null }
 
-function patienceOf({ patience }: NodeView, atMs: number, core: CoreView | null): NodeView['patience'] {
+function electionTimerOf({ patience }: NodeView, atMs: number, core: CoreView | null): NodeView['patience'] {
   if (core === null || core.role === 'leader') return null
   const until = atMs + core.electionDeadline - core.now
   return patience !== null && Math.abs(patience.until - until) < 0.01 ? patience : { from: atMs, until }
 }
 
-function brokenIn({ step, check, problem }: StepBody): Broken | null {
+function violationIn({ step, check, problem }: StepBody): SafetyViolation | null {
   if (step !== 'violation' || typeof problem !== 'string') return null
   return { check: typeof check === 'string' ? check : null, problem }
 }

@@ -5,7 +5,7 @@ import type { EntryView, NodeView } from './moment.js'
 type Fields = Readonly<Record<string, unknown>>
 
 /** The longest log that the page accepts. The simulator's logs have a few hundred entries. */
-const MOST_ENTRIES = 100_000
+const MAX_ENTRIES = 100_000
 /** Maximum number of bytes of an entry that are kept for display. */
 const MAX_TEXT = 60
 
@@ -25,7 +25,7 @@ export function restoredEntries(body: StepBody, known: readonly EntryView[]): Pi
   const [first, last] = [Number(restored['firstIndex']), Number(restored['lastIndex'])]
   const runs = restored['termRuns'] as readonly { readonly first: number; readonly term: number }[]
   const log: EntryView[] = []
-  if (last - first >= MOST_ENTRIES)
+  if (last - first >= MAX_ENTRIES)
     throw new RangeError(`a log of ${last - first + 1} entries is too long for this page`)
   for (let index = first; index <= last; index++) {
     const term = runs.findLast((run) => run.first <= index)?.term ?? 0

@@ -9,41 +9,41 @@ interface FaultText {
 
 export function faultText(fault: Fields): FaultText | null {
   const { type, node, from, to, nodes, latencyMs } = fault
-  const harm = (text: string): FaultText => ({ text, tone: 'trouble', isMinor: false })
+  const trouble = (text: string): FaultText => ({ text, tone: 'trouble', isMinor: false })
   const detail = (text: string): FaultText => ({ text, tone: 'plain', isMinor: true })
   switch (type) {
     case 'heal':
       return { text: 'All links work again.', tone: 'plain', isMinor: false }
     case 'cut':
-      return harm(`The link from ${from} to ${to} is cut.`)
+      return trouble(`The link from ${from} to ${to} is cut.`)
     case 'partition': {
       const groups = (fault['groups'] as readonly (readonly string[])[]).map((group) => group.join(', '))
-      return harm(`The network is partitioned: ${groups.join(' | ')}.`)
+      return trouble(`The network is partitioned: ${groups.join(' | ')}.`)
     }
     case 'slow':
       return detail(`Messages to and from ${node} now take ${latencyMs} ms.`)
     case 'slowLink':
       return detail(`Messages between ${(nodes as readonly string[]).join(' and ')} now take ${latencyMs} ms.`)
     case 'clog':
-      return harm(`Messages from ${from} to ${to} are held back for a while.`)
+      return trouble(`Messages from ${from} to ${to} are held back for a while.`)
     case 'slowLine':
-      return harm(`The network link of ${node} is slow for a while.`)
+      return trouble(`The network link of ${node} is slow for a while.`)
     case 'slowDisk':
       return detail(`The disk of ${node} changes speed.`)
     case 'fullDisk':
-      return harm(`The disk of ${node} is full.`)
+      return trouble(`The disk of ${node} is full.`)
     case 'narrowPort':
-      return harm(`Large messages to and from ${node} are dropped.`)
+      return trouble(`Large messages to and from ${node} are dropped.`)
     case 'hangDisk':
-      return harm(`The disk of ${node} hangs.`)
+      return trouble(`The disk of ${node} hangs.`)
     case 'rotDisk':
-      return harm(`The disk of ${node} corrupts an entry.`)
+      return trouble(`The disk of ${node} corrupts an entry.`)
     case 'wipe':
-      return harm(`The disk of ${node} is wiped.`)
+      return trouble(`The disk of ${node} is wiped.`)
     case 'copyDisk':
       return detail(`The disk of ${node} is copied.`)
     case 'putBack':
-      return harm(`The disk of ${node} is rolled back to its copy.`)
+      return trouble(`The disk of ${node} is rolled back to its copy.`)
     case 'link':
       return detail('The network’s delay and loss rate change.')
     default:

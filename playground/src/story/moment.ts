@@ -29,7 +29,7 @@ export type Cuts = ReadonlySet<string>
 
 export type Tone = 'plain' | 'vote' | 'leader' | 'entry' | 'commit' | 'trouble' | 'scene'
 
-export interface Told {
+export interface Narration {
   readonly text: string
   readonly tone: Tone
   /** Whether the line is shown only when “Details” is on. */
@@ -37,7 +37,7 @@ export interface Told {
 }
 
 /** A violation of a safety rule. */
-export interface Broken {
+export interface SafetyViolation {
   /** Short name of the check that found it; null if there is only a description. */
   readonly check: string | null
   readonly problem: string
@@ -51,8 +51,8 @@ export interface Moment {
   readonly node: NodeId | null
   readonly nodes: ReadonlyMap<NodeId, NodeView>
   readonly cuts: Cuts
-  readonly told: readonly Told[]
-  readonly broken: Broken | null
+  readonly told: readonly Narration[]
+  readonly broken: SafetyViolation | null
   /** The terms of all entries that were ever committed, in log order; 0 if unknown. */
   readonly committed: readonly number[]
   /** Number of simulation steps so far; 0 for a recorded run. */

@@ -2,9 +2,9 @@
 // already has the result of its own, stricter checks.
 import type { NodeId } from 'helios-raft/core'
 import type { StepBody } from '../../../dist/testing/trace/format.js'
-import type { Broken, NodeView } from './moment.js'
+import type { SafetyViolation, NodeView } from './moment.js'
 
-export class RuleWatch {
+export class SafetyChecker {
   readonly #leaders = new Map<number, NodeId>()
   /** The node that first committed each entry, at index - 1. */
   readonly #committers: NodeId[] = []
@@ -14,20 +14,20 @@ export class RuleWatch {
   #isBroken = false
 
   /** Checks one step. Only the first violation is returned, because later ones are its consequences. */
-  take(id: NodeId, body: StepBody, node: NodeView | undefined): Broken | null {
-    const broken = node === undefined ? null : this.#look(id, body, node)
+  take(id: NodeId, body: StepBody, node: NodeView | undefined): SafetyViolation | null {
+    const broken = node === undefined ? null : this.#check(id, body, node)
     if (broken === null || this.#isBroken) return null
     this.#isBroken = true
     return broken
   }
 
-  #look(id: NodeId, body: StepBody, node: NodeView): Broken | null {
-    if (body.step === 'becomeLeader') return this.#leads(id, Number(body['term']), node)
-    if (body.step === 'commit') return this.#commits(id, Number(body['first']), Number(body['last']), node)
+  #check(id: NodeId, body: StepBody, node: NodeView): SafetyViolation | null {
+    if (body.step === 'becomeLeader') return this.#checkLeader(id, Number(body['term']), node)
+    if (body.step === 'commit') return this.#checkCommit(id, Number(body['first']), Number(body['last']), node)
     return null
   }
 
-  #leads(id: NodeId, term: number, node: NodeView): Broken | null {
+  #checkLeader(id: NodeId, term: number, node: NodeView): SafetyViolation | null {
     const other = this.#leaders.get(term)
     this.#leaders.set(term, id)
     if (other !== undefined && other !== id) {
@@ -44,7 +44,7 @@ export class RuleWatch {
     }
   }
 
-  #commits(id: NodeId, first: number, last: number, { log, baseIndex }: NodeView): Broken | null {
+  #checkCommit(id: NodeId, first: number, last: number, { log, baseIndex }: NodeView): SafetyViolation | null {
     const committed = [...this.committed]
     for (let at = committed.length; at < last; at++) {
       committed.push(at < first - 1 ? 0 : (log[at - baseIndex]?.term ?? 0))

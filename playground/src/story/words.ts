@@ -4,9 +4,9 @@ import type { NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import { textOf } from './entries.js'
 import { faultText } from './fault-words.js'
-import type { NodeView, Told, Tone } from './moment.js'
+import type { NodeView, Narration, Tone } from './moment.js'
 
-export interface Happening {
+export interface StepContext {
   readonly id: NodeId | 'world'
   readonly atMs: number
   readonly body: StepBody
@@ -19,26 +19,26 @@ export interface Happening {
 }
 
 type Fields = Readonly<Record<string, unknown>>
-type Teller = (happening: Happening) => Told | null
+type Narrator = (context: StepContext) => Narration | null
 
-const say = (tone: Tone, text: string): Told => ({ text, tone, isMinor: false })
-const detail = (tone: Tone, text: string): Told => ({ text, tone, isMinor: true })
+const major = (tone: Tone, text: string): Narration => ({ text, tone, isMinor: false })
+const detail = (tone: Tone, text: string): Narration => ({ text, tone, isMinor: true })
 
-const TELLERS: Readonly<Record<string, Teller>> = {
-  start: (happening) =>
-    number(happening.body, 'incarnation') > 1
-      ? restart(happening)
-      : detail('plain', `${happening.id} starts, and waits to hear from a leader.`),
+const NARRATORS: Readonly<Record<string, Narrator>> = {
+  start: (context) =>
+    number(context.body, 'incarnation') > 1
+      ? restart(context)
+      : detail('plain', `${context.id} starts, and waits to hear from a leader.`),
   restart,
-  crash: ({ id }) => say('trouble', `${id} is down. Anything it had only in memory is lost.`),
-  failed: ({ id }) => say('trouble', `${id} detects a broken rule and stops itself.`),
+  crash: ({ id }) => major('trouble', `${id} is down. Anything it had only in memory is lost.`),
+  failed: ({ id }) => major('trouble', `${id} detects a broken rule and stops itself.`),
   stop: ({ id }) => detail('plain', `${id} stops.`),
-  pause: ({ id }) => say('trouble', `${id} is frozen and processes nothing.`),
-  resume: ({ id }) => say('plain', `${id} resumes.`),
+  pause: ({ id }) => major('trouble', `${id} is frozen and processes nothing.`),
+  resume: ({ id }) => major('plain', `${id} resumes.`),
   impatience: ({ id }) => detail('scene', `The clock of ${id} jumps ahead to its election timeout.`),
   becomePreCandidate: preCandidate,
   becomeCandidate: ({ id, body }) =>
-    say(
+    major(
       'vote',
       `${id} starts an election for term ${number(body, 'term')}, votes for itself and asks the others for their votes.`,
     ),
@@ -49,47 +49,50 @@ const TELLERS: Readonly<Record<string, Teller>> = {
   compact: ({ id, body, before }) =>
     before.baseIndex >= number(body, 'last')
       ? null
-      : say(
+      : major(
           'entry',
           `${id} discards ${range(number(body, 'first'), number(body, 'last'))}: its snapshot covers that part of the log.`,
         ),
   snapshotInstalled: ({ id }) =>
-    say('entry', `${id} installs the leader’s snapshot, and no longer needs the entries it covers.`),
-  propose: unheardProposal,
+    major('entry', `${id} installs the leader’s snapshot, and no longer needs the entries it covers.`),
+  propose: proposalOnNonLeader,
   unheard: ({ body: { to } }) =>
-    say('trouble', typeof to === 'string' ? `A client can’t reach ${to}, which is down.` : 'A client finds no leader.'),
+    major(
+      'trouble',
+      typeof to === 'string' ? `A client can’t reach ${to}, which is down.` : 'A client finds no leader.',
+    ),
   send: message,
-  note: ({ body }) => say('scene', String(body['text'])),
+  note: ({ body }) => major('scene', String(body['text'])),
   fault: ({ body }) => faultText(body['fault'] as Fields),
 }
 
 /** Returns the narration for a step; empty for steps that only interest experts. */
-export function tell(happening: Happening): readonly Told[] {
-  const told = Object.hasOwn(TELLERS, happening.body.step) ? TELLERS[happening.body.step]?.(happening) : null
+export function narrate(context: StepContext): readonly Narration[] {
+  const told = Object.hasOwn(NARRATORS, context.body.step) ? NARRATORS[context.body.step]?.(context) : null
   return told === null || told === undefined ? [] : [told]
 }
 
-function restart({ id, hasBug }: Happening): Told {
-  return say('plain', hasBug ? `${id} restarts.` : `${id} restarts with the term, vote and log from its disk.`)
+function restart({ id, hasBug }: StepContext): Narration {
+  return major('plain', hasBug ? `${id} restarts.` : `${id} restarts with the term, vote and log from its disk.`)
 }
 
-function preCandidate({ id, atMs, body, before }: Happening): Told {
+function preCandidate({ id, atMs, body, before }: StepContext): Narration {
   const next = number(body, 'term') + 1
   const quiet = Math.round(atMs - before.heardAt)
-  return say(
+  return major(
     'vote',
     `${id} has not heard from a leader for ${quiet} ms, and asks whether the others would elect it in term ${next}.`,
   )
 }
 
-function leader({ id, body, nodes }: Happening): Told {
+function leader({ id, body, nodes }: StepContext): Narration {
   const state = stateOf(body)
   const votes = list(state?.grants ?? [])
   const count = `${state?.grants.length ?? 0} of ${state?.voters.length ?? nodes.size}`
-  return say('leader', `${id} leads term ${number(body, 'term')}: ${votes} voted for it, ${count}.`)
+  return major('leader', `${id} leads term ${number(body, 'term')}: ${votes} voted for it, ${count}.`)
 }
 
-function follower({ id, body, before }: Happening): Told | null {
+function follower({ id, body, before }: StepContext): Narration | null {
   const reason = String(body['reason'])
   const term = number(body, 'term')
   const leaderId = stateOf(body)?.leaderId ?? null
@@ -97,7 +100,7 @@ function follower({ id, body, before }: Happening): Told | null {
     const why = reason.includes('quorum')
       ? 'can no longer reach a majority'
       : `learns of term ${term}, which is newer than its own`
-    return say('trouble', `${id} ${why}, and steps down.`)
+    return major('trouble', `${id} ${why}, and steps down.`)
   }
   if (body['previous'] === 'follower') {
     return term > (before.state?.currentTerm ?? 0) ? detail('plain', `${id} moves to term ${term}.`) : null
@@ -106,7 +109,7 @@ function follower({ id, body, before }: Happening): Told | null {
   return detail('plain', `${id} learns of term ${term}, and gives up its own election.`)
 }
 
-function append({ id, body, before }: Happening): Told {
+function append({ id, body, before }: StepContext): Narration {
   const entries = body['entries'] as readonly Fields[]
   const [first, last] = [Number(entries[0]?.['index']), Number(entries.at(-1)?.['index'])]
   const state = stateOf(body)
@@ -119,9 +122,9 @@ function append({ id, body, before }: Happening): Told {
       )
     }
     if (entries[0]?.['type'] === 'configuration')
-      return say('entry', `${id} appends a new list of members as ${which}.`)
+      return major('entry', `${id} appends a new list of members as ${which}.`)
     const text = entries.map((entry) => textOf(String(entry['data']))).join(', ')
-    return say(
+    return major(
       'entry',
       `${id} appends ${quoted(text)} from a client to its log as ${which}. A majority must store it before it is committed.`,
     )
@@ -130,7 +133,7 @@ function append({ id, body, before }: Happening): Told {
   const dropped = body['truncatesFrom']
   if (typeof dropped === 'number') {
     const end = before.baseIndex + before.log.length
-    return say(
+    return major(
       'trouble',
       `${id} drops ${range(dropped, end)}, which ${from} doesn’t have, and accepts ${which} instead.`,
     )
@@ -138,7 +141,7 @@ function append({ id, body, before }: Happening): Told {
   return detail('entry', `${id} receives ${which} from ${from}.`)
 }
 
-function commit({ id, body, before, nodes, hasBug }: Happening): Told | null {
+function commit({ id, body, before, nodes, hasBug }: StepContext): Narration | null {
   const [first, last] = [number(body, 'first'), number(body, 'last')]
   // These entries arrived as part of a snapshot.
   if (last <= before.baseIndex) return null
@@ -151,29 +154,29 @@ function commit({ id, body, before, nodes, hasBug }: Happening): Told | null {
   const holders = [id, ...peers.map(([peer]) => peer)]
   const share = `${holders.length} of ${state.voters.length || nodes.size}`
   const promise = hasBug ? '' : ` Every later leader will have ${them}.`
-  return say(
+  return major(
     'commit',
     `${capital(which)} ${is} committed: ${list(holders)} ${holders.length === 1 ? 'has' : 'have'} ${them}, ${share}.${promise}`,
   )
 }
 
-function unheardProposal({ id, body }: Happening): Told | null {
+function proposalOnNonLeader({ id, body }: StepContext): Narration | null {
   const state = stateOf(body)
   if (state?.role === 'leader') return null
   const { commands } = body['event'] as { readonly commands: readonly string[] }
   const text = quoted(commands.map(textOf).join(', '))
   if (state?.leaderId !== null) return detail('entry', `${id} forwards ${text} to the leader, ${state?.leaderId}.`)
-  return say('trouble', `${id} has no leader, and can’t accept ${text}.`)
+  return major('trouble', `${id} has no leader, and can’t accept ${text}.`)
 }
 
-function message({ id, body, before, nodes }: Happening): Told | null {
+function message({ id, body, before, nodes }: StepContext): Narration | null {
   const to = String(body['to'])
   const sent = body['message'] as Fields
   const state = stateOf(body)
   if (sent['type'] === 'requestVoteResponse') {
-    if (sent['voteGranted'] === true) return say('vote', `${id} votes for ${to} in term ${Number(sent['term'])}.`)
+    if (sent['voteGranted'] === true) return major('vote', `${id} votes for ${to} in term ${Number(sent['term'])}.`)
     // "Already voted" is routine. Where it decides an election, the scene points that out.
-    const tone = state?.votedFor === to || state?.votedFor === null ? say : detail
+    const tone = state?.votedFor === to || state?.votedFor === null ? major : detail
     return tone('vote', `${id} doesn’t vote for ${to}: ${refusal(nodes.get(to)?.state ?? null, state, to)}.`)
   }
   // Round 0 is not a real pre-vote: it only announces the term.
@@ -191,8 +194,8 @@ function message({ id, body, before, nodes }: Happening): Told | null {
   // Don't narrate messages to a node that is down: the reader knows that, although the sender doesn't.
   if (nodes.get(to)?.isUp !== true) return null
   if (sent['type'] === 'installSnapshot')
-    return say('entry', `${to} needs entries that ${id} has discarded, so ${id} sends its snapshot.`)
-  if (sent['type'] === 'timeoutNow') return say('vote', `${id} asks ${to} to take over at once.`)
+    return major('entry', `${to} needs entries that ${id} has discarded, so ${id} sends its snapshot.`)
+  if (sent['type'] === 'timeoutNow') return major('vote', `${id} asks ${to} to take over at once.`)
   return null
 }
 

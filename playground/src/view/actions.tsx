@@ -2,12 +2,12 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NodeView } from '../story/moment.js'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 
 const [SLOW_MS, USUAL_MS] = [80, 12]
 let commands = 0
 
-export function Actions({ desk }: { readonly desk: Desk }): VNode {
+export function Actions({ desk }: { readonly desk: PageState }): VNode {
   const { chosen, player } = desk
   const node = chosen === null ? undefined : player.moment.nodes.get(chosen)
   return (
@@ -23,7 +23,7 @@ export function Actions({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-function Client({ desk }: { readonly desk: Desk }): VNode {
+function Client({ desk }: { readonly desk: PageState }): VNode {
   const { chosen, player } = desk
   const isDown = chosen !== null && player.moment.nodes.get(chosen)?.isUp !== true
   const [command, setCommand] = useState(`z=${commands + 1}`)
@@ -46,7 +46,7 @@ function Client({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-function NodeActions({ desk, node }: { readonly desk: Desk; readonly node: NodeView }): VNode {
+function NodeActions({ desk, node }: { readonly desk: PageState; readonly node: NodeView }): VNode {
   const { id, isUp, state } = node
   const others = [...desk.player.moment.nodes.keys()].filter((other) => other !== id)
   if (!isUp) {
@@ -81,7 +81,7 @@ function NodeActions({ desk, node }: { readonly desk: Desk; readonly node: NodeV
   )
 }
 
-function Network({ desk }: { readonly desk: Desk }): VNode {
+function Network({ desk }: { readonly desk: PageState }): VNode {
   const ids = [...desk.player.moment.nodes.keys()]
   const [side, setSide] = useState<ReadonlySet<string>>(new Set(ids.slice(0, Math.floor(ids.length / 2))))
   const [link, setLink] = useState<readonly [string, string]>([ids[0] ?? '', ids[1] ?? ''])

@@ -4,13 +4,13 @@ import type { Scene } from '../scenes/scene.js'
 import type { LiveSettings } from '../play/live-run.js'
 
 export const [FEWEST_NODES, MOST_NODES] = [3, 7]
-const MOST_SEEDS = 1_000_000
+const MAX_SEED = 1_000_000
 
-export type Wish =
+export type Route =
   | { readonly type: 'scene'; readonly settings: LiveSettings; readonly unknown: string | null }
   | { readonly type: 'run'; readonly url: string }
 
-export function wishIn(hash: string): Wish {
+export function parseFragment(hash: string): Route {
   const words = new URLSearchParams(hash.replace(/^#/, ''))
   const url = words.get('run')
   if (url !== null && url.trim() !== '') return { type: 'run', url: url.trim() }
@@ -18,14 +18,14 @@ export function wishIn(hash: string): Wish {
   const scene = sceneNamed(name ?? '') ?? (SCENES[0] as Scene)
   const nodes =
     scene.isFixed === true ? scene.nodes : within(words.get('nodes'), [FEWEST_NODES, MOST_NODES], scene.nodes)
-  const seed = within(words.get('seed'), [1, MOST_SEEDS], 1)
+  const seed = within(words.get('seed'), [1, MAX_SEED], 1)
   const isRuleBroken = { broken: true, kept: false }[words.get('rule') ?? ''] ?? scene.rule?.isBroken ?? false
   const settings = { scene, nodes, seed, isRuleBroken: isRuleBroken && scene.rule !== undefined }
   return { type: 'scene', settings, unknown: name === null || name === scene.name ? null : name }
 }
 
 /** Returns the shortest URL fragment for these settings. */
-export function addressOf({ scene, nodes, seed, isRuleBroken }: LiveSettings): string {
+export function fragmentOf({ scene, nodes, seed, isRuleBroken }: LiveSettings): string {
   const words = new URLSearchParams({ scene: scene.name })
   if (nodes !== scene.nodes) words.set('nodes', String(nodes))
   if (seed !== 1) words.set('seed', String(seed))

@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks'
 import type { VNode } from 'preact'
 import { Actions } from './actions.js'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 import { Headline } from './headline.js'
 import { Legend } from './legend.js'
 import { Logs } from './logs.js'
@@ -14,7 +14,7 @@ import { Transport } from './transport.js'
 
 const legend = <Legend />
 
-export function App({ desk }: { readonly desk: Desk }): VNode {
+export function App({ desk }: { readonly desk: PageState }): VNode {
   const { player, opened, notice, chosen, isDetailed } = desk
   const { moment } = player
   const hasBug = opened === null ? desk.live.settings.isRuleBroken : typeof opened.run.header.bug === 'string'

@@ -4,9 +4,9 @@ import { OpenError, runOfFile, runOfUrl } from '../play/fetch-run.js'
 import { LiveRun, type LiveSettings } from '../play/live-run.js'
 import { Player } from '../play/player.js'
 import type { RecordedRun } from '../play/recorded-run.js'
-import type { Told } from '../story/moment.js'
-import type { Deed } from '../world/deed.js'
-import { addressOf, wishIn } from './address.js'
+import type { Narration } from '../story/moment.js'
+import type { ClusterAction } from '../world/deed.js'
+import { fragmentOf, parseFragment } from './address.js'
 
 /** A recorded run, and its file name or URL. */
 export interface Opened {
@@ -14,7 +14,7 @@ export interface Opened {
   readonly run: RecordedRun
 }
 
-export class Desk {
+export class PageState {
   player: Player
   live: LiveRun
   /** The open recording; null while a live run is shown. */
@@ -25,40 +25,40 @@ export class Desk {
   /** Whether minor events are listed too. */
   isDetailed = false
   readonly #onChange: () => void
-  readonly #isCalm: boolean
+  readonly #reducedMotion: boolean
   #openings = 0
 
-  constructor(onChange: () => void, isCalm: boolean) {
+  constructor(onChange: () => void, reducedMotion: boolean) {
     this.#onChange = onChange
-    this.#isCalm = isCalm
-    const wish = wishIn('')
-    this.live = new LiveRun((wish as { readonly settings: LiveSettings }).settings)
+    this.#reducedMotion = reducedMotion
+    const route = parseFragment('')
+    this.live = new LiveRun((route as { readonly settings: LiveSettings }).settings)
     this.player = this.#playerOf(this.live)
   }
 
   /** Shows the scene or run that the URL fragment specifies. */
-  follow(hash: string): void {
-    const wish = wishIn(hash)
-    if (wish.type === 'run') return void this.openUrl(wish.url)
+  navigate(hash: string): void {
+    const route = parseFragment(hash)
+    if (route.type === 'run') return void this.openUrl(route.url)
     this.#openings += 1
     this.opened = null
     this.chosen = null
     this.notice =
-      wish.unknown === null
+      route.unknown === null
         ? null
-        : { text: `There is no scene called '${wish.unknown}'. Showing the first scene instead.`, isProblem: true }
-    this.live = new LiveRun(wish.settings)
+        : { text: `There is no scene called '${route.unknown}'. Showing the first scene instead.`, isProblem: true }
+    this.live = new LiveRun(route.settings)
     this.#show(this.#playerOf(this.live))
   }
 
   /** Starts a scene and puts it into the URL. */
   begin(settings: LiveSettings): void {
-    const address = addressOf(settings)
-    if (location.hash === address) this.follow(address)
+    const address = fragmentOf(settings)
+    if (location.hash === address) this.navigate(address)
     else location.hash = address
   }
 
-  do(deed: Deed): void {
+  do(deed: ClusterAction): void {
     const { player } = this
     player.settle()
     if (this.live.now > player.atMs) {
@@ -74,12 +74,12 @@ export class Desk {
     this.#onChange()
   }
 
-  tellDetails(isDetailed: boolean): void {
+  setDetailed(isDetailed: boolean): void {
     this.isDetailed = isDetailed
     this.#onChange()
   }
 
-  readonly isWorthIt = ({ isMinor }: Told): boolean => this.isDetailed || !isMinor
+  readonly isListed = ({ isMinor }: Narration): boolean => this.isDetailed || !isMinor
 
   openFile(file: File): Promise<void> {
     return this.#open(file.name, (progress) => runOfFile(file, progress))
@@ -117,7 +117,7 @@ export class Desk {
 
   #playerOf(run: LiveRun | RecordedRun): Player {
     const player = new Player(run, this.#onChange)
-    player.isCalm = this.#isCalm
+    player.reducedMotion = this.#reducedMotion
     return player
   }
 
@@ -125,12 +125,12 @@ export class Desk {
     this.player.isPlaying = false
     this.player = player
     // No autoplay for users who prefer reduced motion.
-    player.play(!this.#isCalm)
+    player.play(!this.#reducedMotion)
   }
 }
 
 /** Returns a speed that plays a recorded run in about a minute, whether it lasted a second or many minutes. */
 function speedOf({ moments, endsAt }: RecordedRun): number {
-  const tellingMs = Math.max(1, endsAt - (moments[0]?.atMs ?? 0))
-  return Math.min(5_000, Math.max(5, tellingMs / 60))
+  const durationMs = Math.max(1, endsAt - (moments[0]?.atMs ?? 0))
+  return Math.min(5_000, Math.max(5, durationMs / 60))
 }

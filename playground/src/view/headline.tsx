@@ -1,11 +1,18 @@
 // The summary above the ring: who leads and why, or which rule is broken, and how much is committed.
 import type { VNode } from 'preact'
-import type { Broken, Moment, NodeView } from '../story/moment.js'
+import type { SafetyViolation, Moment, NodeView } from '../story/moment.js'
 import { list } from '../story/words.js'
 
-export function Headline({ moment, broken }: { readonly moment: Moment; readonly broken: Broken | null }): VNode {
+export function Headline({
+  moment,
+  broken,
+}: {
+  readonly moment: Moment
+  readonly broken: SafetyViolation | null
+}): VNode {
   const nodes = [...moment.nodes.values()]
-  const { title, why } = broken === null ? standing(nodes) : { title: 'A rule is broken', why: `${broken.problem}.` }
+  const { title, why } =
+    broken === null ? leadershipSummary(nodes) : { title: 'A rule is broken', why: `${broken.problem}.` }
   const committed = moment.committed.length
   const last = Math.max(0, ...nodes.map(({ log, baseIndex }) => baseIndex + log.length))
   return (
@@ -21,7 +28,7 @@ export function Headline({ moment, broken }: { readonly moment: Moment; readonly
   )
 }
 
-function standing(nodes: readonly NodeView[]): { readonly title: string; readonly why: string } {
+function leadershipSummary(nodes: readonly NodeView[]): { readonly title: string; readonly why: string } {
   const leaders = nodes.filter(({ state }) => state?.role === 'leader')
   const termOf = ({ state }: NodeView): number => state?.currentTerm ?? 0
   const leader = leaders.toSorted((one, other) => termOf(other) - termOf(one))[0]

@@ -1,6 +1,6 @@
 // The legend for the shapes in the cluster diagram.
 import type { VNode } from 'preact'
-import { EntryShape, Quiet, Sign } from './packet.js'
+import { EntryShape, Dot, Sign } from './packet.js'
 
 export function Legend(): VNode {
   return (
@@ -9,8 +9,8 @@ export function Legend(): VNode {
       <Item shape={<Sign look="vote yes" text="✓" />}>Yes</Item>
       <Item shape={<Sign look="vote no" text="✕" />}>No</Item>
       <Item shape={<EntryShape look="t1" />}>Log entries</Item>
-      <Item shape={<Quiet look="got" />}>I have them</Item>
-      <Item shape={<Quiet look="quiet" />}>Heartbeat</Item>
+      <Item shape={<Dot look="got" />}>I have them</Item>
+      <Item shape={<Dot look="quiet" />}>Heartbeat</Item>
       <Item shape={<circle class="patience" r="7" stroke-dasharray="33 44" transform="rotate(-90)" />}>
         Election timeout
       </Item>

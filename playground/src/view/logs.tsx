@@ -1,15 +1,15 @@
 // The logs, one row for each node, aligned by index so that differences stand out.
 import type { VNode } from 'preact'
 import type { EntryView, Moment, NodeView } from '../story/moment.js'
-import { termLook } from './packet.js'
+import { termClass } from './packet.js'
 
 /** How many of the latest entries are shown. */
-const MOST_COLUMNS = 40
+const MAX_COLUMNS = 40
 
 export function Logs({ moment, hasBug }: { readonly moment: Moment; readonly hasBug: boolean }): VNode {
   const nodes = [...moment.nodes.values()]
   const last = Math.max(0, ...nodes.map(({ baseIndex, log }) => baseIndex + log.length))
-  const first = Math.max(1, last - MOST_COLUMNS + 1, 1 + Math.min(...nodes.map(({ baseIndex }) => baseIndex)))
+  const first = Math.max(1, last - MAX_COLUMNS + 1, 1 + Math.min(...nodes.map(({ baseIndex }) => baseIndex)))
   const indexes = Array.from({ length: Math.max(0, last - first + 1) }, (_, at) => first + at)
   return (
     <section class="logs">
@@ -61,7 +61,7 @@ interface RowProps {
 
 function Row({ node, indexes, committed }: RowProps): VNode {
   const { id, isUp, state, log, baseIndex } = node
-  const standingOf = (index: number): Standing => {
+  const commitStatusOf = (index: number): Standing => {
     if (index <= (state?.commitIndex ?? 0)) return 'known'
     return committed[index - 1] === log[index - baseIndex - 1]?.term ? 'committed' : 'open'
   }
@@ -77,7 +77,7 @@ function Row({ node, indexes, committed }: RowProps): VNode {
               ◆
             </span>
           ) : (
-            <Entry entry={log[index - baseIndex - 1]} standing={standingOf(index)} />
+            <Entry entry={log[index - baseIndex - 1]} standing={commitStatusOf(index)} />
           )}
         </td>
       ))}
@@ -88,7 +88,7 @@ function Row({ node, indexes, committed }: RowProps): VNode {
 /** `known`: committed, and this node knows it. `committed`: committed, but this node doesn't know yet. */
 type Standing = 'known' | 'committed' | 'open'
 
-const STANDINGS: Readonly<Record<Standing, string>> = {
+const COMMIT_STATUS_LABELS: Readonly<Record<Standing, string>> = {
   known: 'committed',
   committed: 'committed, but this node doesn’t know yet',
   open: 'not committed',
@@ -103,12 +103,12 @@ function Entry({ entry, standing }: EntryProps): VNode | null {
   if (entry === undefined) return null
   const text = entry.type === 'command' ? entry.text : ''
   const kind = { noop: 'the empty entry that opens a term', configuration: 'a list of members' }[entry.type] ?? text
-  const words = `Entry ${entry.index} from term ${entry.term}: ${kind || 'a command'}, ${STANDINGS[standing]}`
+  const words = `Entry ${entry.index} from term ${entry.term}: ${kind || 'a command'}, ${COMMIT_STATUS_LABELS[standing]}`
   return (
-    <span class={`cell ${termLook(entry.term)} ${standing}`} title={words}>
+    <span class={`cell ${termClass(entry.term)} ${standing}`} title={words}>
       {short(text) || (entry.type === 'configuration' ? '⚑' : '·')}
       <small>t{entry.term}</small>
-      <span class="unseen">, {STANDINGS[standing]}</span>
+      <span class="unseen">, {COMMIT_STATUS_LABELS[standing]}</span>
     </span>
   )
 }

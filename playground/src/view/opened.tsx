@@ -3,12 +3,12 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
-import type { Desk, Opened } from './desk.js'
-import { Breach } from './story.js'
+import type { PageState, Opened } from './desk.js'
+import { ViolationLine } from './story.js'
 
 const SOURCES = { sim: 'npm run sim', simulate: 'simulate', playground: 'this page' }
 
-export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly opened: Opened }): VNode {
+export function OpenedCard({ desk, opened }: { readonly desk: PageState; readonly opened: Opened }): VNode {
   const { run, name } = opened
   const { header, steps, divergedAt, verdict } = run
   const bug = Object.hasOwn(BUGS, header.bug ?? '') ? BUGS[header.bug ?? ''] : undefined
@@ -28,7 +28,7 @@ export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly ope
         <p>No rule was broken.</p>
       ) : (
         <ol class="verdict">
-          <Breach broken={verdict.broken} atMs={verdict.moment.atMs} />
+          <ViolationLine broken={verdict.broken} atMs={verdict.moment.atMs} />
         </ol>
       )}
       <p class="note">
@@ -56,7 +56,7 @@ export function OpenedCard({ desk, opened }: { readonly desk: Desk; readonly ope
   )
 }
 
-export function OpenForm({ desk }: { readonly desk: Desk }): VNode {
+export function OpenForm({ desk }: { readonly desk: PageState }): VNode {
   const [url, setUrl] = useState('')
   const openUrl = (event: Event): void => {
     event.preventDefault()
@@ -102,7 +102,7 @@ export function OpenForm({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-function save(desk: Desk): void {
+function save(desk: PageState): void {
   const url = URL.createObjectURL(new Blob([desk.live.trace], { type: 'application/x-ndjson' }))
   const link = document.createElement('a')
   link.href = url

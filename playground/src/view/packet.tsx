@@ -2,16 +2,16 @@
 import type { Message } from 'helios-raft/core'
 import type { VNode } from 'preact'
 import type { Flight } from '../world/network.js'
-import { type Place, RADIUS } from './places.js'
+import { type Position, RADIUS } from './places.js'
 
 /** Space between the two directions of a link. */
-const ASIDE = 6
+const LANE_OFFSET = 6
 
 interface PacketProps {
   readonly flight: Flight
   readonly atMs: number
   readonly isReceiverDown: boolean
-  readonly places: ReadonlyMap<string, Place>
+  readonly places: ReadonlyMap<string, Position>
 }
 
 export function Packet({ flight, atMs, isReceiverDown, places }: PacketProps): VNode | null {
@@ -23,8 +23,8 @@ export function Packet({ flight, atMs, isReceiverDown, places }: PacketProps): V
   const [dx, dy] = [to.x - from.x, to.y - from.y]
   const length = Math.hypot(dx, dy)
   const along = RADIUS + share * (length - 2 * RADIUS)
-  const x = from.x + (dx * along - dy * ASIDE) / length
-  const y = from.y + (dy * along + dx * ASIDE) / length
+  const x = from.x + (dx * along - dy * LANE_OFFSET) / length
+  const y = from.y + (dy * along + dx * LANE_OFFSET) / length
   const opacity = flight.isLost || isReceiverDown ? 1 - way : 1
   return (
     <g transform={`translate(${x} ${y})`} opacity={opacity}>
@@ -43,16 +43,16 @@ function shapeOf(message: Message): VNode {
       return message.voteGranted ? <Sign look="vote yes" text="✓" /> : <Sign look="vote no" text="✕" />
     case 'appendEntries': {
       const [entry] = message.entries
-      return entry === undefined ? <Quiet look="quiet" /> : <EntryShape look={termLook(entry.term)} />
+      return entry === undefined ? <Dot look="quiet" /> : <EntryShape look={termClass(entry.term)} />
     }
     case 'installSnapshot':
       return <EntryShape look="snapshot" size={22} />
     case 'proposeRequest':
       return <EntryShape look="" />
     case 'appendEntriesResponse':
-      return <Quiet look={message.outcome === 'success' ? 'got' : 'quiet'} />
+      return <Dot look={message.outcome === 'success' ? 'got' : 'quiet'} />
     default:
-      return <Quiet look="quiet" />
+      return <Dot look="quiet" />
   }
 }
 
@@ -70,9 +70,9 @@ export function EntryShape({ look, size = 16 }: { readonly look: string; readonl
 }
 
 /** A small dot for routine messages, such as heartbeats and acknowledgements. */
-export function Quiet({ look }: { readonly look: 'got' | 'quiet' }): VNode {
+export function Dot({ look }: { readonly look: 'got' | 'quiet' }): VNode {
   return <circle class={look} r={look === 'got' ? 5 : 4} />
 }
 
 /** Terms cycle through eight colours. */
-export const termLook = (term: number): string => `t${term % 8}`
+export const termClass = (term: number): string => `t${term % 8}`

@@ -4,13 +4,13 @@ import type { NodeId } from 'helios-raft/core'
 /** The radius of a node. */
 export const RADIUS = 31
 
-export interface Place {
+export interface Position {
   readonly x: number
   readonly y: number
 }
 
 /** Lays out the nodes in a ring, with the first at the top. */
-export function placesOf(ids: readonly NodeId[]): ReadonlyMap<NodeId, Place> {
+export function positionsOf(ids: readonly NodeId[]): ReadonlyMap<NodeId, Position> {
   return new Map(
     ids.map((id, at) => {
       const angle = (2 * Math.PI * at) / ids.length - Math.PI / 2

@@ -3,9 +3,9 @@ import type { VNode } from 'preact'
 import { SCENES } from '../scenes/index.js'
 import { textOf } from '../scenes/scene.js'
 import { FEWEST_NODES, MOST_NODES } from './address.js'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 
-export function ScenePicker({ desk }: { readonly desk: Desk }): VNode {
+export function ScenePicker({ desk }: { readonly desk: PageState }): VNode {
   const { opened, live } = desk
   const { settings } = live
   const { scene, nodes } = settings
@@ -46,7 +46,7 @@ export function ScenePicker({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-export function SceneCard({ desk }: { readonly desk: Desk }): VNode {
+export function SceneCard({ desk }: { readonly desk: PageState }): VNode {
   const { settings } = desk.live
   const { scene, isRuleBroken, seed } = settings
   const { about, tries } = textOf(scene, isRuleBroken)

@@ -2,20 +2,20 @@
 import type { VNode } from 'preact'
 import { flightsAt } from '../play/run.js'
 import type { Cuts, NodeView } from '../story/moment.js'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 import { Packet } from './packet.js'
-import { placesOf, type Place, RADIUS } from './places.js'
+import { positionsOf, type Position, RADIUS } from './places.js'
 
 const RING = RADIUS + 8
 /** With less than this share of its election timeout left, a node's ring changes colour. */
 const SHORT = 0.25
-const AROUND = 2 * Math.PI * RING
+const CIRCUMFERENCE = 2 * Math.PI * RING
 
-export function Stage({ desk }: { readonly desk: Desk }): VNode {
+export function Stage({ desk }: { readonly desk: PageState }): VNode {
   const { player, chosen, opened } = desk
   const { moment, atMs } = player
   const nodes = [...moment.nodes.values()]
-  const places = placesOf(nodes.map(({ id }) => id))
+  const places = positionsOf(nodes.map(({ id }) => id))
   return (
     <svg class="stage" viewBox="0 0 460 424" role="group" aria-label="Nodes">
       <Links cuts={moment.cuts} places={places} />
@@ -33,7 +33,7 @@ export function Stage({ desk }: { readonly desk: Desk }): VNode {
       {nodes.map((node) => (
         <Node
           node={node}
-          place={places.get(node.id) as Place}
+          place={places.get(node.id) as Position}
           atMs={atMs}
           isChosen={chosen === node.id}
           onChoose={opened === null ? () => desk.choose(chosen === node.id ? null : node.id) : null}
@@ -44,13 +44,13 @@ export function Stage({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-function Links({ cuts, places }: { readonly cuts: Cuts; readonly places: ReadonlyMap<string, Place> }): VNode {
+function Links({ cuts, places }: { readonly cuts: Cuts; readonly places: ReadonlyMap<string, Position> }): VNode {
   const ids = [...places.keys()]
   const pairs = ids.flatMap((one, at) => ids.slice(at + 1).map((other) => [one, other] as const))
   return (
     <g class="links" aria-hidden="true">
       {pairs.map(([one, other]) => {
-        const [from, to] = [places.get(one) as Place, places.get(other) as Place]
+        const [from, to] = [places.get(one) as Position, places.get(other) as Position]
         const isCut = cuts.has(`${one} ${other}`) || cuts.has(`${other} ${one}`)
         return <line x1={from.x} y1={from.y} x2={to.x} y2={to.y} class={isCut ? 'cut' : ''} key={`${one} ${other}`} />
       })}
@@ -60,7 +60,7 @@ function Links({ cuts, places }: { readonly cuts: Cuts; readonly places: Readonl
 
 interface NodeProps {
   readonly node: NodeView
-  readonly place: Place
+  readonly place: Position
   readonly atMs: number
   readonly isChosen: boolean
   /** Null in a recorded run, which is read-only. */
@@ -90,7 +90,7 @@ function Node({ node, place, atMs, isChosen, onChoose }: NodeProps): VNode {
     >
       <circle class="halo" r={RING + 7} />
       <circle class="body" r={RADIUS} />
-      <Patience node={node} atMs={atMs} />
+      <ElectionTimer node={node} atMs={atMs} />
       <text class="name" y={state === null ? 6 : -2}>
         {id}
       </text>
@@ -116,7 +116,7 @@ const pressed =
   }
 
 /** The ring that shows how much of the election timeout is left. */
-function Patience({
+function ElectionTimer({
   node: { patience, state },
   atMs,
 }: {
@@ -129,7 +129,7 @@ function Patience({
     <circle
       class={left < SHORT ? 'patience short' : 'patience'}
       r={RING}
-      stroke-dasharray={`${left * AROUND} ${AROUND}`}
+      stroke-dasharray={`${left * CIRCUMFERENCE} ${CIRCUMFERENCE}`}
       transform="rotate(-90)"
     />
   )

@@ -1,22 +1,22 @@
 // The events, newest first. The latest one is also announced to screen readers.
 import type { VNode } from 'preact'
-import type { Broken, Moment, Told } from '../story/moment.js'
+import type { SafetyViolation, Moment, Narration } from '../story/moment.js'
 import { ruleOf } from './checks.js'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 
-const MOST_LINES = 60
+const MAX_LINES = 60
 
-export function Story({ desk }: { readonly desk: Desk }): VNode {
-  const { player, isDetailed, isWorthIt } = desk
+export function Story({ desk }: { readonly desk: PageState }): VNode {
+  const { player, isDetailed, isListed } = desk
   const lines: VNode[] = []
   let newest: string | null = null
   for (const moment of player.history()) {
-    if (lines.length >= MOST_LINES) break
+    if (lines.length >= MAX_LINES) break
     if (moment.broken !== null)
-      lines.push(<Breach broken={moment.broken} atMs={moment.atMs} key={`${moment.line} !`} />)
-    const told = moment.told.filter(isWorthIt)
+      lines.push(<ViolationLine broken={moment.broken} atMs={moment.atMs} key={`${moment.line} !`} />)
+    const told = moment.told.filter(isListed)
     for (let at = told.length - 1; at >= 0; at--)
-      lines.push(<Line told={told[at] as Told} moment={moment} key={`${moment.line} ${at}`} />)
+      lines.push(<Line told={told[at] as Narration} moment={moment} key={`${moment.line} ${at}`} />)
     newest ??=
       moment.broken === null
         ? (told.findLast(({ isMinor }) => !isMinor)?.text ?? null)
@@ -30,7 +30,7 @@ export function Story({ desk }: { readonly desk: Desk }): VNode {
           <input
             type="checkbox"
             checked={isDetailed}
-            onChange={(event) => desk.tellDetails(event.currentTarget.checked)}
+            onChange={(event) => desk.setDetailed(event.currentTarget.checked)}
           />
           Details
         </label>
@@ -47,7 +47,7 @@ export function Story({ desk }: { readonly desk: Desk }): VNode {
   )
 }
 
-function Line({ told, moment }: { readonly told: Told; readonly moment: Moment }): VNode {
+function Line({ told, moment }: { readonly told: Narration; readonly moment: Moment }): VNode {
   return (
     <li class={`${told.tone}${told.isMinor ? ' minor' : ''}`}>
       <time>{Math.round(moment.atMs)} ms</time>
@@ -56,7 +56,7 @@ function Line({ told, moment }: { readonly told: Told; readonly moment: Moment }
   )
 }
 
-export function Breach({ broken, atMs }: { readonly broken: Broken; readonly atMs: number }): VNode {
+export function ViolationLine({ broken, atMs }: { readonly broken: SafetyViolation; readonly atMs: number }): VNode {
   const rule = ruleOf(broken.check)
   return (
     <li class="breach">

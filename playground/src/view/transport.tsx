@@ -1,6 +1,6 @@
 // The playback controls: run, pause, step, back and speed.
 import type { VNode } from 'preact'
-import type { Desk } from './desk.js'
+import type { PageState } from './desk.js'
 
 const SPEEDS: readonly (readonly [number, string])[] = [
   [15, 'very slow'],
@@ -10,8 +10,8 @@ const SPEEDS: readonly (readonly [number, string])[] = [
   [2_000, 'very fast'],
 ]
 
-export function Transport({ desk }: { readonly desk: Desk }): VNode {
-  const { player, opened, isWorthIt } = desk
+export function Transport({ desk }: { readonly desk: PageState }): VNode {
+  const { player, opened, isListed: isWorthIt } = desk
   const { isPlaying, speed, atMs } = player
   const isListed = SPEEDS.some(([each]) => each === speed)
   return (

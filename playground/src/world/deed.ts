@@ -2,7 +2,7 @@
 // point.
 import type { NodeId } from 'helios-raft/core'
 
-export type Deed =
+export type ClusterAction =
   | { readonly type: 'restart' | 'timeout' | 'snapshot'; readonly node: NodeId }
   /** With `takesMessages`, the node's in-flight messages are lost too. */
   | { readonly type: 'kill'; readonly node: NodeId; readonly takesMessages?: boolean }

@@ -38,10 +38,10 @@ export function diskOf(terms: readonly Term[], currentTerm?: Term, votedFor: Nod
   return { ...EMPTY_DISK, hardState: { currentTerm: currentTerm ?? terms.at(-1) ?? 0, votedFor }, log }
 }
 
-/** @param founding - the bootstrap configuration */
+/** @param bootstrap - the bootstrap configuration */
 export function restoredFrom(
   { hardState, snapshot, baseIndex, baseTerm, log }: Disk,
-  founding: Configuration,
+  bootstrap: Configuration,
 ): RestoredState {
   return {
     hardState,
@@ -53,7 +53,7 @@ export function restoredFrom(
     lastIncludedIndex: snapshot?.lastIncludedIndex ?? baseIndex,
     configuration:
       snapshot === null
-        ? { index: 0, configuration: founding }
+        ? { index: 0, configuration: bootstrap }
         : { index: snapshot.configurationIndex, configuration: snapshot.configuration },
     configurationEntries: log.filter(({ type }) => type === 'configuration'),
   }

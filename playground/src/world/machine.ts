@@ -35,7 +35,7 @@ interface Write {
 }
 
 /** The interface through which a node interacts with the simulation. */
-export interface Surroundings {
+export interface Environment {
   readonly now: number
   send(from: NodeId, to: NodeId, message: Message): void
   started(machine: Machine, start: Parameters<NonNullable<Internals['observeStart']>>[0]): void
@@ -57,19 +57,19 @@ export class Machine {
   #deadline = 0
   #writes: Write[] = []
   readonly #options: Omit<CoreOptions, 'boot'>
-  readonly #founding: Configuration
+  readonly #bootstrap: Configuration
   readonly #internals: Internals
-  readonly #world: Surroundings
+  readonly #world: Environment
 
   constructor(
     options: Omit<CoreOptions, 'boot'>,
     disk: Disk,
-    { founding, internals, world }: { founding: Configuration; internals: Internals; world: Surroundings },
+    { founding, internals, world }: { founding: Configuration; internals: Internals; world: Environment },
   ) {
     this.id = options.id
     this.disk = disk
     this.#options = options
-    this.#founding = founding
+    this.#bootstrap = founding
     this.#internals = internals
     this.#world = world
   }
@@ -78,7 +78,7 @@ export class Machine {
     const { rules, wrapCore } = this.#internals
     this.boot += 1
     this.#log = [...this.disk.log]
-    const restored = restoredFrom(this.disk, this.#founding)
+    const restored = restoredFrom(this.disk, this.#bootstrap)
     this.#committed = restored.lastIncludedIndex ?? 0
     // Each incarnation draws different timeouts.
     const options = { ...this.#options, boot: this.boot, seed: this.#options.seed + 7 * this.boot }
@@ -152,14 +152,14 @@ export class Machine {
       return
     }
     this.#world.stepped(this, event, result)
-    this.#carryOut(result)
+    this.#handleOutput(result)
   }
 
   get wallTime(): number {
     return SIMULATION_EPOCH_MS + this.clock
   }
 
-  #carryOut(output: Output): void {
+  #handleOutput(output: Output): void {
     const { append, hardState, messagesAfterPersist: after } = output
     this.#deadline = output.deadline
     if (append !== undefined) {
@@ -218,7 +218,7 @@ export class Machine {
       lastIncludedTerm: termAt(state.log, index) ?? 0,
       lastIncludedTimestamp: this.#log[index - this.disk.baseIndex - 1]?.timestamp ?? 0,
       configurationIndex: held?.index ?? 0,
-      configuration: held?.configuration ?? this.#founding,
+      configuration: held?.configuration ?? this.#bootstrap,
     }
   }
 

@@ -6,9 +6,9 @@ import { SimulationRandom } from '../../../dist/testing/base/prng.js'
 import { traceHeader } from '../../../dist/testing/trace/format.js'
 import { TraceWriter } from '../../../dist/testing/trace/trace-writer.js'
 import { SIMULATION_EPOCH_MS } from '../../../dist/testing/world/virtual-clock.js'
-import type { Deed } from './deed.js'
+import type { ClusterAction } from './deed.js'
 import { type Disk, EMPTY_DISK } from './disk.js'
-import { Machine, type Surroundings } from './machine.js'
+import { Machine, type Environment } from './machine.js'
 import { type Flight, Network } from './network.js'
 
 const TIMINGS = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 } as const
@@ -16,7 +16,7 @@ const TIMINGS = { electionTimeoutMs: 150, heartbeatIntervalMs: 50 } as const
 /** A scripted event of a scene. It happens once, as soon as `when` is true. */
 export interface Cue {
   readonly when: (world: World) => boolean
-  readonly deeds: (world: World) => readonly Deed[]
+  readonly deeds: (world: World) => readonly ClusterAction[]
   /** A sentence that explains what is happening. */
   readonly says?: string
 }
@@ -35,7 +35,7 @@ export interface Setup {
 }
 
 /** Receives the output of a run. */
-export interface Witness {
+export interface RunObserver {
   /** Called with each trace line as it is written. */
   line(text: string, world: World): void
   /** Called for each sent message, right after its trace line. */
@@ -49,11 +49,11 @@ export class World {
   readonly machines: ReadonlyMap<NodeId, Machine>
   readonly network: Network
   readonly #writer: TraceWriter
-  readonly #observer: Witness
+  readonly #observer: RunObserver
   readonly #cues: Cue[]
   #calls = 0
 
-  constructor(setup: Setup, observer: Witness) {
+  constructor(setup: Setup, observer: RunObserver) {
     const { nodes, seed, disks = {}, appendEntries = 4, down = [], cues = [], bug = null } = setup
     const random = new SimulationRandom(BigInt(seed))
     this.network = new Network(() => random.next())
@@ -64,7 +64,7 @@ export class World {
     const header = traceHeader({ ...described, cluster, epochMs: SIMULATION_EPOCH_MS })
     this.#writer = new TraceWriter((line) => observer.line(line, this), header)
     const founding = bootstrapConfiguration(nodes.map((id) => ({ id, address: id })))
-    const around = { founding, internals: bug?.internals ?? {}, world: this.#surroundings() }
+    const around = { founding, internals: bug?.internals ?? {}, world: this.#environment() }
     const limits = { maxClockDriftRatio: 0.1, appendEntries, inflightMessages: 4 }
     this.machines = new Map(
       nodes.map((id, at) => {
@@ -120,22 +120,22 @@ export class World {
     this.now = Math.max(this.now, atMs)
   }
 
-  do(deed: Deed): void {
-    switch (deed.type) {
+  do(action: ClusterAction): void {
+    switch (action.type) {
       case 'kill':
-        if (deed.takesMessages === true) this.network.lose(this.now, ({ from }) => from === deed.node)
-        return this.#kill(this.machine(deed.node))
+        if (action.takesMessages === true) this.network.lose(this.now, ({ from }) => from === action.node)
+        return this.#kill(this.machine(action.node))
       case 'restart':
-        return this.#start(this.machine(deed.node))
+        return this.#start(this.machine(action.node))
       case 'timeout':
-        this.#writer.record(this.now, deed.node, 'impatience', {})
-        return this.machine(deed.node).timeOut()
+        this.#writer.record(this.now, action.node, 'impatience', {})
+        return this.machine(action.node).timeOut()
       case 'snapshot':
-        return this.machine(deed.node).takeSnapshot()
+        return this.machine(action.node).takeSnapshot()
       case 'propose':
-        return this.#propose(deed.node === 'leader' ? this.leader : this.machine(deed.node), deed.command)
+        return this.#propose(action.node === 'leader' ? this.leader : this.machine(action.node), action.command)
       default:
-        return this.#harmLinks(deed)
+        return this.#injectLinkFault(action)
     }
   }
 
@@ -148,7 +148,7 @@ export class World {
     for (let [cue] = this.#cues; cue?.when(this) === true; [cue] = this.#cues) {
       this.#cues.shift()
       if (cue.says !== undefined) this.#writer.record(this.now, 'world', 'note', { text: cue.says })
-      for (const deed of cue.deeds(this)) this.do(deed)
+      for (const action of cue.deeds(this)) this.do(action)
     }
   }
 
@@ -171,29 +171,29 @@ export class World {
     machine.propose(this.#calls, command)
   }
 
-  #harmLinks(deed: Extract<Deed, { type: 'partition' | 'cut' | 'heal' | 'slow' | 'slowLink' }>): void {
+  #injectLinkFault(action: Extract<ClusterAction, { type: 'partition' | 'cut' | 'heal' | 'slow' | 'slowLink' }>): void {
     const { network, now } = this
     const ids = [...this.machines.keys()]
-    this.#writer.record(now, 'world', 'fault', { fault: JSON.stringify(deed) })
-    if (deed.type === 'heal') return network.heal()
-    if (deed.type === 'cut') return network.cut(now, deed.from, deed.to)
-    if (deed.type === 'slowLink') {
-      const [one, other] = deed.nodes
-      network.slow(one, other, deed.latencyMs)
-      return network.slow(other, one, deed.latencyMs)
+    this.#writer.record(now, 'world', 'fault', { fault: JSON.stringify(action) })
+    if (action.type === 'heal') return network.heal()
+    if (action.type === 'cut') return network.cut(now, action.from, action.to)
+    if (action.type === 'slowLink') {
+      const [one, other] = action.nodes
+      network.slow(one, other, action.latencyMs)
+      return network.slow(other, one, action.latencyMs)
     }
     for (const from of ids) {
       for (const to of ids) {
-        if (deed.type === 'slow') {
-          if (from === deed.node || to === deed.node) network.slow(from, to, deed.latencyMs)
-        } else if (!deed.groups.some((group) => group.includes(from) && group.includes(to))) {
+        if (action.type === 'slow') {
+          if (from === action.node || to === action.node) network.slow(from, to, action.latencyMs)
+        } else if (!action.groups.some((group) => group.includes(from) && group.includes(to))) {
           if (from !== to) network.cut(now, from, to)
         }
       }
     }
   }
 
-  #surroundings(): Surroundings {
+  #environment(): Environment {
     const world = this
     return {
       get now(): number {

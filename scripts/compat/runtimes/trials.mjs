@@ -5,7 +5,7 @@ import { join, sep } from 'node:path'
 import { stripVTControlCharacters } from 'node:util'
 import { freePorts } from '../free-ports.mjs'
 
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 const ERROR = /^(?:error: )?(?:Uncaught )?(?:\(in promise\) )?(?:error: )?((?:\w*Error\b|error:).*)$/im
 const env = { ...process.env, NO_COLOR: '1', FORCE_COLOR: '0' }
 
@@ -19,18 +19,19 @@ export async function problemOf(feature, program, folder) {
   if (feature.isExample) return inFolder(await problemOfExample(program, folder, directory))
   for (const { args, signal = null } of feature.lives) {
     const known = args.map((word) => (word === 'DIRECTORY' ? directory : word))
-    const problem = await problemOfLife(program, known, { folder, signal })
+    const problem = await problemOfProcess(program, known, { folder, signal })
     if (problem !== null) return inFolder(problem)
   }
   return null
 }
 
-function problemOfLife([binary, ...before], args, { folder, signal }) {
+function problemOfProcess([binary, ...before], args, { folder, signal }) {
   return new Promise((resolve) => {
-    const options = { cwd: folder, env, timeout: PATIENCE_MS, killSignal: 'SIGTERM' }
+    const options = { cwd: folder, env, timeout: TIMEOUT_MS, killSignal: 'SIGTERM' }
     execFile(binary, [...before, ...args], options, (error, stdout, stderr) => {
-      const isOver = /^ok$/m.test(stdout) && (error?.signal ?? null) === signal && (error === null || signal !== null)
-      resolve(isOver ? null : reasonIn(stderr, error))
+      const hasPassed =
+        /^ok$/m.test(stdout) && (error?.signal ?? null) === signal && (error === null || signal !== null)
+      resolve(hasPassed ? null : reasonIn(stderr, error))
     })
   })
 }
@@ -40,7 +41,7 @@ export function reasonIn(stderr, error) {
   const text = stripVTControlCharacters(stderr)
   const [, found] = ERROR.exec(text) ?? []
   if (found !== undefined) return found
-  if (error?.killed) return `no end after ${PATIENCE_MS / 1000} s`
+  if (error?.killed) return `no end after ${TIMEOUT_MS / 1000} s`
   return `ended by ${error?.signal ?? `exit code ${error?.code ?? 0}`}: ${text.trim().split('\n')[0]}`
 }
 
@@ -66,7 +67,7 @@ async function problemOfExample([binary, ...before], folder, directory) {
     return await writtenBy(children)
   } finally {
     for (const child of children) child.kill('SIGTERM')
-    const late = setTimeout(() => children.forEach((child) => child.kill('SIGKILL')), PATIENCE_MS / 4)
+    const late = setTimeout(() => children.forEach((child) => child.kill('SIGKILL')), TIMEOUT_MS / 4)
     await Promise.all(ends)
     clearTimeout(late)
   }
@@ -75,20 +76,20 @@ async function problemOfExample([binary, ...before], folder, directory) {
 /** Resolves with null once a process has written the sample data, or with a reason if one exits first. */
 function writtenBy(children) {
   return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(`nothing written after ${PATIENCE_MS / 1000} s`), PATIENCE_MS)
+    const timer = setTimeout(() => resolve(`nothing written after ${TIMEOUT_MS / 1000} s`), TIMEOUT_MS)
     const settle = (problem) => {
       clearTimeout(timer)
       resolve(problem)
     }
     for (const child of children) {
-      let said = ''
+      let output = ''
       const listen = (chunk) => {
-        said += chunk
-        if (said.includes('Set user:1:name = Alice')) settle(null)
+        output += chunk
+        if (output.includes('Set user:1:name = Alice')) settle(null)
       }
       child.stdout.on('data', listen)
       child.stderr.on('data', listen)
-      child.once('close', (code, signal) => settle(reasonIn(said, { code, signal })))
+      child.once('close', (code, signal) => settle(reasonIn(output, { code, signal })))
     }
   })
 }

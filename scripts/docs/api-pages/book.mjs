@@ -13,16 +13,16 @@ const NOTE = '<!-- Written by `npm run api:docs` from the types and their commen
 
 /** Returns a `Map` from file name to page text. */
 export function pagesOf(root) {
-  return new Book(readEntries(root)).pages()
+  return new ApiReference(readEntries(root)).pages()
 }
 
-class Book {
+class ApiReference {
   #types
   #checker
   /** Where each symbol is documented: `{ file, name, heading }`. */
-  #homes = new Map()
+  #locations = new Map()
   /** For each page, the symbols that it references but that aren't exported. */
-  #unnamed = new Map()
+  #unexported = new Map()
 
   constructor(types) {
     this.#types = types
@@ -30,7 +30,7 @@ class Book {
     for (const { name: entry, names } of types.entries) {
       // Functions come first, so that a type with the same heading gets the suffix.
       for (const { name, symbol } of Object.keys(GROUPS).flatMap((kind) => ofKind(names, kind))) {
-        if (!this.#homes.has(symbol)) this.#settle(symbol, name, name === NODE ? NODE_FILE : `${entry}.md`)
+        if (!this.#locations.has(symbol)) this.#assignHeading(symbol, name, name === NODE ? NODE_FILE : `${entry}.md`)
       }
     }
   }
@@ -44,11 +44,11 @@ class Book {
     return pages
   }
 
-  #settle(symbol, name, file) {
+  #assignHeading(symbol, name, file) {
     const plain = kindOf(symbol) === 'function' ? `${name}()` : name
-    const headings = [...this.#homes.values()].filter((home) => home.file === file).map(({ heading }) => heading)
+    const headings = [...this.#locations.values()].filter((home) => home.file === file).map(({ heading }) => heading)
     const isTaken = headings.some((heading) => anchorOf(heading) === anchorOf(plain))
-    this.#homes.set(symbol, { file, name, heading: isTaken ? `${name} (${kindOf(symbol)})` : plain })
+    this.#locations.set(symbol, { file, name, heading: isTaken ? `${name} (${kindOf(symbol)})` : plain })
   }
 
   /**
@@ -57,20 +57,20 @@ class Book {
   #linkFrom(file, symbol) {
     if (symbol.declarations === undefined || !this.#types.isOurs(symbol)) return undefined
     if (symbol.flags & ts.SymbolFlags.TypeParameter || isDeprecated(symbol)) return undefined
-    if (!this.#homes.has(symbol)) {
+    if (!this.#locations.has(symbol)) {
       const place = file === NODE_FILE ? ROOT_FILE : file
-      this.#settle(symbol, symbol.name, place)
-      const unnamed = this.#unnamed.get(place) ?? new Set()
-      this.#unnamed.set(place, unnamed.add(symbol))
+      this.#assignHeading(symbol, symbol.name, place)
+      const unnamed = this.#unexported.get(place) ?? new Set()
+      this.#unexported.set(place, unnamed.add(symbol))
     }
-    const home = this.#homes.get(symbol)
+    const home = this.#locations.get(symbol)
     if (home.name === NODE) return NODE_FILE
     return `${home.file === file ? '' : home.file}#${anchorOf(home.heading)}`
   }
 
   #writer(file, methods = []) {
     const names = new Map()
-    for (const [symbol, home] of this.#homes) {
+    for (const [symbol, home] of this.#locations) {
       // Link to other pages only for capitalized names, because a lowercase word may not refer to the export.
       const isClear = home.file === ROOT_FILE || /^[A-Z]/.test(home.name)
       if (home.file === file || (isClear && !names.has(home.name))) names.set(home.name, this.#linkFrom(file, symbol))
@@ -104,7 +104,7 @@ class Book {
   }
 
   #node() {
-    const [symbol] = [...this.#homes].find(([, home]) => home.name === NODE)
+    const [symbol] = [...this.#locations].find(([, home]) => home.name === NODE)
     const groups = this.#groupsOf(symbol)
     const methods = groups.flatMap(({ members }) => members.filter(isMethod))
     const page = this.#writer(NODE_FILE, methods)
@@ -142,17 +142,17 @@ class Book {
     const file = `${entry}.md`
     const page = this.#writer(file)
     const sectionOf = (symbol) => {
-      const { name, heading } = this.#homes.get(symbol)
+      const { name, heading } = this.#locations.get(symbol)
       return [`### ${heading}`, ...page.sectionOf(symbol, name), moreAbout(name)]
     }
     const groups = Object.entries(GROUPS).map(([kind, title]) => ({ title, some: ofKind(names, kind) }))
     const sections = groups.flatMap(({ title, some }) => {
-      const own = some.filter(({ symbol }) => this.#homes.get(symbol).file === file)
+      const own = some.filter(({ symbol }) => this.#locations.get(symbol).file === file)
       return own.length === 0 ? [] : [`## ${title}`, ...own.flatMap(({ symbol }) => sectionOf(symbol))]
     })
     const others = []
     // Rendering a section may add more symbols to the set, and this loop visits those too.
-    for (const symbol of this.#unnamed.get(file) ?? []) others.push(...sectionOf(symbol))
+    for (const symbol of this.#unexported.get(file) ?? []) others.push(...sectionOf(symbol))
     if (others.length > 0) others.unshift('## Types that have no export', 'The types above mention them.')
     const index = groups
       .filter(({ some }) => some.length > 0)

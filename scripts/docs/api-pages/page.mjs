@@ -50,9 +50,10 @@ export class Page {
     const { own, inherited } = this.#split(symbol)
     parts.push(this.fieldsOf(own.filter((member) => !isMethod(member))))
     const methods = own.filter(isMethod)
-    const silent = methods.filter((method) => commentOf(method, this.#checker).text === '')
-    if (silent.length > 0) parts.push(code(silent.map((method) => callsOf(method).map(declared).join('\n')).join('\n')))
-    for (const method of methods.filter((each) => !silent.includes(each))) {
+    const undocumented = methods.filter((method) => commentOf(method, this.#checker).text === '')
+    if (undocumented.length > 0)
+      parts.push(code(undocumented.map((method) => callsOf(method).map(declared).join('\n')).join('\n')))
+    for (const method of methods.filter((each) => !undocumented.includes(each))) {
       parts.push(`#### ${name}.${method.name}()`, ...this.callOf(method, method.name))
     }
     for (const [parent, names] of inherited) {
@@ -67,10 +68,10 @@ export class Page {
     const [own, inherited] = [[], new Map()]
     const parents = this.#parentsOf(symbol)
     for (const member of usableMembers(symbol, this.#checker).filter(this.#isOurs)) {
-      const isSilent = ts.getJSDocCommentsAndTags(member.declarations[0]).length === 0
+      const isUndocumented = ts.getJSDocCommentsAndTags(member.declarations[0]).length === 0
       const isOwn = member.declarations[0].parent.symbol === symbol
       const parent = parents.find((each) => explains(each, member, this.#checker))
-      if (parent === undefined || (isOwn && !isSilent)) own.push(member)
+      if (parent === undefined || (isOwn && !isUndocumented)) own.push(member)
       else inherited.set(parent, [...(inherited.get(parent) ?? []), member.name])
     }
     return { own, inherited }
@@ -155,9 +156,9 @@ export class Page {
   #argumentsOf(call, comment, own) {
     const items = call.parameters.flatMap((parameter) => {
       const [name, type] = [nameOfParameter(parameter), parameter.type && withoutUndefined(parameter.type)]
-      const said = inOneLine(this.#prose(comment.params.get(name) ?? '', own)).replaceAll('\\|', '|')
+      const description = inOneLine(this.#prose(comment.params.get(name) ?? '', own)).replaceAll('\\|', '|')
       const linked = type !== undefined && this.#hasLink(type) ? this.#typed(type) : ''
-      const about = said || (type === undefined ? '' : this.#keysOf(type))
+      const about = description || (type === undefined ? '' : this.#keysOf(type))
       if (about === '' && linked === '') return []
       return [`- \`${name}\`${linked && ` ${linked}`}${about && `: ${about}`}`]
     })

@@ -77,7 +77,8 @@ class ClusterLock implements Lock {
     checkKeys(options, ['waitMs', 'signal'], 'option of run')
     checkFunction('the second argument of run', task, 'the function to run while this process has the lock')
     const { waitMs = Number.POSITIVE_INFINITY, signal } = options
-    if (!(typeof waitMs === 'number' && waitMs >= 0)) refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
+    if (!(typeof waitMs === 'number' && waitMs >= 0))
+      refuse(`waitMs is ${show(waitMs)}: use a non-negative number of ms`)
     const held = await this.#take(waitMs, signal)
     try {
       return await this.#engine.run(this.#name, held, task)

@@ -1,12 +1,12 @@
 // Deriving the hops of a write from the timestamped events of three processes. No process is started.
 import { expect, it } from 'vitest'
-import { hopsOf, type Moment } from '../../../benchmarks/src/measure/hops.js'
+import { hopsOf, type IoEvent } from '../../../benchmarks/src/measure/hops.js'
 
 /** Parses lines such as 'sent 10 300': event kind, time in µs, and size in bytes. */
-const moments = (...lines: string[]): Moment[] =>
+const moments = (...lines: string[]): IoEvent[] =>
   lines.map((line) => {
     const [kind, atUs, bytes = 0] = line.split(' ')
-    return { kind, atUs: Number(atUs), bytes: Number(bytes) } as Moment
+    return { kind, atUs: Number(atUs), bytes: Number(bytes) } as IoEvent
   })
 
 const slower = moments('received 20 300', 'writing 21 300', 'written 500 300', 'sent 501 60')

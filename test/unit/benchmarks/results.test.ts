@@ -5,7 +5,7 @@ import type { Load } from '../../../benchmarks/src/measure/load.js'
 import { libraryTarget } from '../../../benchmarks/src/report/library-targets.js'
 import { replaceResults, reportLines, targetLines } from '../../../benchmarks/src/render.js'
 import { cellText, markdown, type Report, type Table } from '../../../benchmarks/src/report/report.js'
-import { inTurns, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
+import { orderForRound, Loads, medianRatio } from '../../../benchmarks/src/measure/rounds.js'
 import { Latencies, median, summarize } from '../../../benchmarks/src/measure/samples.js'
 import { soakFigures } from '../../../benchmarks/src/questions/soak.js'
 
@@ -56,8 +56,8 @@ describe('benchmark statistics', () => {
     expect(medianRatio([1], [])).toBeNaN()
   })
 
-  it('inTurns changes the measurement order in each round', () => {
-    expect([1, 2, 3].map((round) => inTurns(['a', 'b'], round).join(''))).toEqual(['ab', 'ba', 'ab'])
+  it('orderForRound changes the measurement order in each round', () => {
+    expect([1, 2, 3].map((round) => orderForRound(['a', 'b'], round).join(''))).toEqual(['ab', 'ba', 'ab'])
   })
 
   it('Loads produces one row per variant, in the order of the first round', () => {

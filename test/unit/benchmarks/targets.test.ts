@@ -1,6 +1,12 @@
 // Verdicts for measurements against their targets. The library's performance is not tested.
 import { describe, expect, it } from 'vitest'
-import { judge, judged, statusOf, type Target, targetLine } from '../../../benchmarks/src/report/targets.js'
+import {
+  verdictOf,
+  evaluateTarget,
+  exitCodeOf,
+  type Target,
+  targetLine,
+} from '../../../benchmarks/src/report/targets.js'
 
 const rate: Target = { name: 'rate-MB/s', floor: 150, goal: 300, better: 'higher' }
 const stall: Target = { name: 'stall-ms', floor: 20, goal: 10, better: 'lower' }
@@ -18,29 +24,29 @@ describe('benchmark targets', () => {
     { target: stall, figure: Number.NaN, verdict: 'MISS' },
     { target: rate, figure: Number.NaN, verdict: 'MISS' },
   ])('the verdict is $verdict for a value of $figure against $target.name', ({ target, figure, verdict }) => {
-    expect(judge(target, figure)).toBe(verdict)
+    expect(verdictOf(target, figure)).toBe(verdict)
   })
 
   it('targetLine prints verdict, name, value, floor and goal on one line', () => {
-    expect(targetLine(judged(rate, 412.345))).toBe('GOAL rate-MB/s 412 150 300')
-    expect(targetLine(judged(stall, 12.3456))).toBe('FLOOR stall-ms 12.3 20 10')
-    expect(targetLine(judged(stall, 1234.5))).toBe('MISS stall-ms 1230 20 10')
-    expect(targetLine(judged(stall, Number.NaN))).toBe('MISS stall-ms NaN 20 10')
+    expect(targetLine(evaluateTarget(rate, 412.345))).toBe('GOAL rate-MB/s 412 150 300')
+    expect(targetLine(evaluateTarget(stall, 12.3456))).toBe('FLOOR stall-ms 12.3 20 10')
+    expect(targetLine(evaluateTarget(stall, 1234.5))).toBe('MISS stall-ms 1230 20 10')
+    expect(targetLine(evaluateTarget(stall, Number.NaN))).toBe('MISS stall-ms NaN 20 10')
   })
 
   it('targetLine never rounds a value up or down to a bound that it missed', () => {
-    expect(targetLine(judged(stall, 20.004))).toBe('MISS stall-ms 20.004 20 10')
-    expect(targetLine(judged(rate, 299.99))).toBe('FLOOR rate-MB/s 299.99 150 300')
+    expect(targetLine(evaluateTarget(stall, 20.004))).toBe('MISS stall-ms 20.004 20 10')
+    expect(targetLine(evaluateTarget(rate, 299.99))).toBe('FLOOR rate-MB/s 299.99 150 300')
   })
 
   it('targetLine appends the reason only when the goal is missed', () => {
-    expect(targetLine(judged(stall, 12, 'a long hash'))).toBe('FLOOR stall-ms 12 20 10 # a long hash')
-    expect(targetLine(judged(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
+    expect(targetLine(evaluateTarget(stall, 12, 'a long hash'))).toBe('FLOOR stall-ms 12 20 10 # a long hash')
+    expect(targetLine(evaluateTarget(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
   })
 
   it('a known reason is added to the measured one only if the floor is met and the value is near the known value', () => {
     const explained: Target = { ...stall, known: { at: 15, why: 'a shared disk' } }
-    const reasonAt = (figure: number) => judged(explained, figure, 'a busy thread').reason
+    const reasonAt = (figure: number) => evaluateTarget(explained, figure, 'a busy thread').reason
     const both = 'a shared disk; a busy thread'
     expect([9, 11, 12, 18, 19, 21].map(reasonAt)).toEqual([
       null,
@@ -50,16 +56,16 @@ describe('benchmark targets', () => {
       'a busy thread',
       'a busy thread',
     ])
-    expect(judged(explained, 15).reason).toBe('a shared disk')
+    expect(evaluateTarget(explained, 15).reason).toBe('a shared disk')
     // The floor is missed, although the value matches the one that the known reason explains.
-    expect(judged({ ...stall, known: { at: 21, why: 'a shared disk' } }, 21, 'a busy thread').reason).toBe(
+    expect(evaluateTarget({ ...stall, known: { at: 21, why: 'a shared disk' } }, 21, 'a busy thread').reason).toBe(
       'a busy thread',
     )
   })
 
   it('a missed target gives a non-zero exit code only in strict mode, because the machine may be slow', () => {
-    const [missed, floor] = [judged(stall, 21), judged(stall, 20)]
-    expect([statusOf([floor, missed], false), statusOf([floor, missed], true), statusOf([floor], true)]).toEqual([
+    const [missed, floor] = [evaluateTarget(stall, 21), evaluateTarget(stall, 20)]
+    expect([exitCodeOf([floor, missed], false), exitCodeOf([floor, missed], true), exitCodeOf([floor], true)]).toEqual([
       0, 1, 0,
     ])
   })

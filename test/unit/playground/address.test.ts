@@ -1,18 +1,18 @@
 import { describe, expect, it } from 'vitest'
-import { addressOf, wishIn } from '../../../playground/src/view/address.js'
+import { fragmentOf, parseFragment } from '../../../playground/src/view/address.js'
 import { SCENES } from '../../../playground/src/scenes/index.js'
 
 const settingsIn = (hash: string) => {
-  const wish = wishIn(hash)
+  const wish = parseFragment(hash)
   if (wish.type !== 'scene') throw new Error('a run')
   return { ...wish.settings, scene: wish.settings.scene.name, unknown: wish.unknown }
 }
 
 describe('playground URLs', () => {
   it.each(SCENES.map(({ name }) => name))('#scene=%s opens that scene, and is its shortest URL', (name) => {
-    const wish = wishIn(`#scene=${name}`)
+    const wish = parseFragment(`#scene=${name}`)
     expect(wish).toMatchObject({ type: 'scene', settings: { scene: { name } }, unknown: null })
-    if (wish.type === 'scene') expect(addressOf(wish.settings)).toBe(`#scene=${name}`)
+    if (wish.type === 'scene') expect(fragmentOf(wish.settings)).toBe(`#scene=${name}`)
   })
 
   it('the playground URL sets the seed, the node count and whether the rule is broken', () => {
@@ -31,10 +31,10 @@ describe('playground URLs', () => {
   })
 
   it('the playground URL loads a recorded run only if #run is not empty', () => {
-    expect(wishIn('#run=https%3A%2F%2Fexample.org%2Frun.ndjson')).toEqual({
+    expect(parseFragment('#run=https%3A%2F%2Fexample.org%2Frun.ndjson')).toEqual({
       type: 'run',
       url: 'https://example.org/run.ndjson',
     })
-    expect(wishIn('#run=').type).toBe('scene')
+    expect(parseFragment('#run=').type).toBe('scene')
   })
 })

@@ -4,14 +4,14 @@ import { LiveRun } from '../../../playground/src/play/live-run.js'
 import { Player } from '../../../playground/src/play/player.js'
 import { sceneNamed } from '../../../playground/src/scenes/index.js'
 import type { Scene } from '../../../playground/src/scenes/scene.js'
-import type { Told } from '../../../playground/src/story/moment.js'
+import type { Narration } from '../../../playground/src/story/moment.js'
 
-const isMajor = ({ isMinor }: Told): boolean => !isMinor
+const isMajor = ({ isMinor }: Narration): boolean => !isMinor
 
 function playerOf(name: string, isRuleBroken = false): Player {
   const scene = sceneNamed(name) as Scene
   const player = new Player(new LiveRun({ scene, nodes: scene.nodes, seed: 1, isRuleBroken }), () => undefined)
-  player.isCalm = true
+  player.reducedMotion = true
   return player
 }
 
@@ -55,7 +55,7 @@ describe('Player', () => {
     const [stepped, played] = [playerOf('replication'), playerOf('replication')]
     stepTo(stepped, /^Entry 2 is committed/)
     played.play(true)
-    while (played.atMs < stepped.atMs) played.pass(0.01)
+    while (played.atMs < stepped.atMs) played.advance(0.01)
     played.jump(stepped.atMs)
     expect(played.moment.nodes).toEqual(stepped.moment.nodes)
   })
@@ -65,11 +65,11 @@ describe('Player', () => {
     player.play(true)
     for (let frames = 0; player.isPlaying; frames++) {
       if (frames > 10_000) throw new Error('it never stops')
-      player.pass(0.016)
+      player.advance(0.016)
     }
     expect(player.moment.broken?.check).toBe('election-safety')
     player.play(true)
-    player.pass(0.1)
+    player.advance(0.1)
     expect(player.isPlaying).toBe(true)
   })
 
@@ -84,12 +84,12 @@ describe('Player', () => {
 
   it('Player animates to the next step within half a second', () => {
     const player = playerOf('election')
-    player.isCalm = false
+    player.reducedMotion = false
     player.step(isMajor)
-    player.pass(0.1)
+    player.advance(0.1)
     expect(player.isMoving).toBe(true)
     const midway = player.atMs
-    player.pass(0.5)
+    player.advance(0.5)
     expect(player.isMoving).toBe(false)
     expect(player.atMs).toBeGreaterThan(midway)
     expect(saidBy(player)).toMatch(/has not heard from a leader/)

@@ -6,17 +6,17 @@ import { errorText } from '../log/error-text.js'
 import type { Credential } from './credential.js'
 import { digestOf } from './credential.js'
 import { type Credentials, DEFAULT_USER, readCredentials } from './credentials.js'
-import { Guesses } from './guesses.js'
+import { LoginThrottle } from './guesses.js'
 import type { Identity } from './rights.js'
 
 /** Poll interval for the password files. File system events are unreliable across network mounts and containers. */
-const LOOK_MS = 2_000
+const POLL_MS = 2_000
 /** Minimum time between two log lines about wrong passwords. */
-const QUIET_MS = 60_000
-const EVERYBODY: Identity = Object.freeze({ name: DEFAULT_USER, right: 'admin' })
+const LOG_INTERVAL_MS = 60_000
+const ANONYMOUS: Identity = Object.freeze({ name: DEFAULT_USER, right: 'admin' })
 
 /** The credentials that a client presents. */
-export interface Attempt {
+export interface LoginAttempt {
   /** Client IP address, without the port. */
   readonly address: string
   /** User name, or null to identify the user by the password alone. */
@@ -47,13 +47,13 @@ interface AccessOptions {
 export class Access {
   readonly #sources: PasswordSources
   readonly #logger: Logger
-  readonly #guesses: Guesses
+  readonly #throttle: LoginThrottle
   readonly #listeners = new Set<() => void>()
   #credentials: Credentials
   #wrong = 0
   /** Number of wrong passwords logged so far. */
-  #toldWrong = 0
-  #quietUntil = 0
+  #loggedWrongCount = 0
+  #nextLogAt = 0
   #timer: NodeJS.Timeout | null = null
   #isStopped = false
   /** Last logged reload error, kept to avoid logging it repeatedly. */
@@ -62,7 +62,7 @@ export class Access {
   private constructor({ sources, logger, delayMs }: AccessOptions, credentials: Credentials) {
     this.#sources = sources
     this.#logger = logger
-    this.#guesses = new Guesses(delayMs)
+    this.#throttle = new LoginThrottle(delayMs)
     this.#credentials = credentials
   }
 
@@ -75,7 +75,7 @@ export class Access {
 
   /** Identity of an unauthenticated client, or null if a password is required. */
   get guest(): Identity | null {
-    return this.#credentials.list.length === 0 ? EVERYBODY : null
+    return this.#credentials.list.length === 0 ? ANONYMOUS : null
   }
 
   /**
@@ -87,13 +87,13 @@ export class Access {
   }
 
   /** Like `check`, but throttles clients that may be guessing passwords. */
-  logIn({ address, name, password }: Attempt): Identity | Refusal {
+  logIn({ address, name, password }: LoginAttempt): Identity | Refusal {
     const { guest } = this
     // The default user has no password, so any password is accepted.
     if (guest !== null) return name === null || name === guest.name ? guest : { refused: 'wrong', delay: null }
     const digest = digestOf(password)
     const identity = this.#find(name, digest)
-    if (identity !== null && this.#guesses.admits(address, identity.name)) return identity
+    if (identity !== null && this.#throttle.admits(address, identity.name)) return identity
     return this.#refuse(address, digest)
   }
 
@@ -126,14 +126,14 @@ export class Access {
 
   /**
    * Like `logIn`, but for a signed request, so that guessing passwords through signatures is throttled too.
-   * @param fits - returns whether the given key produced the signature
+   * @param matches - returns whether the given key produced the signature
    */
-  async recognize(
+  async authenticateSignature(
     { address, name, signature }: { readonly address: string; readonly name: string; readonly signature: string },
-    fits: (key: Buffer) => boolean,
+    matches: (key: Buffer) => boolean,
   ): Promise<SigningKey | Refusal> {
-    const found = (await this.keysOf(name)).find(({ key }) => fits(key))
-    if (found !== undefined && this.#guesses.admits(address, name)) return found
+    const found = (await this.keysOf(name)).find(({ key }) => matches(key))
+    if (found !== undefined && this.#throttle.admits(address, name)) return found
     return this.#refuse(address, digestOf(Buffer.from(signature)))
   }
 
@@ -141,11 +141,11 @@ export class Access {
   watch(): void {
     this.#isStopped = false
     if (!this.#credentials.canChange) return
-    const look = (): void => {
+    const poll = (): void => {
       if (this.#isStopped) return
-      this.#timer = setTimeout(() => void this.reload().then(look), LOOK_MS).unref()
+      this.#timer = setTimeout(() => void this.reload().then(poll), POLL_MS).unref()
     }
-    look()
+    poll()
   }
 
   stop(): void {
@@ -177,22 +177,22 @@ export class Access {
 
   /** Treats a throttled correct password exactly like a wrong one, so that the reply gives an attacker no hint. */
   #refuse(address: string, digest: Buffer): Refusal {
-    if (this.#guesses.isCrowded(address)) return { refused: 'crowded', delay: null }
-    this.#tell(address)
-    return { refused: 'wrong', delay: this.#guesses.note(address, digest) }
+    if (this.#throttle.isThrottled(address)) return { refused: 'crowded', delay: null }
+    this.#logWrongPassword(address)
+    return { refused: 'wrong', delay: this.#throttle.recordFailure(address, digest) }
   }
 
   /**
    * Logs the first wrong password immediately and later ones in batches. Omits the user name, because people sometimes
    * type their password there.
    */
-  #tell(address: string): void {
+  #logWrongPassword(address: string): void {
     this.#wrong += 1
     const now = performance.now()
-    if (now < this.#quietUntil) return
-    this.#logger.warn({ address, count: this.#wrong - this.#toldWrong }, 'Wrong password')
-    this.#toldWrong = this.#wrong
-    this.#quietUntil = now + QUIET_MS
+    if (now < this.#nextLogAt) return
+    this.#logger.warn({ address, count: this.#wrong - this.#loggedWrongCount }, 'Wrong password')
+    this.#loggedWrongCount = this.#wrong
+    this.#nextLogAt = now + LOG_INTERVAL_MS
   }
 
   /** Compares against every credential, even after a match, to keep the timing constant. */

@@ -35,13 +35,13 @@ interface Entry {
 }
 
 /** Parses one line of a password file. Returns null for a comment line. */
-type EntryOf = (text: string, where: string) => Entry | null
+type LineParser = (text: string, where: string) => Entry | null
 
 /** Reads and validates the configured passwords. Rejects with StartError. */
 export async function readCredentials({ password, passwordFile, usersFile }: PasswordSources): Promise<Credentials> {
   const entries: Entry[] = []
   const files: SecretFile[] = []
-  const read = async (path: string, flag: string, entryOf: EntryOf): Promise<void> => {
+  const read = async (path: string, flag: string, entryOf: LineParser): Promise<void> => {
     const file = await readSecretFile(path, flag)
     files.push(file)
     for (const { number, text } of file.lines) {
@@ -52,7 +52,7 @@ export async function readCredentials({ password, passwordFile, usersFile }: Pas
   if (password !== null) entries.push(defaultUser(password, '--requirepass'))
   if (passwordFile !== null) await read(passwordFile, PASSWORD_FILE_FLAG, defaultUser)
   if (usersFile !== null) await read(usersFile, USERS_FILE_FLAG, userOf)
-  if (password !== null || files.length > 0) checkTogether(entries)
+  if (password !== null || files.length > 0) validateEntries(entries)
   return {
     list: entries.map(({ name, right, password: own }) => new Credential(name, right, own)),
     warnings: files.filter(({ isPublic }) => isPublic).map(publicWarning),
@@ -82,7 +82,7 @@ function checked(entry: Entry): Entry {
   throw new StartError(`the password in ${entry.where} ${problem}`)
 }
 
-function checkTogether(entries: readonly Entry[]): void {
+function validateEntries(entries: readonly Entry[]): void {
   if (entries.length > MAX_CREDENTIALS)
     throw new StartError(`there are more than ${MAX_CREDENTIALS} passwords: remove some`)
   const [byName, byPassword] = [new Map<string, Entry>(), new Map<string, Entry>()]

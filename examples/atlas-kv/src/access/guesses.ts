@@ -11,32 +11,32 @@ const MAX_GUESSES = 16
 const MAX_ADDRESSES = 4_096
 const OTHERS = 'others'
 /** Maximum number of remembered (address, user) logins. The least recently used pair is evicted. */
-const MAX_FAMILIAR = 10_000
+const MAX_KNOWN_LOGINS = 10_000
 
-export class Guesses {
+export class LoginThrottle {
   readonly #delayMs: number
   /** Pending delays, keyed by address and then by the digest of the wrong password. */
   readonly #addresses = new Map<string, Map<string, Promise<void>>>()
 
   /** (address, user) pairs that have logged in, least recently used first. */
-  readonly #familiar = new Set<string>()
+  readonly #knownLogins = new Set<string>()
 
   constructor(delayMs: number = DELAY_MS) {
     this.#delayMs = delayMs
   }
 
   /** Returns whether the address has reached its limit of wrong passwords. */
-  isCrowded(address: string): boolean {
+  isThrottled(address: string): boolean {
     return (this.#addresses.get(this.#keyOf(address))?.size ?? 0) >= MAX_GUESSES
   }
 
   /** Returns whether a user who gave the correct password may log in from this address. */
   admits(address: string, name: string): boolean {
     const pair = `${networkOf(address)} ${name}`
-    if (!this.#familiar.delete(pair) && this.isCrowded(address)) return false
-    this.#familiar.add(pair)
-    const [oldest = ''] = this.#familiar
-    if (this.#familiar.size > MAX_FAMILIAR) this.#familiar.delete(oldest)
+    if (!this.#knownLogins.delete(pair) && this.isThrottled(address)) return false
+    this.#knownLogins.add(pair)
+    const [oldest = ''] = this.#knownLogins
+    if (this.#knownLogins.size > MAX_KNOWN_LOGINS) this.#knownLogins.delete(oldest)
     return true
   }
 
@@ -45,7 +45,7 @@ export class Guesses {
    * outdated password cannot lock out other clients at its address.
    * @returns a promise that resolves when the reply may be sent
    */
-  note(address: string, digest: Buffer): Promise<void> {
+  recordFailure(address: string, digest: Buffer): Promise<void> {
     const key = this.#keyOf(address)
     const guesses = this.#addresses.get(key) ?? new Map<string, Promise<void>>()
     this.#addresses.set(key, guesses)

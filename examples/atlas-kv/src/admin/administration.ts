@@ -9,7 +9,7 @@ import { badRequest, HttpError } from './http-error.js'
 import { NodeClient } from '../doors/node-client.js'
 import { addressesOf } from '../node/addresses.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
-import { askLeader, LOOK_MS } from './ask-leader.js'
+import { forwardToLeader, LIST_TIMEOUT_MS } from './ask-leader.js'
 import { type ClusterView, clusterView } from './node-view.js'
 
 /** The RaftNode methods that admin requests use. */
@@ -30,7 +30,7 @@ type AdminNode = Pick<
 /** Timeout after which the outcome of a change is reported as unknown. Retrying is safe. */
 const CHANGE_TIMEOUT_MS = 120_000
 /** Default wait for a pending membership change. Most changes take only a few round trips. */
-const PATIENCE_MS = 1_000
+const PENDING_CHANGE_WAIT_MS = 1_000
 const RETRY_MS = 50
 
 interface AdministrationOptions {
@@ -45,10 +45,10 @@ export class Administration {
   readonly #node: AdminNode
   readonly #client: NodeClient
   readonly #patienceMs: number
-  #savings = 0
+  #snapshotsInProgress = 0
   #lastSaveAt = Math.floor(Date.now() / 1000)
 
-  constructor({ node, client = new NodeClient(), patienceMs = PATIENCE_MS }: AdministrationOptions) {
+  constructor({ node, client = new NodeClient(), patienceMs = PENDING_CHANGE_WAIT_MS }: AdministrationOptions) {
     this.#node = node
     this.#client = client
     this.#patienceMs = patienceMs
@@ -75,8 +75,8 @@ export class Administration {
     const { http } = addressesOf(leader)
     if (role !== 'leader' && leader !== null && http !== '' && !wasForwarded) {
       const target = { client: this.#client, id: leader.id, http, from: id }
-      const request = { path: '/admin/nodes', method: 'GET', timeoutMs: LOOK_MS } as const
-      const seen = await askLeader({ ...target, ...request }).catch(() => null)
+      const request = { path: '/admin/nodes', method: 'GET', timeoutMs: LIST_TIMEOUT_MS } as const
+      const seen = await forwardToLeader({ ...target, ...request }).catch(() => null)
       if (isClusterView(seen)) return seen
     }
     return clusterView(this.#node.status())
@@ -89,10 +89,10 @@ export class Administration {
    */
   async add(spec: MemberSpec): Promise<{ readonly member: Member; readonly isNew: boolean }> {
     checkAddress(spec.address)
-    await this.#reach()
+    await this.#confirmQuorum()
     const isNew = this.#find(spec.id) === null
     const adding = this.#change(spec.id, (options) => this.#node.addMember(spec, options))
-    const member = await adding.catch((error: unknown) => this.#throwHalfDone(error, isNew ? spec.id : null))
+    const member = await adding.catch((error: unknown) => this.#throwPartialAdd(error, isNew ? spec.id : null))
     return { member: member ?? { ...spec, suffrage: spec.suffrage ?? 'voter' }, isNew }
   }
 
@@ -100,9 +100,9 @@ export class Administration {
    * A node that is down still gets added, as a learner. Report that case as an unknown outcome, because a rejection
    * would imply that nothing changed.
    */
-  async #throwHalfDone(error: unknown, added: string | null): Promise<never> {
+  async #throwPartialAdd(error: unknown, added: string | null): Promise<never> {
     if (added === null || !isRaftError(error, 'RAFT_TIMEOUT') || error.outcome === 'unknown') throw error
-    const isIn = await this.#reach()
+    const isIn = await this.#confirmQuorum()
       .then(() => this.#find(added) !== null)
       .catch(() => true)
     throw isIn ? new HttpError(504, error.code, error.message, 'unknown') : error
@@ -159,7 +159,7 @@ export class Administration {
     const { http, resp } = addressesOf(leader)
     if (http !== '') {
       const target = { client: this.#client, id: leader.id, http, from: id }
-      const answer = (await askLeader({ ...target, path: '/admin/transfer', method: 'POST', body: { to } })) as {
+      const answer = (await forwardToLeader({ ...target, path: '/admin/transfer', method: 'POST', body: { to } })) as {
         readonly leader?: unknown
       }
       return typeof answer.leader === 'string' ? answer.leader : null
@@ -170,26 +170,26 @@ export class Administration {
 
   /** Whether a snapshot requested through this object is in progress. */
   get isSaving(): boolean {
-    return this.#savings > 0
+    return this.#snapshotsInProgress > 0
   }
 
   /** @throws RaftError */
   async snapshot(): Promise<SnapshotMeta> {
-    this.#savings += 1
+    this.#snapshotsInProgress += 1
     try {
       return await this.#node.takeSnapshot()
     } finally {
-      this.#savings -= 1
+      this.#snapshotsInProgress -= 1
     }
   }
 
   async #expectMember(id: string): Promise<void> {
-    await this.#reach()
+    await this.#confirmQuorum()
     if (this.#find(id) === null) throw new HttpError(404, 'NOT_FOUND', `'${id}' is not a member of this cluster`)
   }
 
   /** Confirms that there is a leader with a quorum, and brings this node's view of the membership up to date. */
-  async #reach(): Promise<void> {
+  async #confirmQuorum(): Promise<void> {
     try {
       await this.#node.read(() => undefined)
     } catch (error) {
@@ -208,14 +208,14 @@ export class Administration {
     id: string,
     ask: (options: { readonly timeoutMs: number }) => Promise<{ readonly members: readonly Member[] }>,
   ): Promise<Member | null> {
-    const isPatientUntil = performance.now() + this.#patienceMs
+    const deadline = performance.now() + this.#patienceMs
     for (;;) {
       try {
         const { members } = await ask({ timeoutMs: CHANGE_TIMEOUT_MS })
         return members.find((member) => member.id === id) ?? null
       } catch (error) {
         const isBusy = isRaftError(error, 'RAFT_CONFIGURATION_PENDING', 'RAFT_TRANSFERRING')
-        if (!isBusy || performance.now() >= isPatientUntil) throw error
+        if (!isBusy || performance.now() >= deadline) throw error
         await wait(RETRY_MS)
       }
     }

@@ -10,7 +10,7 @@ export const FORWARDED_BY = 'X-Forwarded-By'
 /** A live leader responds within an election timeout, so this only bounds the wait for a dead node. */
 const TIMEOUT_MS = 30_000
 /** Timeout for listing the members. Kept short, so that the user soon gets the local view when the leader is down. */
-export const LOOK_MS = 1_000
+export const LIST_TIMEOUT_MS = 1_000
 
 interface LeaderRequest {
   readonly client: NodeClient
@@ -31,7 +31,7 @@ interface LeaderRequest {
  * Sends the request and returns the leader's parsed JSON response.
  * @throws HttpError with the leader's error, or 504 if it does not respond
  */
-export async function askLeader({
+export async function forwardToLeader({
   client,
   id,
   http,
@@ -46,9 +46,9 @@ export async function askLeader({
   try {
     const target = { address: addressOf(http, 'the address of the leader'), id }
     const signal = AbortSignal.timeout(timeoutMs)
-    const told = await client.ask(target, { method, path, body, headers: { [FORWARDED_BY]: from }, signal })
-    status = told.status
-    answer = JSON.parse(told.text)
+    const response = await client.ask(target, { method, path, body, headers: { [FORWARDED_BY]: from }, signal })
+    status = response.status
+    answer = JSON.parse(response.text)
   } catch (error) {
     const reason = tlsReason(error)
     // After a TLS failure the request was never sent, so the outcome is known.
@@ -60,14 +60,14 @@ export async function askLeader({
   throw new HttpError(status as ErrorStatus, code, message, outcome)
 }
 
-interface Told {
+interface LeaderError {
   readonly code: string
   readonly message: string
   readonly outcome: 'rejected' | 'unknown'
 }
 
-function errorOf(answer: unknown): Told {
-  const { error } = (answer ?? {}) as { readonly error?: Partial<Record<keyof Told, unknown>> }
+function errorOf(answer: unknown): LeaderError {
+  const { error } = (answer ?? {}) as { readonly error?: Partial<Record<keyof LeaderError, unknown>> }
   return {
     code: typeof error?.code === 'string' ? error.code : 'INTERNAL',
     message: typeof error?.message === 'string' ? error.message : 'the leader refused and gave no reason',

@@ -5,7 +5,7 @@ import { addressOf } from '../config/values.js'
 import type { NodeClient } from '../doors/node-client.js'
 import { addressesOf } from '../node/addresses.js'
 
-interface Question {
+interface StatusQuery {
   readonly members: readonly Member[]
   readonly signal: AbortSignal
 }
@@ -14,7 +14,7 @@ interface Question {
  * Returns a function that yields one status promise per member with an advertised HTTP address. A promise rejects if
  * its member does not respond.
  */
-export function otherStatuses(client: NodeClient): (question: Question) => readonly Promise<RaftStatus>[] {
+export function peerStatuses(client: NodeClient): (question: StatusQuery) => readonly Promise<RaftStatus>[] {
   return ({ members, signal }) =>
     members.flatMap((member) => {
       const { http } = addressesOf(member)

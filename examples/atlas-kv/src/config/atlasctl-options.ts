@@ -64,7 +64,7 @@ export function resolveAtlasctlOptions(
   const name = argv.find((word) => !word.startsWith('-'))
   const own = isCommand(name) ? COMMANDS[name].flags : []
   const specs = [...own, VERSION_FLAG, HELP_FLAG]
-  const { words, rest } = separated(argv, specs)
+  const { words, rest } = splitArguments(argv, specs)
   const flags = parseFlags(rest, specs)
   if (flags.get('help') === 'true') return 'help'
   if (flags.get('version') === 'true') return 'version'
@@ -83,7 +83,7 @@ export function resolveAtlasctlOptions(
 }
 
 /** Splits the command and its arguments from the flags and their values. Nothing after `--` is a flag. */
-function separated(
+function splitArguments(
   argv: readonly string[],
   specs: readonly FlagSpec[],
 ): { readonly words: readonly string[]; readonly rest: readonly string[] } {

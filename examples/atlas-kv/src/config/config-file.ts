@@ -1,10 +1,10 @@
 // Parses the settings of a configuration file. There are two layouts, which a file may mix: an `atlas` section, or
 // `cluster`, `raft`, `storage` and `api` sections. Key names come from the settings table. Does no disk I/O.
 import { nearest } from '../log/nearest.js'
-import { configTextOf, LOST_CHARACTER } from './config-text.js'
-import { type ConfigEntry, type ConfigNode, configTreeOf, type Place } from './config-tree.js'
+import { configTextOf, REPLACEMENT_CHARACTER } from './config-text.js'
+import { type ConfigEntry, type ConfigNode, configTreeOf, type Position } from './config-tree.js'
 import { quote } from './flags.js'
-import { IDLE_KEYS, OTHER_KEYS } from './other-keys.js'
+import { IGNORED_KEYS, TRANSLATED_KEYS } from './other-keys.js'
 import { keysOf, type Setting } from './setting.js'
 import { SETTINGS } from './settings.js'
 import { UsageError } from './usage-error.js'
@@ -38,16 +38,16 @@ const CLUSTER_NODES = 'cluster.nodes'
 const KEYS: ReadonlyMap<string, Setting> = new Map(
   SETTINGS.flatMap((setting) => keysOf(setting).map((key) => [key, setting] as const)),
 )
-const ALL_KEYS: readonly string[] = [...KEYS.keys(), ...OTHER_KEYS.keys(), ...IDLE_KEYS.keys(), CLUSTER_NODES]
+const ALL_KEYS: readonly string[] = [...KEYS.keys(), ...TRANSLATED_KEYS.keys(), ...IGNORED_KEYS.keys(), CLUSTER_NODES]
 const SECTIONS: ReadonlySet<string> = new Set(
   ALL_KEYS.flatMap((key) => key.split('.').map((_, at, parts) => parts.slice(0, at).join('.'))),
 )
 
 /** Unicode spaces that YAML does not treat as whitespace. */
-const FALSE_SPACE = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/
+const UNICODE_SPACE = /[\u00a0\u2000-\u200b\u202f\u205f\u2060\u3000\ufeff]/
 
 /** Settings that several keys may set to different values, with their parsers. The lowest value wins. */
-const EARLIEST_COUNTS: ReadonlyMap<string, (text: string) => number> = new Map([
+const LOWEST_VALUE_WINS: ReadonlyMap<string, (text: string) => number> = new Map([
   ['snapshot-threshold', (text: string) => parseCount(text) ?? Number.NaN],
   ['snapshot-interval', (text: string) => parseWrittenDuration(text) ?? Number.NaN],
 ])
@@ -70,7 +70,7 @@ class Reader {
   readonly #warnings: string[] = []
   readonly #problems: string[] = []
   /** Keys that have no effect, grouped by reason. */
-  readonly #idle = new Map<string, string[]>()
+  readonly #ignoredKeys = new Map<string, string[]>()
   #table: NodeTable | null = null
   #lines: readonly string[] = []
 
@@ -82,9 +82,9 @@ class Reader {
     try {
       this.#readText(configTextOf(bytes, this.#path))
     } catch (error) {
-      this.#note(error)
+      this.#recordError(error)
     }
-    for (const [reason, keys] of this.#idle) this.#warnings.push(`${keys.join(', ')}: ${reason}`)
+    for (const [reason, keys] of this.#ignoredKeys) this.#warnings.push(`${keys.join(', ')}: ${reason}`)
     return {
       path: this.#path,
       values: this.#values,
@@ -99,16 +99,16 @@ class Reader {
     if (text.trim() === '') throw new UsageError(`${this.#path} is empty: write settings into it, or drop --config`)
     this.#lines = text.split('\n')
     const { root, problems } = configTreeOf(text)
-    for (const problem of problems) this.#refuse(problem.at, problem.text)
+    for (const problem of problems) this.#addProblem(problem.at, problem.text)
     if (problems.length > 0) return
     if (root.kind === 'nothing') this.#warnings.push(`${this.#path} sets nothing: all of it is comments`)
     else if (root.kind === 'map') this.#section('', root.entries)
-    else this.#refuse(root.at, 'settings are needed, such as "atlas:" with "  data_dir: ./data" below it')
+    else this.#addProblem(root.at, 'settings are needed, such as "atlas:" with "  data_dir: ./data" below it')
   }
 
-  #refuse({ line, column }: Place, text: string): void {
+  #addProblem({ line, column }: Position, text: string): void {
     const written = this.#lines[line - 1] ?? ''
-    const space = FALSE_SPACE.exec(written)
+    const space = UNICODE_SPACE.exec(written)
     const cause = written.startsWith('```') ? 'this line is Markdown: remove it' : text
     if (space === null) this.#problems.push(`${this.#path}:${line}:${column}: ${cause}`)
     else
@@ -117,7 +117,7 @@ class Reader {
       )
   }
 
-  #where(key: string, at: Place): string {
+  #where(key: string, at: Position): string {
     return `${key} (${this.#path}:${at.line}:${at.column})`
   }
 
@@ -127,18 +127,18 @@ class Reader {
       const name = entry.key.replaceAll('-', '_')
       const key = joined(section, name)
       if (SECTIONS.has(key)) this.#subsection(key, entry)
-      else if (ALL_KEYS.includes(key)) this.#take(key, entry)
-      else this.#refuse(entry.at, unknownKey(section, entry.key, key))
+      else if (ALL_KEYS.includes(key)) this.#readKey(key, entry)
+      else this.#addProblem(entry.at, unknownKey(section, entry.key, key))
     }
   }
 
   #subsection(key: string, { at, value }: ConfigEntry): void {
     if (value.kind === 'map') this.#section(key, value.entries)
     else if (value.kind !== 'nothing')
-      this.#refuse(at, `${key} is a section: indent its settings below it, such as ${exampleIn(key)}`)
+      this.#addProblem(at, `${key} is a section: indent its settings below it, such as ${exampleIn(key)}`)
   }
 
-  #take(key: string, { value }: ConfigEntry): void {
+  #readKey(key: string, { value }: ConfigEntry): void {
     const where = this.#where(key, value.at)
     if (key === CLUSTER_NODES) {
       this.#table = { nodes: this.#members(value, where), where }
@@ -148,28 +148,28 @@ class Reader {
     const text = setting?.name === 'raft-peers' ? this.#peers(value, where) : this.#text(setting, value, where)
     if (text === null) return
     try {
-      const idle = IDLE_KEYS.get(key)
-      const other = OTHER_KEYS.get(key)?.(text, where)
+      const idle = IGNORED_KEYS.get(key)
+      const other = TRANSLATED_KEYS.get(key)?.(text, where)
       if (idle !== undefined) this.#ignore(idle(text, where), where)
       else this.#set(other?.setting ?? setting?.name ?? key, { text: other?.text ?? text, where })
     } catch (error) {
-      this.#note(error)
+      this.#recordError(error)
     }
   }
 
-  #note(error: unknown): void {
+  #recordError(error: unknown): void {
     if (!(error instanceof UsageError)) throw error
     this.#problems.push(error.message)
   }
 
   #ignore(reason: string | null, where: string): void {
     if (reason === null) return
-    this.#idle.set(reason, [...(this.#idle.get(reason) ?? []), where])
+    this.#ignoredKeys.set(reason, [...(this.#ignoredKeys.get(reason) ?? []), where])
   }
 
   #set(name: string, value: FileValue): void {
     const known = this.#values.get(name)
-    const amountOf = EARLIEST_COUNTS.get(name) ?? (() => Number.NaN)
+    const amountOf = LOWEST_VALUE_WINS.get(name) ?? (() => Number.NaN)
     if (known === undefined || known.text === '') this.#values.set(name, value)
     else if (amountOf(value.text) < amountOf(known.text)) this.#values.set(name, value)
     else if (known.text !== value.text && value.text !== '' && !(amountOf(value.text) >= amountOf(known.text)))
@@ -221,7 +221,7 @@ class Reader {
     const found = new Map<string, string>()
     for (const { key, at, value } of node.kind === 'map' ? node.entries : []) {
       if (key !== 'id' && key !== 'address')
-        this.#refuse(at, `${name} has ${quote(key)}, but id and address are all it can have`)
+        this.#addProblem(at, `${name} has ${quote(key)}, but id and address are all it can have`)
       else found.set(key, this.#text(undefined, value, this.#where(`the ${key} of ${name}`, value.at)) ?? '')
     }
     const [id, address] = [found.get('id'), found.get('address')]
@@ -235,7 +235,7 @@ class Reader {
         address: formatAddress(addressOf(address, `the address of ${where}`)),
       }
     } catch (error) {
-      this.#note(error)
+      this.#recordError(error)
       return null
     }
   }
@@ -244,7 +244,7 @@ class Reader {
 /** Describes why the text looks empty or mangled, or returns null if it looks fine. */
 function problemIn(text: string): string | null {
   if (text.trim() === '') return 'is empty: write a value, or remove the line'
-  if (text.includes(LOST_CHARACTER))
+  if (text.includes(REPLACEMENT_CHARACTER))
     return `contains a character that is not valid UTF-8, ${quote(text)}: save the file as UTF-8, and retype the character`
   if (/^[\u201c\u201d\u201e\u2018\u2019\u00ab\u00bb]/.test(text))
     return `begins with a typographic quote, ${quote(text)}: use " or '`

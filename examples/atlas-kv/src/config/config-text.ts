@@ -3,7 +3,7 @@
 import { UsageError } from './usage-error.js'
 
 /** The replacement for bytes that aren't valid UTF-8. It is harmless in a comment. */
-export const LOST_CHARACTER = '\uFFFD'
+export const REPLACEMENT_CHARACTER = '\uFFFD'
 
 /**
  * Decodes the file's bytes. Throws UsageError.

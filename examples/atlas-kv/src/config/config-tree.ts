@@ -4,18 +4,18 @@ import type { Node, Pair, YAMLError } from 'yaml'
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseAllDocuments } from 'yaml'
 
 /** A position in the file; 1-based, as in editors. */
-export interface Place {
+export interface Position {
   readonly line: number
   readonly column: number
 }
 
 export interface ConfigEntry {
   readonly key: string
-  readonly at: Place
+  readonly at: Position
   readonly value: ConfigNode
 }
 
-export type ConfigNode = { readonly at: Place } & (
+export type ConfigNode = { readonly at: Position } & (
   | { readonly kind: 'text'; readonly text: string }
   | { readonly kind: 'nothing' }
   | { readonly kind: 'list'; readonly items: readonly ConfigNode[] }
@@ -28,32 +28,32 @@ interface ConfigTree {
 }
 
 interface ConfigProblem {
-  readonly at: Place
+  readonly at: Position
   readonly text: string
 }
 
-const START: Place = { line: 1, column: 1 }
+const START: Position = { line: 1, column: 1 }
 
 export function configTreeOf(text: string): ConfigTree {
   const lineCounter = new LineCounter()
   const documents = parseAllDocuments(text, { schema: 'failsafe', lineCounter, prettyErrors: false, uniqueKeys: false })
-  const placeOf = (offset: number): Place => {
+  const positionOf = (offset: number): Position => {
     const { line, col } = lineCounter.linePos(offset)
     return { line: Math.max(1, line), column: Math.max(1, col) }
   }
   const [first, ...others] = (Array.isArray(documents) ? documents : []).filter(({ contents }) => !isNothing(contents))
   if (first === undefined) return { root: { kind: 'nothing', at: START }, problems: [] }
-  const problems = first.errors.map((error) => ({ at: placeOf(error.pos[0]), text: textOfError(error) }))
+  const problems = first.errors.map((error) => ({ at: positionOf(error.pos[0]), text: textOfError(error) }))
   if (problems.length > 0) return { root: { kind: 'nothing', at: START }, problems: problems.slice(0, 1) }
   const [second] = others
   if (second !== undefined) {
-    const at = placeOf(second.contents?.range?.[0] ?? 0)
+    const at = positionOf(second.contents?.range?.[0] ?? 0)
     return {
       root: { kind: 'nothing', at },
       problems: [{ at, text: 'a second document begins here, after ---: keep only one per file' }],
     }
   }
-  return new Converter(placeOf).convert(first.contents)
+  return new Converter(positionOf).convert(first.contents)
 }
 
 function isNothing(node: unknown): boolean {
@@ -61,7 +61,7 @@ function isNothing(node: unknown): boolean {
 }
 
 class Converter {
-  readonly #placeOf: (offset: number) => Place
+  readonly #positionOf: (offset: number) => Position
   readonly #problems: ConfigProblem[] = []
   /**
    * Anchors seen so far, each converted once and shared by its aliases. Added after conversion, so a node cannot refer
@@ -69,8 +69,8 @@ class Converter {
    */
   readonly #anchors = new Map<string, ConfigNode>()
 
-  constructor(placeOf: (offset: number) => Place) {
-    this.#placeOf = placeOf
+  constructor(positionOf: (offset: number) => Position) {
+    this.#positionOf = positionOf
   }
 
   convert(contents: unknown): ConfigTree {
@@ -79,30 +79,30 @@ class Converter {
   }
 
   /** @param near - the position to use for a node that has none of its own */
-  #node(node: unknown, near: Place): ConfigNode {
+  #node(node: unknown, near: Position): ConfigNode {
     if (!isNode(node)) return { kind: 'nothing', at: near }
-    const at = node.range ? this.#placeOf(node.range[0]) : near
+    const at = node.range ? this.#positionOf(node.range[0]) : near
     if (isAlias(node)) return this.#anchored(node.source, at)
     const converted = this.#withoutAnchor(node, at)
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, converted)
     return converted
   }
 
-  #anchored(name: string, at: Place): ConfigNode {
+  #anchored(name: string, at: Position): ConfigNode {
     const target = this.#anchors.get(name)
     if (target !== undefined) return target
     this.#problems.push({ at, text: `there is no &${name} above this *${name}` })
     return { kind: 'nothing', at }
   }
 
-  #withoutAnchor(node: Node, at: Place): ConfigNode {
+  #withoutAnchor(node: Node, at: Position): ConfigNode {
     if (isMap(node)) return { kind: 'map', at, entries: this.#entries(node.items, at) }
     if (isSeq(node)) return { kind: 'list', at, items: node.items.map((item) => this.#node(item, at)) }
     if (isNothing(node)) return { kind: 'nothing', at }
     return { kind: 'text', at, text: isScalar(node) ? String(node.value) : '' }
   }
 
-  #entries(pairs: readonly Pair[], near: Place): readonly ConfigEntry[] {
+  #entries(pairs: readonly Pair[], near: Position): readonly ConfigEntry[] {
     const entries = new Map<string, ConfigEntry>()
     const merged = new Set<ConfigNode>()
     for (const pair of pairs) {

@@ -12,9 +12,9 @@ export interface DataLimits {
   readonly maxValueBytes: number
 }
 
-const LEAST_VALUE_BYTES: number = 64 * 1024
+const VALUE_LIMIT_MIN_BYTES: number = 64 * 1024
 /** The largest peer message that every release accepts, minus space for headers. */
-export const MOST_VALUE_BYTES: number = 7 * 1024 * 1024
+export const VALUE_LIMIT_MAX_BYTES: number = 7 * 1024 * 1024
 
 export const DATA_LIMIT_SETTINGS: readonly Setting[] = [
   setting('maxmemory', 'SIZE', 'for all keys and values, such as 100mb; 0: no limit; auto: what there is room for', {
@@ -32,6 +32,6 @@ export function maxMemoryOf(text: string, where: string): number | null {
 /** Parses `max-value` and checks its range. Throws UsageError. */
 export function maxValueOf(text: string, where: string): number {
   const bytes = sizeOf(text, where)
-  if (bytes >= LEAST_VALUE_BYTES && bytes <= MOST_VALUE_BYTES) return bytes
+  if (bytes >= VALUE_LIMIT_MIN_BYTES && bytes <= VALUE_LIMIT_MAX_BYTES) return bytes
   throw new UsageError(`${where} is ${text}, but it must be from 64kb to 7mb: larger values don't fit the log`)
 }

@@ -2,7 +2,7 @@
 import type { CommandUsage, Flags } from './flags.js'
 import { quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
-import { OUTPUT_FLAG, type OutputForm, outputFormOf } from './output-form.js'
+import { OUTPUT_FLAG, type OutputFormat, outputFormatOf } from './output-form.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
 import { addressOf, durationOf } from './values.js'
@@ -25,7 +25,7 @@ export interface BenchCommand extends Asked {
   readonly clients: number
   readonly durationMs: number
   readonly valueBytes: number
-  readonly output: OutputForm
+  readonly output: OutputFormat
 }
 
 const ADDR = valueFlag('addr', 'HOST:PORT', 'HTTP of any node (default 127.0.0.1:8080)')
@@ -73,7 +73,7 @@ export function resolveDataCommand(
       clients: countOf(flags, 'clients'),
       durationMs: countOf(flags, 'seconds') * 1_000,
       valueBytes: countOf(flags, 'size'),
-      output: outputFormOf(flags),
+      output: outputFormatOf(flags),
     }
   }
   if (key === '') throw new UsageError(`${name} needs a key: ${usageOf(name)}`)

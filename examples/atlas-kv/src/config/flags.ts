@@ -34,7 +34,7 @@ export const HELP_FLAG: FlagSpec = booleanFlag('help', 'print this and exit')
 export type Flags = ReadonlyMap<string, string>
 
 /** Maximum length of a value quoted in a message. */
-const QUOTED = 80
+const MAX_QUOTED_LENGTH = 80
 
 /** Parses the flags. Throws UsageError for unknown or repeated flags, missing values and stray arguments. */
 export function parseFlags(argv: readonly string[], specs: readonly FlagSpec[]): Flags {
@@ -125,7 +125,7 @@ function unknownFlag(name: string, specs: readonly FlagSpec[]): UsageError {
 
 /** Quotes and truncates a value for a one-line message. */
 export function quote(value: string): string {
-  return JSON.stringify(value.length > QUOTED ? `${value.slice(0, QUOTED)}…` : value)
+  return JSON.stringify(value.length > MAX_QUOTED_LENGTH ? `${value.slice(0, MAX_QUOTED_LENGTH)}…` : value)
 }
 
 /** Returns whether help was requested. For programs with few or no flags. */

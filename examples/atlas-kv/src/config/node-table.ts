@@ -19,24 +19,24 @@ const HTTP_STEP = 100
  * Fills in this node's addresses and directories from the node list. Throws UsageError if it cannot tell which listed
  * node this is.
  */
-export function placeNode(values: SettingValues, { table }: ConfigFile): void {
+export function applyNodeTable(values: SettingValues, { table }: ConfigFile): void {
   if (!values.isOn('raft')) return
-  if (table !== null && table.nodes.length > 0) takeFrom(table, values)
+  if (table !== null && table.nodes.length > 0) supplyAddresses(table, values)
   if (values.sourceOf('raft-peers') !== 'file') return
   const where = values.where('raft-peers')
   const others = peersOf(values.text('raft-peers') ?? '', where)
   const own = { id: values.text('raft-node-id') ?? '', address: values.text('raft-addr') ?? '' }
-  const place = placeOnMachine(own, others)
+  const position = positionOnHost(own, others)
   const isShared = values.sourceOf('raft-node-id') !== 'file' && table !== null
   if (isShared) {
     for (const name of ['data-dir', 'raft-data-dir']) values.adjust(name, (directory) => join(directory, own.id))
-    values.adjust('metrics', (address) => (address === 'off' ? address : moved(address, place)))
-    values.adjust('http', (address) => (address === 'off' ? address : moved(address, HTTP_STEP * place)))
+    values.adjust('metrics', (address) => (address === 'off' ? address : moved(address, position)))
+    values.adjust('http', (address) => (address === 'off' ? address : moved(address, HTTP_STEP * position)))
   }
-  if (isShared || !values.has('listen')) values.adjust('listen', (address) => moved(address, place), where)
+  if (isShared || !values.has('listen')) values.adjust('listen', (address) => moved(address, position), where)
 }
 
-function takeFrom({ nodes, where }: NodeTable, values: SettingValues): void {
+function supplyAddresses({ nodes, where }: NodeTable, values: SettingValues): void {
   const ids = nodes.map(({ id }) => id)
   const id = values.text('raft-node-id') ?? ''
   if (!values.has('raft-node-id'))
@@ -55,7 +55,7 @@ function takeFrom({ nodes, where }: NodeTable, values: SettingValues): void {
 }
 
 /** Returns the number of nodes on the same host that have a lower Raft port. */
-function placeOnMachine(own: Peer, others: readonly Peer[]): number {
+function positionOnHost(own: Peer, others: readonly Peer[]): number {
   const self = addressOf(own.address, own.id)
   const neighbours = others.map(({ address }) => addressOf(address, own.id)).filter((other) => isSameHost(self, other))
   return neighbours.filter(({ port }) => port < self.port).length

@@ -19,7 +19,7 @@ export function checkRaftAddress(raft: Address, isAllowed: boolean, where: strin
  * @param isOpen - whether the addresses require no password
  * @param secured - names of the settings whose addresses use TLS
  */
-export function openings(
+export function exposureWarnings(
   values: SettingValues,
   addresses: Readonly<Record<string, Address | null>>,
   { isOpen, secured }: { readonly isOpen: boolean; readonly secured: readonly string[] },

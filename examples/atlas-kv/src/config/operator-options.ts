@@ -3,7 +3,7 @@
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
-import { OUTPUT_FLAG, type OutputForm, outputFormOf } from './output-form.js'
+import { OUTPUT_FLAG, type OutputFormat, outputFormatOf } from './output-form.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
 import { addressOf } from './values.js'
@@ -18,7 +18,7 @@ interface StatusCommand extends Asked {
   readonly command: 'status'
   /** RESP address to fall back to if nothing listens at `node`. Set only if no address was given. */
   readonly resp?: Address
-  readonly output: OutputForm
+  readonly output: OutputFormat
   /** Whether to refresh the status until the process is stopped. */
   readonly watch: boolean
 }
@@ -28,11 +28,11 @@ export type OperatorCommand =
   | StatusCommand
   | (Asked & {
       readonly command: 'doctor'
-      readonly output: OutputForm
+      readonly output: OutputFormat
       /** Additional nodes to check, which the cluster may not know about or be able to reach. */
       readonly others?: readonly Address[]
     })
-  | (Asked & { readonly command: 'members list'; readonly output: OutputForm })
+  | (Asked & { readonly command: 'members list'; readonly output: OutputFormat })
   | (Asked & { readonly command: 'snapshot' })
   | (Asked & {
       readonly command: 'members add'
@@ -99,13 +99,13 @@ export function resolveOperatorCommand(
     case 'status':
       take(given, [], 'atlasctl status [--watch]')
       return {
-        ...{ command: name, node, output: outputFormOf(flags), watch: flags.get('watch') === 'true' },
+        ...{ command: name, node, output: outputFormatOf(flags), watch: flags.get('watch') === 'true' },
         ...(flags.has('addr') ? {} : { resp: { host: '127.0.0.1', port: 6379 } }),
       }
     case 'doctor':
       take(given, [], 'atlasctl doctor')
       return {
-        ...{ command: name, node, output: outputFormOf(flags) },
+        ...{ command: name, node, output: outputFormatOf(flags) },
         ...(others.length === 0 ? {} : { others }),
       }
     case 'snapshot':
@@ -129,7 +129,7 @@ function membersCommand(given: readonly string[], flags: Flags, node: Address): 
   switch (action) {
     case 'list':
       take(rest, [], 'atlasctl members list')
-      return { command: 'members list', node, output: outputFormOf(flags) }
+      return { command: 'members list', node, output: outputFormatOf(flags) }
     case 'add': {
       const [id, address] = take(rest, ['ID', 'HOST:PORT'], 'atlasctl members add ID HOST:PORT [--learner]')
       addressOf(address ?? '', 'the address')

@@ -17,8 +17,8 @@ import {
   valueFlag,
   variableOf,
 } from './flags.js'
-import { placeNode } from './node-table.js'
-import { checkRaftAddress, openings } from './openings.js'
+import { applyNodeTable } from './node-table.js'
+import { checkRaftAddress, exposureWarnings } from './openings.js'
 import { type PasswordSources, passwordSourcesOf, passwordWarnings } from './password-options.js'
 import { resolveJoin, resolvePeers } from './peer-options.js'
 import { configText } from './print-config.js'
@@ -33,7 +33,7 @@ import type { Address, Peer } from './values.js'
 import { addressOf, countOf, durationOf, formatAddress, isWildcard, nodeIdOf } from './values.js'
 
 /** Settings that imply a multi-node cluster. A warning is logged if one is set but the node runs alone. */
-const OF_CLUSTERS: readonly string[] = [
+const CLUSTER_SETTINGS: readonly string[] = [
   'raft',
   'raft-node-id',
   'raft-addr',
@@ -112,13 +112,13 @@ const FOLLOWER_WRITES: readonly AtlasOptions['followerWrites'][] = ['forward', '
 const CONFIG_FLAG: FlagSpec = valueFlag('config', 'FILE', 'settings from a file of YAML or JSON')
 
 /** Flags that print information and exit. */
-const QUESTIONS: readonly FlagSpec[] = [
+const INFO_FLAGS: readonly FlagSpec[] = [
   booleanFlag('check-config', 'say what is wrong with the settings, and exit; opens nothing'),
   booleanFlag('print-config', 'print each setting and where it comes from, and exit'),
   VERSION_FLAG,
   HELP_FLAG,
 ]
-const ALL_FLAGS: readonly FlagSpec[] = [CONFIG_FLAG, ...SETTINGS, ...QUESTIONS]
+const ALL_FLAGS: readonly FlagSpec[] = [CONFIG_FLAG, ...SETTINGS, ...INFO_FLAGS]
 
 /** Returns the --help text. */
 export function atlasHelp(): string {
@@ -160,7 +160,7 @@ export function resolveAtlasOptions(
   const values = new SettingValues({ settings: SETTINGS, flags, environment, file })
   if (file !== null)
     values.attempt(
-      () => placeNode(values, file),
+      () => applyNodeTable(values, file),
       () => {},
     )
   const options = optionsFrom(values, [
@@ -232,8 +232,8 @@ function optionsFrom(values: SettingValues, warnings: readonly string[]): AtlasO
     given: values.all(),
     warnings: [
       ...warnings,
-      ...openings(values, { listen: resp, ...overHttp }, { isOpen, secured }),
-      ...openings(values, { [raftPort]: raftListen }, { isOpen: true, secured }),
+      ...exposureWarnings(values, { listen: resp, ...overHttp }, { isOpen, secured }),
+      ...exposureWarnings(values, { [raftPort]: raftListen }, { isOpen: true, secured }),
     ],
   })
 }
@@ -279,7 +279,7 @@ function timingsOf(values: SettingValues): Pick<AtlasOptions, 'electionTimeoutMs
  */
 function clusterSettings(values: SettingValues): readonly string[] {
   if (!values.isOn('raft')) return []
-  return OF_CLUSTERS.flatMap((name) => values.mentions(name))
+  return CLUSTER_SETTINGS.flatMap((name) => values.mentions(name))
 }
 
 /** Parses the address advertised to clients that cannot use the listen address. */

@@ -2,11 +2,11 @@
 import { type Flags, type FlagSpec, quote, valueFlag } from './flags.js'
 import { UsageError } from './usage-error.js'
 
-const FORMS = ['table', 'simple', 'json'] as const
-export type OutputForm = (typeof FORMS)[number]
+const FORMATS = ['table', 'simple', 'json'] as const
+export type OutputFormat = (typeof FORMATS)[number]
 
 const NAME = 'output'
-export const OUTPUT_FLAG: FlagSpec = valueFlag(NAME, 'FORM', `or -o: ${FORMS.join(', ')} (default table)`)
+export const OUTPUT_FLAG: FlagSpec = valueFlag(NAME, 'FORM', `or -o: ${FORMATS.join(', ')} (default table)`)
 
 /** Expands `-o` and `-o=json` to the long flag name. */
 export function longName(word: string): string {
@@ -14,9 +14,9 @@ export function longName(word: string): string {
 }
 
 /** Returns the output format selected by the flags. Throws UsageError. */
-export function outputFormOf(flags: Flags): OutputForm {
+export function outputFormatOf(flags: Flags): OutputFormat {
   const text = flags.get(NAME) ?? 'table'
-  const form = FORMS.find((each) => each === text)
+  const form = FORMATS.find((each) => each === text)
   if (form !== undefined) return form
-  throw new UsageError(`--${NAME} is ${quote(text)}, but it must be one of ${FORMS.join(', ')}`)
+  throw new UsageError(`--${NAME} is ${quote(text)}, but it must be one of ${FORMATS.join(', ')}`)
 }

@@ -5,7 +5,7 @@ import { DATA_LIMIT_SETTINGS } from './data-limits.js'
 import { PASSWORD_SETTINGS } from './password-options.js'
 import { READ_CONSISTENCY_NAMES } from './read-consistency.js'
 import { type Setting, setting } from './setting.js'
-import { NEW_STORE } from './store.js'
+import { DEFAULT_STORE } from './store.js'
 import { TLS_SETTINGS } from './tls-options.js'
 
 export const SETTINGS: readonly Setting[] = [
@@ -27,7 +27,7 @@ export const SETTINGS: readonly Setting[] = [
     keys: ['raft.data_dir', 'storage.wal_dir'],
   }),
   setting('store', 'STORE', 'wal (append-only files) or level (LevelDB), for a new directory', {
-    defaultNote: `${NEW_STORE}, or that of the log that is there`,
+    defaultNote: `${DEFAULT_STORE}, or that of the log that is there`,
   }),
   setting('raft-peers', 'LIST', 'the other nodes, node-2:127.0.0.1:7001,node-3:…', {
     otherVariable: 'HELIOS_RAFT_PEERS',

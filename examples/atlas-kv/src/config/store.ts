@@ -8,13 +8,13 @@ import { UsageError } from './usage-error.js'
 
 const STORES: readonly LogKind[] = ['wal', 'level']
 /** Default store for a directory that has no log yet. */
-export const NEW_STORE: LogKind = 'wal'
+export const DEFAULT_STORE: LogKind = 'wal'
 const STORE_VARIABLE = 'ATLAS_STORE'
 
 export const STORE_FLAG: FlagSpec = valueFlag(
   'store',
   'STORE',
-  `wal (append-only files) or level (LevelDB), for a new directory (or ${STORE_VARIABLE}; default ${NEW_STORE})`,
+  `wal (append-only files) or level (LevelDB), for a new directory (or ${STORE_VARIABLE}; default ${DEFAULT_STORE})`,
 )
 
 /** Returns the default log directory within a data directory. */

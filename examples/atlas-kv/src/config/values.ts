@@ -117,7 +117,7 @@ export function formatAddress({ host, port }: Address): string {
  * Strips the IPv6 zone (`%interface`), which is only meaningful locally. Use it before sending a host name or matching
  * it against a certificate.
  */
-export function withoutCard(host: string): string {
+export function withoutZone(host: string): string {
   return host.replace(/%.*/, '')
 }
 

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto'
 import type { Pems } from './certificates.js'
 
 /** Expiry times in ms since the epoch; null if there is no such certificate. */
-export interface CertificateEnds {
+export interface CertificateExpiry {
   /** The earliest expiry in this node's chain: its own certificate and the intermediates. */
   readonly cert: number | null
   /** The latest expiry among the trusted CAs. Older CAs in the same file are assumed to be on their way out. */
@@ -11,12 +11,12 @@ export interface CertificateEnds {
 }
 
 /** Cached because the expiry is queried repeatedly and a CA file may hold the whole system trust store. */
-const known = new WeakMap<Pems, CertificateEnds>()
+const known = new WeakMap<Pems, CertificateExpiry>()
 
-export function certificateEnds(pems: Pems): CertificateEnds {
+export function certificateExpiry(pems: Pems): CertificateExpiry {
   const held = known.get(pems)
   if (held !== undefined) return held
-  const ends = { cert: endsIn(pems.cert).at(0) ?? null, ca: endsIn(pems.ca ?? '').at(-1) ?? null }
+  const ends = { cert: expiryTimesIn(pems.cert).at(0) ?? null, ca: expiryTimesIn(pems.ca ?? '').at(-1) ?? null }
   known.set(pems, ends)
   return ends
 }
@@ -25,7 +25,7 @@ export function certificateEnds(pems: Pems): CertificateEnds {
  * Returns the expiry times, earliest first. Skips unparsable certificates, so that they cannot break the node's
  * metrics.
  */
-function endsIn(pem: string): readonly number[] {
+function expiryTimesIn(pem: string): readonly number[] {
   const texts = pem.match(/-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----/gs) ?? []
   const ends = texts.flatMap((text) => {
     try {

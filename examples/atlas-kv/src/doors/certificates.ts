@@ -10,7 +10,7 @@ import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
 
 /** Polling interval for the files. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 
 /** Contents of the PEM files. */
 export interface Pems {
@@ -32,7 +32,7 @@ export class Certificates {
   #current: Pems
   /** The file contents at the last poll; a change is loaded once the next poll finds the same contents. */
   #seen: string
-  #judged: string
+  #lastValidated: string
   #timer: NodeJS.Timeout | null = null
 
   /** Loads the files. Throws a StartError that names the file and the problem. */
@@ -48,7 +48,7 @@ export class Certificates {
       )
     }
     this.#seen = JSON.stringify(this.#current)
-    this.#judged = this.#seen
+    this.#lastValidated = this.#seen
   }
 
   get current(): Pems {
@@ -62,9 +62,9 @@ export class Certificates {
 
   /** Starts polling the files. */
   watch(): void {
-    const { lookMs = LOOK_MS } = this.#options
+    const { lookMs = POLL_MS } = this.#options
     const again = (): void => {
-      this.#timer = setTimeout(() => void this.#look().finally(() => this.#timer && again()), lookMs).unref()
+      this.#timer = setTimeout(() => void this.#poll().finally(() => this.#timer && again()), lookMs).unref()
     }
     again()
   }
@@ -74,7 +74,7 @@ export class Certificates {
     this.#timer = null
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     const { cert, key, ca } = this.#options.files
     let pems: Pems | null = null
     let problem: string | null = null
@@ -87,8 +87,8 @@ export class Certificates {
     const text = problem ?? JSON.stringify(pems)
     const isStill = text === this.#seen
     this.#seen = text
-    if (!isStill || text === this.#judged) return
-    this.#judged = text
+    if (!isStill || text === this.#lastValidated) return
+    this.#lastValidated = text
     problem ??= pems === null ? null : problemOf(pems)
     if (problem !== null || pems === null) {
       this.#options.logger.warn({ cert, key, reason: problem }, 'The new certificate is not usable: the old one stays')

@@ -4,7 +4,7 @@
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 
 /** Lifetime of a challenge; well above the time a request takes to arrive. */
-const LIFE_MS = 60_000
+const TTL_MS = 60_000
 /** Maximum number of correctly signed requests within one challenge lifetime. */
 const MAX_USED = 16_384
 const PART = /^([0-9a-f]{1,12})\.([0-9a-f]{32})\.([0-9a-f]{64})$/
@@ -26,11 +26,11 @@ export class Challenges {
   }
 
   /** Returns whether the challenge was issued by this process, has not expired, and is unused. */
-  isGood(challenge: string): boolean {
+  isValid(challenge: string): boolean {
     const [, time = '', random = '', mac = ''] = PART.exec(challenge) ?? []
     if (mac === '') return false
     const isOurs = timingSafeEqual(Buffer.from(mac), Buffer.from(this.#macOf(`${time}.${random}`)))
-    return isOurs && this.#now() - Number.parseInt(time, 16) < LIFE_MS && !this.#used.has(challenge)
+    return isOurs && this.#now() - Number.parseInt(time, 16) < TTL_MS && !this.#used.has(challenge)
   }
 
   /** Marks a valid challenge as used. Returns false if the table of used challenges is full. */
@@ -41,7 +41,7 @@ export class Challenges {
       this.#used.delete(used)
     }
     if (this.#used.size >= MAX_USED) return false
-    this.#used.set(challenge, now + LIFE_MS)
+    this.#used.set(challenge, now + TTL_MS)
     return true
   }
 

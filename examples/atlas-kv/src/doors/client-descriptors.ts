@@ -5,11 +5,11 @@ import type { Server, Socket } from 'node:net'
 import type { Logger } from 'helios-raft'
 
 /** Number of reserved descriptors, capped at two thirds of the limit. A node in a three-node cluster uses about 50. */
-const KEPT = 128
+const RESERVED_DESCRIPTORS = 128
 /** Headroom for health probes and "server is full" replies: a share of the unreserved descriptors, up to a maximum. */
 const SLACK = { share: 1 / 3, most: 64 }
 /** Minimum number of connections that each port serves, even if another port's clients have used up the limit. */
-const LEAST_OF_PORT = 4
+const MIN_PER_PORT = 4
 /** Minimum interval between warnings, in ms. */
 const WARNING_MS = 60_000
 
@@ -32,8 +32,8 @@ export class ClientDescriptors {
   readonly #options: ClientDescriptorsOptions
   readonly #limit: number
   /** Above this, a connection is closed without a reply. */
-  readonly #mostOpen: number
-  readonly #mostServed: number
+  readonly #maxOpen: number
+  readonly #maxClients: number
   #openCount = 0
   #warnedAt = Number.NEGATIVE_INFINITY
   #refusedCount = 0
@@ -43,13 +43,13 @@ export class ClientDescriptors {
     const { limit = openFilesLimit() } = options
     this.#options = options
     this.#limit = limit
-    this.#mostOpen = limit - Math.min(KEPT, Math.floor((2 * limit) / 3))
-    this.#mostServed = this.#mostOpen - Math.min(SLACK.most, Math.floor(this.#mostOpen * SLACK.share))
+    this.#maxOpen = limit - Math.min(RESERVED_DESCRIPTORS, Math.floor((2 * limit) / 3))
+    this.#maxClients = this.#maxOpen - Math.min(SLACK.most, Math.floor(this.#maxOpen * SLACK.share))
   }
 
   /** Maximum number of clients served across all ports. Infinity if there is no limit. */
-  get mostServed(): number {
-    return this.#mostServed
+  get maxClients(): number {
+    return this.#maxClients
   }
 
   /** Refusal statistics, or null if no client has been refused yet. */
@@ -72,8 +72,8 @@ export class ClientDescriptors {
     const listeners = server.listeners('connection')
     server.removeAllListeners('connection')
     server.on('connection', (socket: Socket) => {
-      if (this.#openCount >= this.#mostServed) this.#warn()
-      if (this.#openCount >= this.#mostOpen) {
+      if (this.#openCount >= this.#maxClients) this.#warn()
+      if (this.#openCount >= this.#maxOpen) {
         this.countRefusal()
         onDropped?.()
         return void socket.destroy()
@@ -87,8 +87,8 @@ export class ClientDescriptors {
   }
 
   /** Returns whether a port that already serves `servedCount` clients must refuse the newest connection. */
-  isShort(servedCount: number): boolean {
-    return this.#openCount > this.#mostServed && servedCount >= LEAST_OF_PORT
+  isExhausted(servedCount: number): boolean {
+    return this.#openCount > this.#maxClients && servedCount >= MIN_PER_PORT
   }
 
   #warn(): void {
@@ -96,7 +96,7 @@ export class ClientDescriptors {
     if (now() - this.#warnedAt < WARNING_MS) return
     this.#warnedAt = now()
     logger.warn(
-      { openFilesLimit: this.#limit, maxClients: this.#mostServed },
+      { openFilesLimit: this.#limit, maxClients: this.#maxClients },
       'Clients are turned away, because the log and the other members need the rest of the open files: raise the limit (ulimit -n, or LimitNOFILE of systemd)',
     )
   }

@@ -36,9 +36,9 @@ export class ClientFaults {
   readonly #options: ClientFaultsOptions
   readonly #counts = new Map<ClientFault, number>()
   /** (fault, address) pairs already logged in this period. */
-  readonly #named = new Set<string>()
+  readonly #logged = new Set<string>()
   #beganAt = Number.NEGATIVE_INFINITY
-  #untold = 0
+  #suppressedCount = 0
 
   constructor(options: ClientFaultsOptions) {
     this.#options = options
@@ -59,15 +59,18 @@ export class ClientFaults {
     this.#counts.set(fault, this.count(fault) + 1)
     if (now() - this.#beganAt >= PERIOD_MS) {
       this.#beganAt = now()
-      this.#named.clear()
+      this.#logged.clear()
     }
     const name = `${fault} ${address}`
-    if (this.#named.has(name) || this.#named.size >= MAX_LINES) {
-      this.#untold += 1
+    if (this.#logged.has(name) || this.#logged.size >= MAX_LINES) {
+      this.#suppressedCount += 1
       return
     }
-    this.#named.add(name)
-    logger.warn({ address, reason, ...(this.#untold === 0 ? {} : { leftOut: this.#untold }) }, FAULTS[fault])
-    this.#untold = 0
+    this.#logged.add(name)
+    logger.warn(
+      { address, reason, ...(this.#suppressedCount === 0 ? {} : { leftOut: this.#suppressedCount }) },
+      FAULTS[fault],
+    )
+    this.#suppressedCount = 0
   }
 }

@@ -13,7 +13,7 @@ const MAX_WAITING = 512
 /** First byte of a TLS connection. */
 const HANDSHAKE_RECORD = 0x16
 
-interface DoorOptions {
+interface TlsTerminatorOptions {
   readonly certificates: Certificates
   /** Whether plaintext connections are accepted too. */
   readonly takesPlain: boolean
@@ -27,28 +27,28 @@ interface DoorOptions {
 }
 
 /** A pending connection. */
-interface Waiting {
+interface PendingConnection {
   readonly socket: Socket
   readonly timer: NodeJS.Timeout
 }
 
-export class Door {
-  readonly #options: DoorOptions
+export class TlsTerminator {
+  readonly #options: TlsTerminatorOptions
   readonly #tls: TlsServer
   /** Pending connections by remote address and port, oldest first. */
-  readonly #waiting = new Map<string, Waiting>()
+  readonly #waiting = new Map<string, PendingConnection>()
   #deliver: (socket: Socket) => void = (socket) => socket.destroy()
   /** The wrapped server's `allowHalfOpen` option, restored after the handshake. */
   #mayBeHalfOpen = false
 
-  constructor(options: DoorOptions) {
+  constructor(options: TlsTerminatorOptions) {
     this.#options = options
     const { certificates, handshakeMs = HANDSHAKE_MS } = options
     // This server never listens; connections are passed to it.
     this.#tls = createServer({ ...contextOptions(certificates.current), handshakeTimeout: handshakeMs })
     certificates.onChange((pems) => this.#tls.setSecureContext(contextOptions(pems)))
     this.#tls.on('secureConnection', (socket) => {
-      this.#leave(nameOf(socket))
+      this.#removePending(nameOf(socket))
       socket.allowHalfOpen = this.#mayBeHalfOpen
       this.#deliver(socket)
     })
@@ -79,7 +79,7 @@ export class Door {
     const name = nameOf(socket)
     const { takesPlain, handshakeMs = HANDSHAKE_MS, maxWaiting = MAX_WAITING } = this.#options
     if (this.#waiting.size >= maxWaiting) this.#waiting.values().next().value?.socket.destroy()
-    const onFirst = (): void => this.#sort(socket, name)
+    const onFirst = (): void => this.#detectProtocol(socket, name)
     const timer = setTimeout(() => {
       // TLS clients send their handshake immediately, so a silent client is a plaintext client with an idle connection.
       if (!takesPlain || socket.listenerCount('readable', onFirst) === 0) return socket.destroy()
@@ -87,12 +87,12 @@ export class Door {
       this.#pass(socket, name)
     }, handshakeMs)
     this.#waiting.set(name, { socket, timer })
-    socket.once('close', () => this.#leave(name))
+    socket.once('close', () => this.#removePending(name))
     socket.on('error', () => socket.destroy())
     socket.once('readable', onFirst)
   }
 
-  #sort(socket: Socket, name: string): void {
+  #detectProtocol(socket: Socket, name: string): void {
     const first = socket.read(1) as Buffer | null
     if (first === null) return void socket.destroy()
     socket.unshift(first)
@@ -110,11 +110,11 @@ export class Door {
 
   /** Passes a plaintext connection to the server. */
   #pass(socket: Socket, name: string): void {
-    this.#leave(name)
+    this.#removePending(name)
     this.#deliver(socket)
   }
 
-  #leave(name: string): void {
+  #removePending(name: string): void {
     clearTimeout(this.#waiting.get(name)?.timer)
     this.#waiting.delete(name)
   }

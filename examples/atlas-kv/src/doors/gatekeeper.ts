@@ -1,14 +1,14 @@
 // Verifies signed requests for both HTTP and RESP.
 import type { Access, Refusal, SigningKey } from '../access/access.js'
 import { Challenges } from './challenges.js'
-import { isSignedBy, type Proof, signAnswer, type SignedParts } from './signature.js'
+import { isSignedBy, type Proof, signResponse, type SignedParts } from './signature.js'
 
 /** The identity that signed a request, and a function to sign the response. */
 export interface Signer extends Pick<SigningKey, 'identity'> {
   sign(status: number, body: Uint8Array): string
 }
 
-interface Letter {
+interface IncomingRequest {
   /** Client IP address, without the port. */
   readonly address: string
   readonly parts: SignedParts
@@ -19,9 +19,9 @@ interface Letter {
  * Verification result. `stale`: the challenge is invalid or has expired. `astray`: the request is addressed to another
  * node.
  */
-export type Judgement = Signer | Refusal | { readonly refused: 'stale' | 'astray' }
+export type VerifyResult = Signer | Refusal | { readonly refused: 'stale' | 'astray' }
 
-export class Gatekeeper {
+export class SignatureVerifier {
   readonly #access: Access
   readonly #id: () => string
   readonly #challenges: Challenges
@@ -38,16 +38,16 @@ export class Gatekeeper {
     return this.#access.guest === null ? this.#challenges.issue() : null
   }
 
-  async judge({ address, parts, proof }: Letter): Promise<Judgement> {
+  async verify({ address, parts, proof }: IncomingRequest): Promise<VerifyResult> {
     if (proof.to !== '' && proof.to !== this.#id()) return { refused: 'astray' }
-    if (!this.#challenges.isGood(proof.challenge)) return { refused: 'stale' }
+    if (!this.#challenges.isValid(proof.challenge)) return { refused: 'stale' }
     const { user, mac, challenge } = proof
-    const found = await this.#access.recognize({ address, name: user, signature: mac }, (key) =>
+    const found = await this.#access.authenticateSignature({ address, name: user, signature: mac }, (key) =>
       isSignedBy(key, parts, proof),
     )
     if ('refused' in found) return found
     // Check again, because a replay of this request may have been verified during the await.
-    if (!this.#challenges.isGood(challenge) || !this.#challenges.use(challenge)) return { refused: 'stale' }
-    return { identity: found.identity, sign: (status, body) => signAnswer(found.key, mac, status, body) }
+    if (!this.#challenges.isValid(challenge) || !this.#challenges.use(challenge)) return { refused: 'stale' }
+    return { identity: found.identity, sign: (status, body) => signResponse(found.key, mac, status, body) }
   }
 }

@@ -6,9 +6,9 @@ import { Agent as HttpAgent, type IncomingMessage, request as requestPlain } fro
 import { Agent as HttpsAgent, request as requestTls } from 'node:https'
 import { buffer } from 'node:stream/consumers'
 import type { SigningKey } from '../access/access.js'
-import { formatAddress, withoutCard } from '../config/values.js'
+import { formatAddress, withoutZone } from '../config/values.js'
 import { isPlainServer, type Target, tlsOptions, type Trust } from './outbound.js'
-import { formatProof, isSame, type Proof, signAnswer, signRequest } from './signature.js'
+import { formatProof, isSame, type Proof, signResponse, signRequest } from './signature.js'
 
 /** The `Authorization` scheme for signed requests. */
 export const SIGNED = 'Signed'
@@ -17,7 +17,7 @@ export const CHALLENGE_HEADER = 'Atlas-Challenge'
 /** Header that carries the signature of the response to a signed request. */
 export const SIGNATURE_HEADER = 'Atlas-Signature'
 /** Size limit for a buffered response. */
-const MAX_ANSWER_BYTES = 4 * 1024 * 1024
+const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 
 export interface NodeRequest {
   readonly method: string
@@ -29,7 +29,7 @@ export interface NodeRequest {
   readonly signal: AbortSignal
 }
 
-export interface NodeAnswer {
+export interface NodeResponse {
   readonly status: number
   /** Raw response body; not validated. */
   readonly text: string
@@ -43,14 +43,14 @@ interface NodeClientOptions {
 }
 
 /** A series of requests to one node over one connection. */
-interface Conversation {
+interface NodeConnection {
   readonly target: Target
   readonly trust: Trust | null
   readonly agent: HttpAgent
 }
 
 /** Thrown when a response lacks a valid signature. */
-export class UnprovenAnswer extends Error {
+export class UnsignedResponseError extends Error {
   constructor() {
     super('the answer is not signed: its sender does not know the password')
   }
@@ -63,14 +63,14 @@ export class NodeClient {
     this.#options = options
   }
 
-  /** Sends a request and buffers the response. Rejects with a system error, the signal's reason, or UnprovenAnswer. */
-  async ask(target: Target, request: NodeRequest): Promise<NodeAnswer> {
-    return this.#converse(target, request, async ({ response, expected }) => {
+  /** Sends a request and buffers the response. Rejects with a system error, the signal's reason, or UnsignedResponseError. */
+  async ask(target: Target, request: NodeRequest): Promise<NodeResponse> {
+    return this.#exchange(target, request, async ({ response, expected }) => {
       const body = await bodyOf(response)
       const status = response.statusCode ?? 0
       const shown = String(response.headers[SIGNATURE_HEADER.toLowerCase()] ?? '')
       // Error responses may be unsigned, because the node can reject a request before verifying its signature.
-      if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) throw new UnprovenAnswer()
+      if (expected !== null && status < 400 && !isSame(shown, expected(status, body))) throw new UnsignedResponseError()
       return { status, text: body.toString() }
     })
   }
@@ -80,16 +80,16 @@ export class NodeClient {
    * response before it resolves.
    */
   stream<T>(target: Target, request: NodeRequest, use: (response: IncomingMessage) => Promise<T>): Promise<T> {
-    return this.#converse(target, request, ({ response }) => use(response))
+    return this.#exchange(target, request, ({ response }) => use(response))
   }
 
-  async #converse<T>(
+  async #exchange<T>(
     target: Target,
     request: NodeRequest,
     use: (heard: { response: IncomingMessage; expected: Expected | null }) => Promise<T>,
   ): Promise<T> {
     const trust = this.#options.trust()
-    const speak = async (secured: Trust | null): Promise<T> => {
+    const attempt = async (secured: Trust | null): Promise<T> => {
       const agent = agentFor(secured, target)
       const conversation = { target, trust: secured, agent }
       try {
@@ -102,29 +102,29 @@ export class NodeClient {
       }
     }
     try {
-      return await speak(trust)
+      return await attempt(trust)
     } catch (error) {
       // Retrying in plaintext is safe: the handshake failed, so no request was sent.
       if (trust?.takesPlain !== true || !isPlainServer(error)) throw error
-      return speak(null)
+      return attempt(null)
     }
   }
 
   async #signed(
-    conversation: Conversation,
+    conversation: NodeConnection,
     request: NodeRequest,
   ): Promise<{ readonly request: NodeRequest; readonly expected: Expected | null }> {
     const key = await this.#options.key()
     if (key === null) return { request, expected: null }
     const { method, path, signal } = request
-    const told = await send(conversation, { method: 'GET', path: '/version', signal })
-    await bodyOf(told)
-    const challenge = told.headers[CHALLENGE_HEADER.toLowerCase()]
+    const versionResponse = await send(conversation, { method: 'GET', path: '/version', signal })
+    await bodyOf(versionResponse)
+    const challenge = versionResponse.headers[CHALLENGE_HEADER.toLowerCase()]
     if (typeof challenge !== 'string') return { request, expected: null }
     const parts = { method, path, body: Buffer.from(jsonOf(request)) }
-    const proof = prove(key, conversation.target.id, challenge, parts)
+    const proof = createProof(key, conversation.target.id, challenge, parts)
     const headers = { ...request.headers, Authorization: `${SIGNED} ${formatProof(proof)}` }
-    const expected: Expected = (status, body) => signAnswer(key.key, proof.mac, status, body)
+    const expected: Expected = (status, body) => signResponse(key.key, proof.mac, status, body)
     return { request: { ...request, headers }, expected }
   }
 }
@@ -145,7 +145,7 @@ type Expected = (status: number, body: Uint8Array) => string
  * Signs a request with a fresh nonce.
  * @param to - id of the target node; null if only its address is known
  */
-export function prove(
+export function createProof(
   { identity, key }: SigningKey,
   to: string | null,
   challenge: string,
@@ -161,14 +161,14 @@ function agentFor(trust: Trust | null, target: Target): HttpAgent {
   return trust === null ? new HttpAgent(options) : new HttpsAgent({ ...options, ...tlsOptions(trust, target) })
 }
 
-function send({ target, trust, agent }: Conversation, request: NodeRequest): Promise<IncomingMessage> {
+function send({ target, trust, agent }: NodeConnection, request: NodeRequest): Promise<IncomingMessage> {
   const { method, path, headers, signal } = request
   const { host, port } = target.address
   const body = jsonOf(request)
   return new Promise((resolve, reject) => {
     const type = body === '' ? {} : { 'Content-Type': 'application/json' }
     // Node's default Host header would include the IPv6 zone, which is invalid in a URL host.
-    const named = { Host: formatAddress({ host: withoutCard(host), port }) }
+    const named = { Host: formatAddress({ host: withoutZone(host), port }) }
     const options = { host, port, method, path, agent, signal, headers: { ...named, ...type, ...headers } }
     const call = trust === null ? requestPlain(options, resolve) : requestTls(options, resolve)
     call.on('error', reject)
@@ -184,7 +184,8 @@ async function bodyOf(response: IncomingMessage): Promise<Buffer> {
   let sizeBytes = 0
   response.on('data', (chunk: Buffer) => {
     sizeBytes += chunk.length
-    if (sizeBytes > MAX_ANSWER_BYTES) response.destroy(new Error(`the answer is larger than ${MAX_ANSWER_BYTES} bytes`))
+    if (sizeBytes > MAX_RESPONSE_BYTES)
+      response.destroy(new Error(`the answer is larger than ${MAX_RESPONSE_BYTES} bytes`))
   })
   return buffer(response)
 }

@@ -2,7 +2,7 @@
 // against its certificate. Plaintext is used only if allowed.
 import { connect as connectPlain, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
-import { type Address, withoutCard } from '../config/values.js'
+import { type Address, withoutZone } from '../config/values.js'
 import { identityProblem } from './server-name.js'
 
 const UNTRUSTED = /^(SELF_SIGNED_CERT|DEPTH_ZERO_SELF_SIGNED_CERT|UNABLE_TO_|CERT_SIGNATURE_FAILURE)/
@@ -30,7 +30,7 @@ export function tlsOptions({ ca, namesNodes }: Trust, { address, id }: Target): 
     ...(ca === undefined ? {} : { ca }),
     minVersion: 'TLSv1.2',
     checkServerIdentity: (_host, certificate) =>
-      identityProblem({ host: withoutCard(address.host), id, namesNodes }, certificate),
+      identityProblem({ host: withoutZone(address.host), id, namesNodes }, certificate),
   }
 }
 

@@ -39,7 +39,7 @@ export function isSignedBy(key: Buffer, parts: SignedParts, proof: Proof): boole
  * Signs a response.
  * @param request - the signature of the request being answered
  */
-export function signAnswer(key: Buffer, request: string, status: number, body: Uint8Array): string {
+export function signResponse(key: Buffer, request: string, status: number, body: Uint8Array): string {
   return macOf(key, JSON.stringify(['atlas-kv answer 1', request, status, digestOf(body)]))
 }
 

@@ -7,7 +7,7 @@ import { FORWARDED_BY } from '../admin/ask-leader.js'
 import { addressesOf } from '../node/addresses.js'
 import type { HttpAppOptions } from './app-options.js'
 import { badRequest, HttpError } from '../admin/http-error.js'
-import { honours } from './honours.js'
+import { allowOnly } from './honours.js'
 import { bodyOf } from './request-body.js'
 
 /** Maximum body size of an admin request. */
@@ -16,7 +16,7 @@ const ADMIN_BODY_BYTES = 4_096
 /** Registers the /admin routes. */
 export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
   const { admin, node, version, diskRoom, descriptors } = options
-  app.get('/admin/status', honours(), async (c) => {
+  app.get('/admin/status', allowOnly(), async (c) => {
     const disk = (await diskRoom?.()) ?? null
     const status = node.status()
     // An object without a prototype, because ids come from the log (H103).
@@ -29,31 +29,33 @@ export function addAdminRoutes(app: Hono, options: HttpAppOptions): void {
       ...status,
     })
   })
-  app.get('/admin/nodes', honours(), async (c) => c.json(await admin.members(c.req.header(FORWARDED_BY) !== undefined)))
-  app.post('/admin/nodes', honours(), async (c) => {
+  app.get('/admin/nodes', allowOnly(), async (c) =>
+    c.json(await admin.members(c.req.header(FORWARDED_BY) !== undefined)),
+  )
+  app.post('/admin/nodes', allowOnly(), async (c) => {
     const { member, isNew } = await admin.add(memberOf(await textOf(c)))
     return c.json(member, isNew ? 201 : 200)
   })
-  app.delete('/admin/nodes/:id', honours({ parameters: ['force'] }), async (c) => {
+  app.delete('/admin/nodes/:id', allowOnly({ parameters: ['force'] }), async (c) => {
     await admin.remove(c.req.param('id'), { force: forceOf(c) })
     return c.json({ removed: true })
   })
-  app.patch('/admin/nodes/:id', honours(), async (c) => {
+  app.patch('/admin/nodes/:id', allowOnly(), async (c) => {
     const example = '{"address":"localhost:8084"}'
     const { address } = fieldsOf(await textOf(c), ['address'], example)
     if (typeof address !== 'string') throw badRequest(`"address" is needed, a string: send ${example}`)
     return c.json(await admin.update(c.req.param('id'), address))
   })
-  app.post('/admin/nodes/:id/promote', honours(), async (c) => {
+  app.post('/admin/nodes/:id/promote', allowOnly(), async (c) => {
     await textOf(c)
     return c.json(await admin.promote(c.req.param('id')))
   })
-  app.post('/admin/nodes/:id/demote', honours(), async (c) => {
+  app.post('/admin/nodes/:id/demote', allowOnly(), async (c) => {
     await textOf(c)
     return c.json(await admin.demote(c.req.param('id')))
   })
-  app.post('/admin/transfer', honours(), (c) => transferLeadership(c, admin))
-  app.post('/admin/snapshot', honours(), async (c) => {
+  app.post('/admin/transfer', allowOnly(), (c) => transferLeadership(c, admin))
+  app.post('/admin/snapshot', allowOnly(), async (c) => {
     await textOf(c)
     const { lastIncludedIndex, lastIncludedTerm } = await admin.snapshot()
     return c.json({ index: lastIncludedIndex, term: lastIncludedTerm })

@@ -6,7 +6,7 @@ import type { AtlasOptions } from '../config/options.js'
 import type { Address } from '../config/values.js'
 import type { ClientDescriptors } from '../doors/client-descriptors.js'
 import type { ClientFaults } from '../doors/client-faults.js'
-import type { DiskRoom } from '../node/disk-room.js'
+import type { DiskSpace } from '../node/disk-room.js'
 import type { Writer } from '../node/writer.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
@@ -31,7 +31,7 @@ export interface HttpAppOptions {
   /** Whether the port serves only /metrics. @defaultValue false */
   readonly hasOnlyMetrics?: boolean
   /** Free space on the log's disk. @defaultValue not reported */
-  readonly diskRoom?: () => Promise<DiskRoom | null>
+  readonly diskRoom?: () => Promise<DiskSpace | null>
   /** File descriptor budget shared with the other ports. @defaultValue no limit */
   readonly descriptors?: ClientDescriptors | undefined
   /** Status page served to browsers at `/`. @defaultValue none */

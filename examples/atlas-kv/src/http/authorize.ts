@@ -24,7 +24,7 @@ export function clientOf(c: Context): Identity | null {
  * permissions.
  */
 export async function authorize(c: Context, access: Access): Promise<void> {
-  const needed = neededFor(c)
+  const needed = requiredRight(c)
   if (needed === null) return
   const identity = access.guest ?? signerOf(c) ?? (await identityOf(c, access))
   clients.set(c, identity)
@@ -37,7 +37,7 @@ export async function authorize(c: Context, access: Access): Promise<void> {
 }
 
 /** Returns the required permission, or null for a public route. Uses the same path as the router. */
-function neededFor(c: Context): Right | null {
+function requiredRight(c: Context): Right | null {
   const { method, path } = c.req
   const isRead = method === 'GET' || method === 'HEAD'
   if (wantsPage(c)) return 'read'
@@ -48,7 +48,7 @@ function neededFor(c: Context): Right | null {
 }
 
 async function identityOf(c: Context, access: Access): Promise<Identity> {
-  const shown = shownBy(c.req.header('Authorization') ?? '')
+  const shown = parseAuthorization(c.req.header('Authorization') ?? '')
   if (shown === null) throw challenge(c, 'a password is needed: send it as "Authorization: Bearer PASSWORD"')
   const answer = access.logIn({ address: addressOf(c), ...shown })
   if (!('refused' in answer)) return answer
@@ -64,7 +64,7 @@ function challenge(c: Context, message: string): HttpError {
 }
 
 /** Parses an Authorization header. Returns null if it contains no credentials. */
-function shownBy(header: string): { readonly name: string | null; readonly password: Buffer } | null {
+function parseAuthorization(header: string): { readonly name: string | null; readonly password: Buffer } | null {
   const [, scheme = '', text = ''] = /^(bearer|basic) +(.+)$/i.exec(header) ?? []
   if (text === '') return null
   // Node decodes headers as Latin-1, one character per byte.

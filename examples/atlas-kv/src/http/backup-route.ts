@@ -11,13 +11,13 @@ import { HttpError } from '../admin/http-error.js'
 /** Timeout for the first byte, in ms. Starting a backup takes a read and a snapshot of the whole state. */
 const BEGIN_MS = 30_000
 /** A client that hasn't read a chunk for this many ms may be evicted. */
-const GIVES_WAY_MS = 2_000
+const STALLED_MS = 2_000
 /** Retry count and interval while the node releases an evicted backup. */
 const [RELEASE_ATTEMPTS, RELEASE_MS] = [50, 20]
 
 type Chunk = IteratorResult<Uint8Array, unknown>
 
-interface Begun {
+interface StartedBackup {
   readonly backup: AsyncIterator<Uint8Array>
   readonly first: Chunk
 }
@@ -34,7 +34,7 @@ export class BackupRoute {
     this.#node = node
   }
 
-  async answer(c: Context): Promise<Response> {
+  async handle(c: Context): Promise<Response> {
     // HEAD is routed like GET but discards the body, so the backup would never be consumed.
     if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'a backup is for GET alone')
     // Unit tests of the routes have no connection.
@@ -43,19 +43,19 @@ export class BackupRoute {
     return new Response(body, { headers: { 'Content-Type': 'application/octet-stream', 'Cache-Control': 'no-store' } })
   }
 
-  async #begin(): Promise<Begun> {
+  async #begin(): Promise<StartedBackup> {
     for (let attempt = 0; ; attempt++) {
       try {
         return await this.#open()
       } catch (error) {
         const mayTryAgain = isRaftError(error, 'RAFT_OVERLOADED') && attempt < RELEASE_ATTEMPTS
-        if (!mayTryAgain || (attempt === 0 && !this.#cutStalled())) throw error
+        if (!mayTryAgain || (attempt === 0 && !this.#evictStalled())) throw error
         await wait(RELEASE_MS)
       }
     }
   }
 
-  async #open(): Promise<Begun> {
+  async #open(): Promise<StartedBackup> {
     const abort = new AbortController()
     const timer = setTimeout(() => abort.abort(), BEGIN_MS)
     try {
@@ -69,14 +69,14 @@ export class BackupRoute {
     }
   }
 
-  #cutStalled(): boolean {
+  #evictStalled(): boolean {
     const [longest] = this.#waiting
-    if (longest === undefined || performance.now() - longest[1] < GIVES_WAY_MS) return false
+    if (longest === undefined || performance.now() - longest[1] < STALLED_MS) return false
     longest[0]()
     return true
   }
 
-  #bodyOf({ backup, first }: Begun, hangUp: () => void): ReadableStream<Uint8Array> {
+  #bodyOf({ backup, first }: StartedBackup, hangUp: () => void): ReadableStream<Uint8Array> {
     let next: Chunk | null = first
     const end = async (): Promise<void> => {
       this.#waiting.delete(cut)

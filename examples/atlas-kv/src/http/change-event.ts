@@ -8,25 +8,25 @@ import type { ChangedEntry } from './change-history.js'
 import { keyJson, valueJson } from './kv-answer.js'
 
 /** Approximate size of a chunk. */
-const PIECE_CHARACTERS = 64 * 1024
+const CHUNK_CHARACTERS = 64 * 1024
 /** Maximum number of keys scanned per chunk. A chunk is empty if none of them match. */
-const PIECE_KEYS = 1_000
+const CHUNK_KEYS = 1_000
 
 /** Yields the event's text in chunks. The text is empty if no key starts with `prefix`. */
 export function* eventText({ index, changes }: ChangedEntry, prefix: ByteString): Generator<string> {
   let text = ''
   let isBegun = false
-  let looked = 0
+  let scanned = 0
   for (const json of changesJson(changes, prefix)) {
     if (json !== null) {
       text += isBegun ? `,\ndata: ${json}` : `id: ${index}\ndata: {"index":${index},"changes":[\ndata: ${json}`
       isBegun = true
     }
-    looked += 1
-    if (text.length < PIECE_CHARACTERS && looked < PIECE_KEYS) continue
+    scanned += 1
+    if (text.length < CHUNK_CHARACTERS && scanned < CHUNK_KEYS) continue
     yield text
     text = ''
-    looked = 0
+    scanned = 0
   }
   yield isBegun ? `${text}\ndata: ]}\n\n` : text
 }

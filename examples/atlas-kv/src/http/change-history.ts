@@ -3,7 +3,7 @@
 // and watches can no longer start from them.
 import { getHeapStatistics } from 'node:v8'
 import type { LogIndex } from 'helios-raft'
-import type { Change, ChangeFollower } from '../state-machine/changes.js'
+import type { Change, ChangeListener } from '../state-machine/changes.js'
 
 /** Maximum total size of the history. */
 const HISTORY_BYTES = 64 * 1024 * 1024
@@ -12,7 +12,7 @@ const HEAP_SHARE = 1 / 16
 /** Estimated memory overhead per change, in addition to its key and value. */
 const CHANGE_BYTES = 200
 /** Number of evicted slots allowed at the front of the array before it is compacted. */
-const EMPTY_PLACES = 4_096
+const MAX_EMPTY_SLOTS = 4_096
 
 /** The changes made by one log entry. */
 export interface ChangedEntry {
@@ -26,7 +26,7 @@ export function historyBytes(heapBytes: number): number {
   return Math.min(HISTORY_BYTES, HEAP_SHARE * heapBytes)
 }
 
-export class ChangeHistory implements ChangeFollower {
+export class ChangeHistory implements ChangeListener {
   readonly #maxBytes: number
   #entries: (ChangedEntry | undefined)[] = []
   /** Array position of the oldest retained entry. */
@@ -35,7 +35,7 @@ export class ChangeHistory implements ChangeFollower {
   /** Changes of the entry that is being applied. */
   #open: Change[] = []
   #openBytes = 0
-  #goneIndex: LogIndex = 0
+  #evictedIndex: LogIndex = 0
   #appliedIndex: LogIndex = 0
   readonly #waiting = new Set<() => void>()
   #isWaking = false
@@ -45,8 +45,8 @@ export class ChangeHistory implements ChangeFollower {
   }
 
   /** Changes up to this index have been dropped. */
-  get goneIndex(): LogIndex {
-    return this.#goneIndex
+  get evictedIndex(): LogIndex {
+    return this.#evictedIndex
   }
 
   /** Index of the last applied entry, whether or not it changed anything. */
@@ -94,7 +94,7 @@ export class ChangeHistory implements ChangeFollower {
 
   applied(index: LogIndex): void {
     this.#appliedIndex = index
-    if (this.#openBytes > this.#maxBytes) this.#forget(index)
+    if (this.#openBytes > this.#maxBytes) this.#evictAll(index)
     else if (this.#open.length > 0) this.#add({ index, changes: this.#open, bytes: this.#openBytes })
     if (this.#openBytes > 0) {
       this.#open = []
@@ -107,7 +107,7 @@ export class ChangeHistory implements ChangeFollower {
     this.#open = []
     this.#openBytes = 0
     this.#appliedIndex = index
-    this.#forget(index)
+    this.#evictAll(index)
     this.#wake()
   }
 
@@ -119,18 +119,18 @@ export class ChangeHistory implements ChangeFollower {
       this.#entries[this.#first] = undefined
       this.#first += 1
       this.#bytes -= oldest?.bytes ?? 0
-      this.#goneIndex = oldest?.index ?? this.#goneIndex
+      this.#evictedIndex = oldest?.index ?? this.#evictedIndex
     }
-    if (this.#first < Math.max(EMPTY_PLACES, this.#entries.length / 2)) return
+    if (this.#first < Math.max(MAX_EMPTY_SLOTS, this.#entries.length / 2)) return
     this.#entries = this.#entries.slice(this.#first)
     this.#first = 0
   }
 
-  #forget(index: LogIndex): void {
+  #evictAll(index: LogIndex): void {
     this.#entries = []
     this.#first = 0
     this.#bytes = 0
-    this.#goneIndex = index
+    this.#evictedIndex = index
   }
 
   /** Wakes the waiters at most once per event loop turn, however many entries were applied. */

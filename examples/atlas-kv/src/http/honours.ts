@@ -3,7 +3,7 @@
 import type { Context, Env, Next } from 'hono'
 import { badRequest } from '../admin/http-error.js'
 
-interface Honoured {
+interface AllowedInputs {
   readonly parameters?: readonly string[]
   readonly conditions?: readonly string[]
 }
@@ -12,25 +12,25 @@ interface Honoured {
  * Headers that a read must not ignore. Other read conditions are only caching hints, so a full response is still
  * correct.
  */
-const OF_READS = ['If-Match', 'If-Unmodified-Since']
-const OF_WRITES = [...OF_READS, 'If-None-Match', 'Idempotency-Key', 'Content-Range']
+const READ_CONDITIONS = ['If-Match', 'If-Unmodified-Since']
+const WRITE_CONDITIONS = [...READ_CONDITIONS, 'If-None-Match', 'Idempotency-Key', 'Content-Range']
 
 /** Returns middleware that allows only the given query parameters and conditional headers on a route. */
-export function honours<Path extends string>({
+export function allowOnly<Path extends string>({
   parameters = [],
   conditions = [],
-}: Honoured = {}): (c: Context<Env, Path>, next: Next) => Promise<void> {
+}: AllowedInputs = {}): (c: Context<Env, Path>, next: Next) => Promise<void> {
   return async (c, next) => {
     const { method } = c.req
     const isRead = method === 'GET' || method === 'HEAD'
-    for (const name of isRead ? OF_READS : OF_WRITES) {
+    for (const name of isRead ? READ_CONDITIONS : WRITE_CONDITIONS) {
       if (c.req.header(name) === undefined || conditions.includes(name)) continue
-      throw badRequest(`${name} has no effect on this ${method}, so nothing was done: ${wayOut(conditions)}`)
+      throw badRequest(`${name} has no effect on this ${method}, so nothing was done: ${suggestion(conditions)}`)
     }
     const seen = new Set<string>()
     for (const name of new URL(c.req.url).searchParams.keys()) {
       const shown = JSON.stringify(name)
-      if (!parameters.includes(name)) throw badRequest(`unknown query parameter ${shown}: ${wayOut(parameters)}`)
+      if (!parameters.includes(name)) throw badRequest(`unknown query parameter ${shown}: ${suggestion(parameters)}`)
       if (seen.has(name)) throw badRequest(`the query parameter ${shown} is there twice: send it once`)
       seen.add(name)
     }
@@ -38,6 +38,6 @@ export function honours<Path extends string>({
   }
 }
 
-function wayOut(known: readonly string[]): string {
+function suggestion(known: readonly string[]): string {
   return known.length === 0 ? 'leave it out' : `leave it out, or use ${known.join(' or ')}`
 }

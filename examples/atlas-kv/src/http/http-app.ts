@@ -10,7 +10,7 @@ import { authorize } from './authorize.js'
 import { BackupRoute } from './backup-route.js'
 import type { ErrorStatus, HttpErrorBody } from '../admin/http-error.js'
 import { HttpError, httpErrorOf } from '../admin/http-error.js'
-import { honours } from './honours.js'
+import { allowOnly } from './honours.js'
 import { addKvRoutes, KV_METHODS } from './kv-routes.js'
 import { openApi } from './openapi.js'
 import { pageRoute } from './page-route.js'
@@ -22,8 +22,8 @@ const LOCAL_HOST = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/i
 export function createHttpApp(options: HttpAppOptions): Hono {
   const { node, version } = options
   const app = new Hono()
-  app.onError((error, c) => answerError(c, error, options))
-  app.notFound((c) => answerError(c, new HttpError(404, 'NOT_FOUND', `there is nothing at ${c.req.path}`), options))
+  app.onError((error, c) => errorResponse(c, error, options))
+  app.notFound((c) => errorResponse(c, new HttpError(404, 'NOT_FOUND', `there is nothing at ${c.req.path}`), options))
   app.use((c, next) => {
     // Make caches revalidate every time, instead of caching heuristically.
     c.header('Cache-Control', 'no-cache')
@@ -37,7 +37,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
     await authorize(c, options.access)
     await next()
   })
-  app.get('/metrics', honours(), async (c) => {
+  app.get('/metrics', allowOnly(), async (c) => {
     return c.body(await options.metrics.metrics(), 200, { 'Content-Type': options.metrics.contentType })
   })
   if (options.hasOnlyMetrics === true) return app
@@ -45,9 +45,9 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   addKvRoutes(app, options)
   addAdminRoutes(app, options)
   const backups = new BackupRoute(options)
-  app.get('/admin/backup', honours(), (c) => backups.answer(c))
+  app.get('/admin/backup', allowOnly(), (c) => backups.handle(c))
   const watches = new WatchRoute(options)
-  app.get('/watch', honours({ parameters: WATCH_PARAMETERS }), (c) => watches.answer(c))
+  app.get('/watch', allowOnly({ parameters: WATCH_PARAMETERS }), (c) => watches.handle(c))
   // Probes accept any query parameter, so that a monitor that adds a cache buster doesn't mark the node as down.
   app.get('/healthz', (c) => {
     // A node that is still restoring its state counts as alive. Otherwise a liveness probe would keep restarting it
@@ -57,7 +57,7 @@ export function createHttpApp(options: HttpAppOptions): Hono {
   })
   app.get('/readyz', (c) => readiness(c, options))
   app.get('/version', (c) => c.json({ name: 'atlas-kv', version, node: process.versions.node }))
-  app.get('/openapi.json', honours(), (c) => c.json(openApi(version)))
+  app.get('/openapi.json', allowOnly(), (c) => c.json(openApi(version)))
   for (const [path, methods] of ALLOWED) {
     app.all(path, (c) => {
       c.header('Allow', methods)
@@ -89,7 +89,7 @@ function readiness(c: Context, { node }: HttpAppOptions): Response {
   return c.json(verbose ? { ...body, ...details, explanation } : body, status.ready ? 200 : 503)
 }
 
-function answerError(c: Context, thrown: unknown, options: HttpAppOptions): Response {
+function errorResponse(c: Context, thrown: unknown, options: HttpAppOptions): Response {
   const error = httpErrorOf(thrown)
   if (error.code === 'INTERNAL') options.report(thrown)
   // Don't reveal the leader to an unauthenticated client.

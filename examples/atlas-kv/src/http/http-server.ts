@@ -4,13 +4,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server'
 import type { Address } from '../config/values.js'
-import type { Door } from '../doors/door.js'
+import type { TlsTerminator } from '../doors/door.js'
 import type { HttpAppOptions } from './app-options.js'
 import { BACKLOG } from '../node/backlog.js'
 import { TurnBudget } from '../node/turn-budget.js'
 import { watchClientErrors } from './client-errors.js'
 import { createHttpApp } from './http-app.js'
-import { Places } from './places.js'
+import { ConnectionSlots } from './places.js'
 
 const HEADERS_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000
@@ -26,7 +26,7 @@ const MAX_CONNECTIONS = 1_000
 /** Responses up to this size skip the memory check across all connections. */
 const SMALL_BYTES = 64 * 1024
 /** Maximum time that a large response yields to new connections. */
-const NEWCOMERS_MS = 5_000
+const MAX_YIELD_MS = 5_000
 /** The health probes. */
 const PROBES = new Set(['/healthz', '/readyz', '/version'])
 
@@ -35,21 +35,25 @@ export class HttpServer {
   readonly #address: Address
   readonly #closing = new AbortController()
 
-  /** @param door - terminates TLS in front of the server; null for plaintext */
-  constructor(options: HttpAppOptions, door: Door | null = null, maxConnections: number = MAX_CONNECTIONS) {
+  /** @param tlsTerminator - terminates TLS in front of the server; null for plaintext */
+  constructor(
+    options: HttpAppOptions,
+    tlsTerminator: TlsTerminator | null = null,
+    maxConnections: number = MAX_CONNECTIONS,
+  ) {
     this.#address = options.address
-    const places = new Places(maxConnections, options.descriptors)
+    const slots = new ConnectionSlots(maxConnections, options.descriptors)
     const turns = new TurnBudget({ now: () => performance.now() })
     const makeRoom = async (bytes: number): Promise<void> => {
       if (turns.isSpent) await turns.next()
       if (bytes <= SMALL_BYTES) return
-      const end = performance.now() + NEWCOMERS_MS
-      for (let seen = -1; seen !== places.comeCount && performance.now() < end; ) {
-        await places.quiet()
-        seen = places.comeCount
+      const end = performance.now() + MAX_YIELD_MS
+      for (let seen = -1; seen !== slots.acceptedCount && performance.now() < end; ) {
+        await slots.quiet()
+        seen = slots.acceptedCount
         if (turns.isSpent) await turns.next()
       }
-      places.makeRoom(bytes)
+      slots.evictToFit(bytes)
     }
     const app = createHttpApp({ ...options, makeRoom, closing: this.#closing.signal })
     this.#server = createAdaptorServer({
@@ -57,7 +61,7 @@ export class HttpServer {
         const { socket, rawHeaders } = (env as HttpBindings).incoming
         if (rawHeaders.length > 2 * MAX_HEADERS) return refusal(431, 'TOO_MANY_HEADERS', TOO_MANY_HEADERS)
         const isProbe = PROBES.has(new URL(request.url).pathname)
-        if (isProbe || !places.isSpare(socket)) return app.fetch(request, env)
+        if (isProbe || !slots.isSpare(socket)) return app.fetch(request, env)
         options.descriptors?.countRefusal()
         return refusal(503, 'CROWDED', CROWDED)
       },
@@ -76,9 +80,9 @@ export class HttpServer {
     // overflow.
     this.#server.maxHeadersCount = MAX_HEADERS + 1
     this.#server.timeout = STALLED_MS
-    places.watch(this.#server)
+    slots.watch(this.#server)
     if (options.faults !== undefined) watchClientErrors(this.#server, options.faults)
-    door?.guard(this.#server)
+    tlsTerminator?.guard(this.#server)
     options.descriptors?.guard(this.#server)
   }
 

@@ -34,7 +34,7 @@ export async function write(
   command: SetCommand | DeleteCommand,
   key: string | undefined,
 ): Promise<{ readonly index: LogIndex; readonly result: KvResult }> {
-  if (key === undefined) return writtenAlone(await writer.write([command]))
+  if (key === undefined) return singleResult(await writer.write([command]))
   // Hash the encoded command rather than the body, so that JSON whitespace doesn't make a retry look like a new
   // request.
   const digest = createHash('sha256').update(kvCommandCodec.encode(command)).digest()
@@ -50,7 +50,7 @@ export async function write(
   )
 }
 
-function writtenAlone<T>([proposed]: readonly T[]): T {
+function singleResult<T>([proposed]: readonly T[]): T {
   if (proposed === undefined) throw new Error('a write came back without its result')
   return proposed
 }

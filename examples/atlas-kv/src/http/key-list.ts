@@ -16,7 +16,7 @@ const MAX_KEYS = 1_000
 /** Soft limit on the keys and values in a page. The last item may exceed it. */
 const PAGE_BYTES = 1024 * 1024
 /** Number of keys scanned before offering to yield to other work. */
-const PIECE_KEYS = 1_000
+const CHUNK_KEYS = 1_000
 
 type Item = readonly [key: ByteString, entry: KvEntry]
 
@@ -36,7 +36,7 @@ interface Keys {
 export async function listKeys(c: Context, options: HttpAppOptions): Promise<Response> {
   const { node, machine, readConsistency, makeRoom } = options
   const { search, searchParams } = new URL(c.req.url)
-  const wanted = wantedOf(search)
+  const wanted = listQueryOf(search)
   const read = await node.read(
     (): Keys => {
       const { state } = machine
@@ -51,7 +51,7 @@ export async function listKeys(c: Context, options: HttpAppOptions): Promise<Res
   c.header('X-Raft-Index', String(read.index))
   return c.json({
     keys: page.items.map(([key, entry]) => ({ ...keyJson(key), ...valueJson(entry) })),
-    next: last === undefined || page.items.length === found.length ? null : pathBehind(last[0], search),
+    next: last === undefined || page.items.length === found.length ? null : nextPagePath(last[0], search),
   })
 }
 
@@ -64,7 +64,7 @@ async function firstKeys({ parts, now }: Keys, wanted: Wanted, pause: () => Prom
   let found: Item[] = []
   /** Keys after this one are on a later page. */
   let end: ByteString | null = null
-  let looked = 0
+  let scanned = 0
   for (const part of parts) {
     for (const item of part) {
       const [key, { expireAt }] = item
@@ -75,9 +75,9 @@ async function firstKeys({ parts, now }: Keys, wanted: Wanted, pause: () => Prom
       found = sorted(found).slice(0, limit + 1)
       end = found.at(-1)?.[0] ?? null
     }
-    looked += part.size
-    if (looked < PIECE_KEYS) continue
-    looked = 0
+    scanned += part.size
+    if (scanned < CHUNK_KEYS) continue
+    scanned = 0
     await pause()
   }
   return sorted(found)
@@ -98,8 +98,8 @@ function pageOf(found: readonly Item[], limit: number): { readonly items: readon
   return { items: found.slice(0, count), bytes }
 }
 
-function wantedOf(search: string): Wanted {
-  const given = new Map(piecesOf(search).map(({ name, value }) => [name, value]))
+function listQueryOf(search: string): Wanted {
+  const given = new Map(rawParameters(search).map(({ name, value }) => [name, value]))
   const limit = given.get('limit') ?? String(DEFAULT_KEYS)
   if (!/^\d{1,4}$/.test(limit) || Number(limit) < 1 || Number(limit) > MAX_KEYS) {
     throw badRequest(`limit is ${JSON.stringify(limit)}, but a number from 1 to ${MAX_KEYS} is needed`)
@@ -114,12 +114,12 @@ function wantedOf(search: string): Wanted {
 
 /** Returns the `prefix` query parameter, which may contain arbitrary bytes. */
 export function prefixIn(search: string): ByteString {
-  return keyBytes(piecesOf(search).find(({ name }) => name === 'prefix')?.value ?? '')
+  return keyBytes(rawParameters(search).find(({ name }) => name === 'prefix')?.value ?? '')
 }
 
 /** Returns the path of the next page: the same query, starting after `key`. */
-function pathBehind(key: ByteString, search: string): string {
-  const others = piecesOf(search).flatMap(({ name, value }) => (name === 'after' ? [] : [`${name}=${value}`]))
+function nextPagePath(key: ByteString, search: string): string {
+  const others = rawParameters(search).flatMap(({ name, value }) => (name === 'after' ? [] : [`${name}=${value}`]))
   const encoded = key.replace(
     /[^\w.~-]/g,
     (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
@@ -128,7 +128,7 @@ function pathBehind(key: ByteString, search: string): string {
 }
 
 /** Splits a query string into parameters, leaving the values percent-encoded. */
-function piecesOf(search: string): readonly { readonly name: string; readonly value: string }[] {
+function rawParameters(search: string): readonly { readonly name: string; readonly value: string }[] {
   return Array.from(search.slice(1).matchAll(/([^&=]+)=?([^&]*)/g), ([, name = '', value = '']) => ({
     name: keyBytes(name),
     value,

@@ -9,7 +9,7 @@ import { type DeleteCommand, isFailure, type SetCommand, type SetCondition } fro
 import { valueBytes } from '../state-machine/stored-value.js'
 import type { HttpAppOptions } from './app-options.js'
 import { etagOf, names } from './etag.js'
-import { honours } from './honours.js'
+import { allowOnly } from './honours.js'
 import { idempotencyKeyOf, write } from './idempotent-write.js'
 import { LIST_PARAMETERS, listKeys } from './key-list.js'
 import { valueJson } from './kv-answer.js'
@@ -22,7 +22,7 @@ import {
   valueOf,
   type WriteCondition,
 } from './kv-request.js'
-import { BodyRoom, bodyOf } from './request-body.js'
+import { BodyBudget, bodyOf } from './request-body.js'
 
 /** Worst-case JSON expansion: an escaped byte takes six characters. */
 const JSON_GROWTH = 6
@@ -31,11 +31,11 @@ const NO_MEMORY = 'the data has reached the memory limit of a member (maxmemory)
 
 /** Registers the /kv routes. */
 export function addKvRoutes(app: Hono, options: HttpAppOptions): void {
-  const ofList = honours({ parameters: [...LIST_PARAMETERS, ...READ_PARAMETERS] })
-  const ofGet = honours({ parameters: READ_PARAMETERS, conditions: ['If-Match'] })
-  const ofPut = honours({ parameters: ['ttl'], conditions: ['If-Match', 'If-None-Match', 'Idempotency-Key'] })
-  const ofDelete = honours({ conditions: ['If-Match', 'Idempotency-Key'] })
-  const bodies = new BodyRoom()
+  const ofList = allowOnly({ parameters: [...LIST_PARAMETERS, ...READ_PARAMETERS] })
+  const ofGet = allowOnly({ parameters: READ_PARAMETERS, conditions: ['If-Match'] })
+  const ofPut = allowOnly({ parameters: ['ttl'], conditions: ['If-Match', 'If-None-Match', 'Idempotency-Key'] })
+  const ofDelete = allowOnly({ conditions: ['If-Match', 'Idempotency-Key'] })
+  const bodies = new BodyBudget()
   app.get('/kv', ofList, (c) => listKeys(c, options))
   app.get('/kv/:key', ofGet, (c) => getKey(c, options))
   app.put('/kv/:key', ofPut, (c) => bodies.during((take) => putKey(c, options, take)))
@@ -50,7 +50,7 @@ export const KV_METHODS: readonly (readonly [path: string, methods: string])[] =
 
 async function putKey(c: Context, options: HttpAppOptions, take: (bytes: number) => void): Promise<Response> {
   const { commandBytes } = options
-  checkLeads(options)
+  requireLeader(options)
   const { key, text } = keyOf(c.req.path)
   const idempotencyKey = idempotencyKeyOf(c.req.header('Idempotency-Key'))
   const wanted = conditionOf(c.req.header('If-Match'), c.req.header('If-None-Match'))
@@ -59,14 +59,14 @@ async function putKey(c: Context, options: HttpAppOptions, take: (bytes: number)
   const limit = { maxBytes: (isRaw ? 1 : JSON_GROWTH) * commandBytes, refuse: () => refuseSize(commandBytes), take }
   const body = await bodyOf(c, limit)
   const { value, expiry } = valueOf(type, body, c.req.query('ttl') ?? null)
-  const condition = await settled(wanted, { key, idempotencyKey }, options)
+  const condition = await resolveCondition(wanted, { key, idempotencyKey }, options)
   const returnPrevious = condition === 'always'
   const command: SetCommand = { type: 'set', key, value, condition, expiry, returnPrevious }
   if (commandSize(command) > commandBytes) refuseSize(commandBytes)
   if (options.writer.room.isFull) throw new HttpError(507, 'OUT_OF_MEMORY', NO_MEMORY)
   const { index, result } = await write(options, command, idempotencyKey)
   if (isFailure(result)) throw new HttpError(400, 'BAD_REQUEST', `the write was refused: ${result.failure}`)
-  if (!returnPrevious && result === null) throw unmet()
+  if (!returnPrevious && result === null) throw preconditionFailed()
   const created = returnPrevious ? result === null : condition === 'absent'
   // An ETag on a PUT promises that GET returns the same bytes (RFC 9110, 9.3.4). That is false for JSON, which gains
   // extra fields.
@@ -87,7 +87,7 @@ async function getKey(c: Context, options: HttpAppOptions): Promise<Response> {
   const etag = etagOf(entry.index, isRaw)
   c.header('ETag', etag)
   c.header('Vary', 'Accept')
-  if (typeof wanted === 'object' && !wanted.indexes.includes(entry.index)) throw unmet()
+  if (typeof wanted === 'object' && !wanted.indexes.includes(entry.index)) throw preconditionFailed()
   if (names(c.req.header('If-None-Match') ?? '', etag)) return c.body(null, 304)
   const isHead = c.req.method === 'HEAD'
   await options.makeRoom?.(isHead ? 0 : entry.value.length)
@@ -101,14 +101,14 @@ async function getKey(c: Context, options: HttpAppOptions): Promise<Response> {
 }
 
 async function deleteKey(c: Context, options: HttpAppOptions): Promise<Response> {
-  checkLeads(options)
+  requireLeader(options)
   const { key } = keyOf(c.req.path)
   const idempotencyKey = idempotencyKeyOf(c.req.header('Idempotency-Key'))
   const wanted = conditionOf(c.req.header('If-Match'), undefined)
-  const condition = await settled(wanted, { key, idempotencyKey }, options)
-  const { index, result } = await write(options, removal(key, condition), idempotencyKey)
+  const condition = await resolveCondition(wanted, { key, idempotencyKey }, options)
+  const { index, result } = await write(options, deleteCommand(key, condition), idempotencyKey)
   c.header('X-Raft-Index', String(index))
-  if (condition !== 'always' && result === null) throw unmet()
+  if (condition !== 'always' && result === null) throw preconditionFailed()
   return c.json({ deleted: result !== 0 })
 }
 
@@ -116,7 +116,7 @@ async function deleteKey(c: Context, options: HttpAppOptions): Promise<Response>
  * Rejects a write on a non-leader if --follower-writes is `reject`. Like every error, the response names the leader.
  * @throws HttpError 503
  */
-function checkLeads({ followerWrites, node }: HttpAppOptions): void {
+function requireLeader({ followerWrites, node }: HttpAppOptions): void {
   if (followerWrites !== 'reject' || node.isLeader) return
   const where = node.leader === null ? 'the leader, when there is one' : `'${node.leader.id}'`
   throw new HttpError(
@@ -130,7 +130,7 @@ function checkLeads({ followerWrites, node }: HttpAppOptions): void {
  * Builds the command for a DELETE. A conditional delete is a SET with an expiry in the past, which removes the key.
  * Every state machine release applies that identically, with or without an Idempotency-Key.
  */
-function removal(key: ByteString, condition: SetCondition): SetCommand | DeleteCommand {
+function deleteCommand(key: ByteString, condition: SetCondition): SetCommand | DeleteCommand {
   if (condition === 'always') return { type: 'delete', keys: [key] }
   return { type: 'set', key, value: new Uint8Array(), condition, expiry: { atMs: 0 }, returnPrevious: false }
 }
@@ -140,7 +140,7 @@ function removal(key: ByteString, condition: SetCondition): SetCommand | DeleteC
  * current index; a request cannot name a future index.
  * @throws HttpError 412
  */
-async function settled(
+async function resolveCondition(
   condition: WriteCondition,
   { key, idempotencyKey }: { readonly key: ByteString; readonly idempotencyKey: string | undefined },
   { node, machine }: HttpAppOptions,
@@ -148,17 +148,17 @@ async function settled(
   if (typeof condition === 'string') return condition
   const { indexes } = condition
   const [first] = indexes
-  if (first === undefined) throw unmet()
+  if (first === undefined) throw preconditionFailed()
   if (indexes.length === 1) return { index: first }
   if (idempotencyKey !== undefined) {
     throw badRequest('If-Match with an Idempotency-Key can have only one ETag: a repeated request must mean the same')
   }
   const read = await node.read((): LogIndex => machine.state.get(key)?.index ?? 0, { consistency: 'linearizable' })
-  if (!indexes.includes(read.value)) throw unmet()
+  if (!indexes.includes(read.value)) throw preconditionFailed()
   return { index: read.value }
 }
 
-function unmet(): HttpError {
+function preconditionFailed(): HttpError {
   return new HttpError(412, 'PRECONDITION_FAILED', 'the key does not meet If-Match or If-None-Match')
 }
 

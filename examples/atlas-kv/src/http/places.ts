@@ -8,16 +8,16 @@ import type { ClientDescriptors } from '../doors/client-descriptors.js'
 /** Number of extra connections reserved for health probes. */
 const SPARE = 64
 /** Maximum wait for an event loop turn without a new connection, in ms. */
-const LONGEST_MS = 1_000
+const MAX_QUIET_WAIT_MS = 1_000
 /** Limit on the total size of buffered, unread responses, in bytes. */
-const ANSWERS_BYTES = 128 * 1024 * 1024
+const MAX_BUFFERED_BYTES = 128 * 1024 * 1024
 
 interface Exchange {
   readonly request: IncomingMessage
   readonly response: ServerResponse
 }
 
-export class Places {
+export class ConnectionSlots {
   readonly #max: number
   readonly #descriptors: ClientDescriptors | undefined
   /** Latest request of each connection, or null if there is none yet. Ordered least recently active first. */
@@ -25,7 +25,7 @@ export class Places {
   readonly #spare = new WeakSet<Socket>()
 
   /** Total number of accepted connections. */
-  #comeCount = 0
+  #acceptedCount = 0
   #quiet: Promise<void> | null = null
 
   constructor(max: number, descriptors?: ClientDescriptors) {
@@ -34,8 +34,8 @@ export class Places {
   }
 
   /** Total number of connections accepted so far. */
-  get comeCount(): number {
-    return this.#comeCount
+  get acceptedCount(): number {
+    return this.#acceptedCount
   }
 
   /**
@@ -48,9 +48,9 @@ export class Places {
   }
 
   async #untilQuiet(): Promise<void> {
-    const end = performance.now() + LONGEST_MS
-    for (let seen = -1; seen !== this.#comeCount && performance.now() < end; ) {
-      seen = this.#comeCount
+    const end = performance.now() + MAX_QUIET_WAIT_MS
+    for (let seen = -1; seen !== this.#acceptedCount && performance.now() < end; ) {
+      seen = this.#acceptedCount
       await new Promise<void>((resolve) => void setImmediate(resolve))
     }
     this.#quiet = null
@@ -66,7 +66,7 @@ export class Places {
     // Close a timed-out connection only if the client is stalling. A client that is waiting for the server may keep
     // waiting.
     server.on('timeout', (socket: Socket) => {
-      if (this.#keepsWaiting(socket)) socket.destroy()
+      if (this.#isStalled(socket)) socket.destroy()
     })
   }
 
@@ -76,10 +76,10 @@ export class Places {
   }
 
   /** Closes the connections with the most buffered output until a response of the given size fits. */
-  makeRoom(bytes: number): void {
+  evictToFit(bytes: number): void {
     let heldBytes = bytes
     for (const { writableLength } of this.#exchanges.keys()) heldBytes += writableLength
-    while (heldBytes > ANSWERS_BYTES) {
+    while (heldBytes > MAX_BUFFERED_BYTES) {
       const [first, ...others] = this.#exchanges.keys()
       if (first === undefined) return
       const victim = others.reduce(
@@ -93,9 +93,9 @@ export class Places {
   }
 
   #take(socket: Socket): void {
-    this.#comeCount += 1
+    this.#acceptedCount += 1
     const { size } = this.#exchanges
-    if ((size >= this.#max || this.#descriptors?.isShort(size) === true) && !this.#makePlace()) {
+    if ((size >= this.#max || this.#descriptors?.isExhausted(size) === true) && !this.#evictOne()) {
       if (this.#exchanges.size >= this.#max + SPARE) {
         this.#descriptors?.countRefusal()
         return void socket.destroy()
@@ -110,10 +110,10 @@ export class Places {
    * Evicts the least recently active connection of the address with the most stalled or idle connections. Returns false
    * if there is none.
    */
-  #makePlace(): boolean {
+  #evictOne(): boolean {
     const waiting = new Map<string | undefined, Socket[]>()
     for (const socket of this.#exchanges.keys()) {
-      if (!this.#keepsWaiting(socket)) continue
+      if (!this.#isStalled(socket)) continue
       const others = waiting.get(socket.remoteAddress)
       if (others === undefined) waiting.set(socket.remoteAddress, [socket])
       else others.push(socket)
@@ -127,7 +127,7 @@ export class Places {
     return true
   }
 
-  #keepsWaiting(socket: Socket): boolean {
+  #isStalled(socket: Socket): boolean {
     const exchange = this.#exchanges.get(socket) ?? null
     if (exchange === null) return true
     const { request, response } = exchange

@@ -21,7 +21,7 @@ const BODIES_BYTES = 512 * 1024 * 1024
 const SMALL_BYTES = 64 * 1024
 
 /** Memory budget shared by all request bodies. */
-export class BodyRoom {
+export class BodyBudget {
   #heldBytes = 0
 
   /**

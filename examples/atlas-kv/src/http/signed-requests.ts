@@ -5,7 +5,7 @@ import type { Context, Next } from 'hono'
 import type { Access } from '../access/access.js'
 import type { Identity } from '../access/rights.js'
 import { HttpError } from '../admin/http-error.js'
-import { Gatekeeper, type Signer } from '../doors/gatekeeper.js'
+import { SignatureVerifier, type Signer } from '../doors/gatekeeper.js'
 import { CHALLENGE_HEADER, SIGNATURE_HEADER, SIGNED } from '../doors/node-client.js'
 import { parseProof } from '../doors/signature.js'
 import { bodyOf } from './request-body.js'
@@ -25,29 +25,29 @@ export function signerOf(c: Context): Identity | null {
  * @param id - returns this node's id
  */
 export function signedRequests(access: Access, id: () => string): (c: Context, next: Next) => Promise<void> {
-  const gatekeeper = new Gatekeeper(access, id)
+  const verifier = new SignatureVerifier(access, id)
   return async (c, next) => {
     const [, text] = /^signed +(\S+)$/i.exec(c.req.header('Authorization') ?? '') ?? []
-    const signer = text === undefined || access.guest !== null ? null : await judge(c, text, gatekeeper)
+    const signer = text === undefined || access.guest !== null ? null : await verifySignature(c, text, verifier)
     if (signer !== null) proven.set(c, signer.identity)
     await next()
-    const challenge = c.req.path === '/version' ? gatekeeper.challenge() : null
+    const challenge = c.req.path === '/version' ? verifier.challenge() : null
     if (challenge !== null) c.header(CHALLENGE_HEADER, challenge)
     if (signer !== null) await sign(c, signer)
   }
 }
 
-async function judge(c: Context, text: string, gatekeeper: Gatekeeper): Promise<Signer> {
+async function verifySignature(c: Context, text: string, verifier: SignatureVerifier): Promise<Signer> {
   const proof = parseProof(text)
   if (proof === null) throw refused(`Authorization: ${SIGNED} has no signature in it`)
   const { pathname, search } = new URL(c.req.url)
   const body = await bodyOf(c, { maxBytes: MAX_BODY_BYTES, refuse: refuseSize })
   const parts = { method: c.req.method, path: `${pathname}${search}`, body }
-  const judgement = await gatekeeper.judge({ address: getConnInfo(c).remote.address ?? '', parts, proof })
-  if (!('refused' in judgement)) return judgement
-  switch (judgement.refused) {
+  const result = await verifier.verify({ address: getConnInfo(c).remote.address ?? '', parts, proof })
+  if (!('refused' in result)) return result
+  switch (result.refused) {
     case 'wrong':
-      await judgement.delay
+      await result.delay
       throw refused('the password is wrong, or the request was changed on its way')
     case 'crowded':
       throw new HttpError(

@@ -41,18 +41,18 @@ export class WatchRoute {
     closing?.addEventListener('abort', () => this.#end(() => true))
   }
 
-  async answer(c: Context): Promise<Response> {
+  async handle(c: Context): Promise<Response> {
     // HEAD is routed like GET but discards the body, so the events would never be consumed.
     if (c.req.raw.method !== 'GET') throw new HttpError(405, 'METHOD_NOT_ALLOWED', 'events are for GET alone')
     const prefix = prefixIn(new URL(c.req.url).search)
-    const asked = placeOf(c.req.header('Last-Event-ID'), c.req.query('from'))
+    const asked = resumeIndexOf(c.req.header('Last-Event-ID'), c.req.query('from'))
     if (this.#watchers.size >= MAX_WATCHERS)
       throw new HttpError(503, 'CROWDED', `this node has ${MAX_WATCHERS} watchers already: ask another one`)
     const watcher: Watcher = { identity: clientOf(c), ended: new AbortController() }
     this.#watchers.add(watcher)
     try {
-      const place = await this.#begin(asked)
-      const body = this.#bodyOf(this.#text(place, prefix, watcher.ended.signal), watcher)
+      const cursor = await this.#begin(asked)
+      const body = this.#bodyOf(this.#text(cursor, prefix, watcher.ended.signal), watcher)
       const headers = { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-store', Connection: 'close' }
       return new Response(body, { headers })
     } catch (error) {
@@ -75,43 +75,43 @@ export class WatchRoute {
         'GONE',
         `this cluster has not reached index ${asked}, so it is another one, or was restored: ${way}`,
       )
-    const { goneIndex } = this.#history
-    if (asked >= goneIndex) return asked
+    const { evictedIndex } = this.#history
+    if (asked >= evictedIndex) return asked
     throw new HttpError(
       410,
       'GONE',
-      `this node has the changes after index ${goneIndex}, and none before: ask another node, or ${way}`,
+      `this node has the changes after index ${evictedIndex}, and none before: ask another node, or ${way}`,
     )
   }
 
   async *#text(from: LogIndex, prefix: ByteString, ended: AbortSignal): AsyncGenerator<string> {
     const { heartbeatMs = HEARTBEAT_MS } = this.#options
-    let place = from
+    let cursor = from
     // An id without data is not an event, but it still sets the position to resume from.
-    yield `retry: ${RETRY_MS}\nid: ${place}\n\n`
-    while (!ended.aborted && place >= this.#history.goneIndex) {
-      const entry = this.#history.behind(place)
+    yield `retry: ${RETRY_MS}\nid: ${cursor}\n\n`
+    while (!ended.aborted && cursor >= this.#history.evictedIndex) {
+      const entry = this.#history.behind(cursor)
       if (entry !== null) {
         yield* eventText(entry, prefix)
-        place = entry.index
+        cursor = entry.index
         continue
       }
-      place = Math.max(place, this.#history.appliedIndex)
-      if (!(await this.#hears(heartbeatMs, ended))) yield `: still here\nid: ${place}\n\n`
+      cursor = Math.max(cursor, this.#history.appliedIndex)
+      if (!(await this.#waitForEntry(heartbeatMs, ended))) yield `: still here\nid: ${cursor}\n\n`
     }
   }
 
   /** Resolves to true if an entry is applied or the watch ends within `ms`, and to false on timeout. */
-  #hears(ms: number, ended: AbortSignal): Promise<boolean> {
+  #waitForEntry(ms: number, ended: AbortSignal): Promise<boolean> {
     return new Promise((resolve) => {
       const settle = (isHeard: boolean): void => {
         clearTimeout(timer)
-        callOff()
+        unsubscribe()
         ended.removeEventListener('abort', wake)
         resolve(isHeard)
       }
       const wake = (): void => settle(true)
-      const callOff = this.#history.onNext(wake)
+      const unsubscribe = this.#history.onNext(wake)
       const timer = setTimeout(() => settle(false), ms)
       ended.addEventListener('abort', wake)
       if (ended.aborted) wake()
@@ -151,7 +151,7 @@ export class WatchRoute {
 }
 
 /** Returns the index to resume after, or null for new changes only. A reconnecting browser sends Last-Event-ID. */
-function placeOf(lastId: string | undefined, from: string | undefined): LogIndex | null {
+function resumeIndexOf(lastId: string | undefined, from: string | undefined): LogIndex | null {
   if (lastId !== undefined && lastId !== '') return indexIn(lastId, 'Last-Event-ID')
   return from === undefined ? null : Math.max(0, indexIn(from, 'from') - 1)
 }

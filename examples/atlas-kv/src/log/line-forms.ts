@@ -27,16 +27,16 @@ export function formatLine(format: LogFormat, event: LogEvent): string {
 /** Formats an event as `2026/01/15 10:00:00 [INFO] raft: message key=value`. */
 function textLine({ at, level, source, message, fields }: LogEvent): string {
   const head = `${dayOf(at, '/')} ${timeOf(at)} [${level.toUpperCase()}] ${source}: ${oneLine(message)}`
-  return `${[head, ...Object.entries(fields).filter(isThere).map(pair)].join(' ')}\n`
+  return `${[head, ...Object.entries(fields).filter(isDefined).map(pair)].join(' ')}\n`
 }
 
 /** Flattens an event into one record. A field never overrides the time, level, source or message. */
 function recordOf({ at, level, source, message, fields }: LogEvent): object {
   const head = { time: isoTime(at), level, source, msg: message }
-  return { ...head, ...Object.fromEntries(Object.entries(fields).filter(isThere)), ...head }
+  return { ...head, ...Object.fromEntries(Object.entries(fields).filter(isDefined)), ...head }
 }
 
-function isThere([, value]: readonly [string, unknown]): boolean {
+function isDefined([, value]: readonly [string, unknown]): boolean {
   return value !== undefined
 }
 

@@ -2,9 +2,9 @@
 // server or exhaust its memory. Lines that can't be written in time are dropped and counted, and the count is logged.
 
 /** Maximum buffered output, in characters. */
-const MAX_WAITING = 256 * 1024
+const MAX_BUFFERED = 256 * 1024
 /** Higher buffer limit for warnings and errors, which are rare and more important. */
-const MAX_WAITING_WARNINGS = 4 * MAX_WAITING
+const MAX_BUFFERED_WARNINGS = 4 * MAX_BUFFERED
 
 /** The subset of a Node.js writable stream that is used here. */
 interface Output {
@@ -14,7 +14,7 @@ interface Output {
 }
 
 /** Counts of dropped log lines. */
-interface LeftOut {
+interface DroppedCounts {
   readonly lines: number
   /** Number of dropped lines that were warnings or errors. */
   readonly warnings: number
@@ -27,18 +27,18 @@ export type LineWriter = (line: string, isWarning: boolean) => void
  * Creates a writer that drops lines while the output's buffer is full.
  * @param lineOf - formats the line that reports the dropped counts, including the trailing newline
  */
-export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): LineWriter {
+export function lineWriter(output: Output, lineOf: (left: DroppedCounts) => string): LineWriter {
   let [lines, warnings, isWaiting] = [0, 0, false]
-  const tell = (): void => {
+  const reportDropped = (): void => {
     if (lines === 0) return
     const line = lineOf({ lines, warnings })
     lines = warnings = 0
     output.write(line)
   }
   return (line, isWarning) => {
-    if (output.writableLength < (isWarning ? MAX_WAITING_WARNINGS : MAX_WAITING)) {
+    if (output.writableLength < (isWarning ? MAX_BUFFERED_WARNINGS : MAX_BUFFERED)) {
       // Report dropped lines first, so that the notice appears where the gap is.
-      tell()
+      reportDropped()
       output.write(line)
       return
     }
@@ -49,7 +49,7 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
     // Report on drain too, because the next line may not be logged for a long time.
     output.once('drain', () => {
       isWaiting = false
-      tell()
+      reportDropped()
     })
   }
 }
@@ -58,7 +58,7 @@ export function lineWriter(output: Output, lineOf: (left: LeftOut) => string): L
  * Makes writes to a terminal non-blocking, even when the terminal is stalled. Node.js blocks on such writes and has no
  * public API to change that. Writes to a pipe never block, except on Windows.
  */
-export function neverWait(stream: NodeJS.WriteStream): NodeJS.WriteStream {
+export function makeNonBlocking(stream: NodeJS.WriteStream): NodeJS.WriteStream {
   const { _handle: handle } = stream as { readonly _handle?: { setBlocking?(blocks: boolean): unknown } | null }
   if (stream.isTTY) handle?.setBlocking?.(false)
   return stream

@@ -2,9 +2,9 @@
 // or control the terminal.
 
 /** Characters that start a line, control a terminal, or change the direction of the following text. */
-const UNSEEN = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
+const CONTROL_CHARACTERS = /[\u0000-\u001f\u007f-\u009f\u2028-\u202e\u2066-\u2069]/g
 /** Field delimiters in a line of `name=value` pairs. */
-const BETWEEN_FIELDS = /[\s,=]/g
+const FIELD_DELIMITERS = /[\s,=]/g
 
 const SHORT: ReadonlyMap<string, string> = new Map([
   ['\n', '\\n'],
@@ -16,7 +16,7 @@ const SHORT: ReadonlyMap<string, string> = new Map([
  * Escapes newlines, terminal escapes and other control characters, so that the text can be embedded in a single line.
  */
 export function oneLine(text: string): string {
-  return text.replace(UNSEEN, escaped)
+  return text.replace(CONTROL_CHARACTERS, escaped)
 }
 
 /**
@@ -28,7 +28,7 @@ export function visibleJson(json: string): string {
 
 /** Escapes text for use as a value in a line of `name=value` pairs separated by spaces or commas. */
 export function oneField(text: string): string {
-  return oneLine(text).replace(BETWEEN_FIELDS, escaped)
+  return oneLine(text).replace(FIELD_DELIMITERS, escaped)
 }
 
 function escaped(character: string): string {

@@ -4,7 +4,7 @@ import type { Logger } from 'helios-raft'
 type Fields = Readonly<Record<string, unknown>>
 
 /** Replaces references to the library's API with the corresponding Atlas KV flags and commands. */
-export function atlasWords(text: string): string {
+export function toAtlasTerms(text: string): string {
   return text
     .replace(/\b(?:the|a) bootstrap lists?\b/gi, '--raft-peers')
     .replace('addMember and removeMember', 'atlasctl members add and remove')
@@ -15,7 +15,7 @@ export function atlasWords(text: string): string {
  * Fields to print first, by message. Operators search for the message followed by these fields, so the node's name,
  * which is the same on every line, comes after them.
  */
-const SOUGHT: ReadonlyMap<string, readonly string[]> = new Map([
+const LEADING_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
   ['Won election', ['votes', 'term']],
   ['Entering leader state', ['term']],
   ['Stepping down', ['reason']],
@@ -23,20 +23,20 @@ const SOUGHT: ReadonlyMap<string, readonly string[]> = new Map([
 ])
 
 /** Wraps a logger so that it rewrites the Raft node's log lines before forwarding them. */
-export function raftWords(logger: Logger): Logger {
-  const said = (level: keyof Logger) => (all: object, text: string) => {
-    const message = atlasWords(text)
+export function raftLogAdapter(logger: Logger): Logger {
+  const forward = (level: keyof Logger) => (all: object, text: string) => {
+    const message = toAtlasTerms(text)
     const { reason } = all as Fields
-    const fields: Fields = typeof reason === 'string' ? { ...all, reason: atlasWords(reason) } : { ...all }
+    const fields: Fields = typeof reason === 'string' ? { ...all, reason: toAtlasTerms(reason) } : { ...all }
     if (message === 'Raft node initialized') return logger[level](initialized(fields), message)
     if (message === 'Became leader') logger[level](inOrder(fields, 'Entering leader state'), 'Entering leader state')
     logger[level](inOrder(fields, message), message)
   }
-  return { debug: said('debug'), info: said('info'), warn: said('warn'), error: said('error') }
+  return { debug: forward('debug'), info: forward('info'), warn: forward('warn'), error: forward('error') }
 }
 
 function inOrder(fields: Fields, message: string): Fields {
-  const first = SOUGHT.get(message) ?? []
+  const first = LEADING_FIELDS.get(message) ?? []
   return { ...Object.fromEntries(first.map((name) => [name, fields[name]])), ...fields }
 }
 

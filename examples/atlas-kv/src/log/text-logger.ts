@@ -1,7 +1,7 @@
 // A logger that writes to standard output in the configured format. It never throws or blocks.
 import type { Logger } from 'helios-raft'
 import { formatLine, LOG_LEVELS, type LogFormat, type LogLevel } from './line-forms.js'
-import { type LineWriter, lineWriter, neverWait } from './line-writer.js'
+import { type LineWriter, lineWriter, makeNonBlocking } from './line-writer.js'
 
 interface TextLoggerOptions {
   /**
@@ -40,7 +40,7 @@ let standard: LineWriter | null = null
 
 function standardOutput(format: () => LogFormat): LineWriter {
   const message = 'Lines left out of this log: the terminal or pipe took none for too long'
-  standard ??= lineWriter(neverWait(process.stdout), (fields) =>
+  standard ??= lineWriter(makeNonBlocking(process.stdout), (fields) =>
     formatLine(format(), { at: new Date(), level: 'warn', source: 'log', message, fields }),
   )
   return standard

@@ -11,15 +11,15 @@ const PERIOD_MS = 10_000
  * @param now - returns monotonic time, in ms
  */
 export function unexpectedErrors(logger: Pick<Logger, 'error'>, now: () => number): (error: unknown) => void {
-  let [beganAt, lines, left] = [Number.NEGATIVE_INFINITY, 0, 0]
+  let [beganAt, lines, suppressed] = [Number.NEGATIVE_INFINITY, 0, 0]
   return (error) => {
     if (now() - beganAt >= PERIOD_MS) [beganAt, lines] = [now(), 0]
     lines += 1
     if (lines > MAX_LINES) {
-      left += 1
+      suppressed += 1
       return
     }
-    logger.error(left === 0 ? { error } : { error, leftOut: left }, 'Unexpected error')
-    left = 0
+    logger.error(suppressed === 0 ? { error } : { error, leftOut: suppressed }, 'Unexpected error')
+    suppressed = 0
   }
 }

@@ -3,7 +3,7 @@
 import type { Edition } from './edition.js'
 import { longOf } from './long-integers.js'
 import type { LuaExports } from './lua-module.js'
-import { BeyondLimit, type LuaValues, type ScriptAnswer, TYPE } from './lua-values.js'
+import { ScriptLimitError, type LuaValues, type ScriptReply, TYPE } from './lua-values.js'
 
 /** Maximum nesting depth of tables in a reply. */
 const MAX_DEPTH = 100
@@ -22,7 +22,7 @@ interface Reading {
   readonly edition: Edition
 }
 
-export class AnswerReader {
+export class ScriptReplyReader {
   readonly #lua: LuaExports
   readonly #values: LuaValues
   readonly #reading: Reading
@@ -34,13 +34,13 @@ export class AnswerReader {
     this.#reading = reading
   }
 
-  /** Reads the value on top of the stack without popping it. Throws BeyondLimit. */
-  read(depth = 0): ScriptAnswer {
+  /** Reads the value on top of the stack without popping it. Throws ScriptLimitError. */
+  read(depth = 0): ScriptReply {
     const lua = this.#lua
     const { state, maxAnswerBytes, edition } = this.#reading
     const type = lua.lua_type(state, -1)
     this.#bytes += ITEM_BYTES + (type === TYPE.string ? lua.lua_objlen(state, -1) : 0)
-    if (this.#bytes > maxAnswerBytes) throw new BeyondLimit(`its answer is larger than ${maxAnswerBytes} bytes`)
+    if (this.#bytes > maxAnswerBytes) throw new ScriptLimitError(`its answer is larger than ${maxAnswerBytes} bytes`)
     if (type === TYPE.string) return this.#values.text(state, -1)
     if (type === TYPE.number) return longOf(lua.lua_tonumber(state, -1))
     if (type === TYPE.boolean) return lua.lua_toboolean(state, -1) === 0 ? null : 1
@@ -55,10 +55,10 @@ export class AnswerReader {
     return depth > MAX_TYPED_DEPTH ? TOO_DEEP : typed
   }
 
-  #items(depth: number): ScriptAnswer {
+  #items(depth: number): ScriptReply {
     const lua = this.#lua
     const { state } = this.#reading
-    const items: ScriptAnswer[] = []
+    const items: ScriptReply[] = []
     for (;;) {
       lua.lua_rawgeti(state, -1, items.length + 1)
       const isEnd = lua.lua_type(state, -1) === TYPE.nil
@@ -72,10 +72,10 @@ export class AnswerReader {
    * Reads a table as a RESP3 type, or returns null for a plain list. If the table has several type fields, the first
    * one checked wins.
    */
-  #typed(depth: number): ScriptAnswer {
+  #typed(depth: number): ScriptReply {
     if (!this.#hasFields()) return null
     const { state } = this.#reading
-    const text = (name: string): ScriptAnswer => this.#field(name, TYPE.string, () => this.read())
+    const text = (name: string): ScriptReply => this.#field(name, TYPE.string, () => this.read())
     const double = this.#field('double', TYPE.number, () => this.#values.argument(state, -1))
     if (double !== null) return { form: 'double', parts: [double] }
     const digits = text('big_number')
@@ -108,10 +108,10 @@ export class AnswerReader {
   }
 
   /** Reads the keys of the table on top of the stack. For a map, each key is followed by its value. */
-  #entries(form: 'map' | 'set', depth: number): readonly ScriptAnswer[] {
+  #entries(form: 'map' | 'set', depth: number): readonly ScriptReply[] {
     const lua = this.#lua
     const { state } = this.#reading
-    const parts: ScriptAnswer[] = []
+    const parts: ScriptReply[] = []
     lua.lua_pushnil(state)
     while (lua.lua_next(state, -2) !== 0) {
       const value = form === 'map' ? [this.read(depth)] : []

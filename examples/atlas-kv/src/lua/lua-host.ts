@@ -1,7 +1,7 @@
 // Host functions: the functions available to scripts that are not written in Lua. Each is a pure function of its
 // arguments and the stored data.
 import { type LuaExports, UPVALUE } from './lua-module.js'
-import type { LuaValues, ScriptAnswer } from './lua-values.js'
+import type { LuaValues, ScriptReply } from './lua-values.js'
 import { HOST_FUNCTIONS } from './prelude.js'
 import { sha1 } from './sha1.js'
 
@@ -10,7 +10,7 @@ export interface ScriptCalls {
   /** Seed for math.random. Identical on every node. */
   readonly seed: number
   /** Implements redis.call and redis.pcall. */
-  call(args: readonly Buffer[]): ScriptAnswer
+  call(args: readonly Buffer[]): ScriptReply
 }
 
 /** Steps charged per hashed byte. */
@@ -53,7 +53,7 @@ export class LuaHost {
     return this.#lua.lua_error(state)
   }
 
-  #call(state: number): ScriptAnswer {
+  #call(state: number): ScriptReply {
     const args: Buffer[] = []
     const count = this.#lua.lua_gettop(state)
     if (count === 0) return { error: NO_ARGUMENT }
@@ -117,7 +117,7 @@ export class LuaHost {
   }
 }
 
-function isError(answer: ScriptAnswer): boolean {
+function isError(answer: ScriptReply): boolean {
   return typeof answer === 'object' && answer !== null && 'error' in answer
 }
 

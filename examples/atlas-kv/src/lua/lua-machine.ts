@@ -1,12 +1,12 @@
 // Runs scripts deterministically, so that every node gets the same result. Each run starts from the same memory image,
 // counts its steps, and sees only its arguments and the results of its calls. Memory is restored between runs, so a
 // script leaves no state behind.
-import { AnswerReader } from './answer-reader.js'
+import { ScriptReplyReader } from './answer-reader.js'
 import type { Edition } from './edition.js'
 import { librariesOf } from './libraries/libraries.js'
 import { LuaHost, type ScriptCalls } from './lua-host.js'
 import { addFunction, GLOBALS, type LuaExports, luaInstance, REGISTRY } from './lua-module.js'
-import { BeyondLimit, LuaValues, type ScriptAnswer } from './lua-values.js'
+import { ScriptLimitError, LuaValues, type ScriptReply } from './lua-values.js'
 import { HOST_FUNCTIONS, PRELUDE } from './prelude.js'
 import { sha1 } from './sha1.js'
 import { readShebang } from './shebang.js'
@@ -53,7 +53,7 @@ export interface ScriptRun extends ScriptCalls {
 }
 
 export interface ScriptOutcome {
-  readonly answer: ScriptAnswer
+  readonly answer: ScriptReply
   /** Whether the script exceeded a limit and was aborted. If so, all of its effects must be rolled back. */
   readonly isStopped: boolean
   readonly steps: number
@@ -74,7 +74,7 @@ export class LuaMachine {
   readonly #empty: Image
   #run: ScriptRun | null = null
   #edition: Edition = 1
-  #answer: ScriptAnswer = null
+  #answer: ScriptReply = null
 
   constructor() {
     const lua = this.#lua
@@ -89,7 +89,7 @@ export class LuaMachine {
     this.#main = addFunction(lua, (caller) => this.#runMain(caller))
     this.#serve = addFunction(lua, (caller) => this.#host.serve(caller))
     this.#wide = new WideFunctions(lua, this.#values)
-    this.#read(PRELUDE, OWN_NAME)
+    this.#compile(PRELUDE, OWN_NAME)
     for (const at of HOST_FUNCTIONS.keys()) this.#pushHostFunction(at)
     if (lua.lua_pcall(state, HOST_FUNCTIONS.length, 1, 0) !== 0) throw new Error(this.#message())
     lua.lua_rawseti(state, REGISTRY, HANDLER)
@@ -103,13 +103,14 @@ export class LuaMachine {
     const lua = this.#lua
     const shebang = readShebang(text)
     if (typeof shebang === 'string') return shebang
-    this.#begin(this.#empty, LOAD_STEPS)
+    this.#restore(this.#empty, LOAD_STEPS)
     try {
       for (const library of librariesOf(shebang.code, edition)) this.#open(library)
       // Install after loading the libraries, so that they keep the faster original functions. Their integers fit in 32
       // bits.
       if (edition > 1) this.#wide.install(this.#state)
-      if (this.#read(shebang.code, NAME) !== 0) return `ERR Error compiling script (new function): ${this.#message()}`
+      if (this.#compile(shebang.code, NAME) !== 0)
+        return `ERR Error compiling script (new function): ${this.#message()}`
       lua.lua_rawseti(this.#state, REGISTRY, SCRIPT)
       return { sha: sha1(text), isReadOnly: shebang.isReadOnly, edition, ...this.#capture() }
     } catch (error) {
@@ -120,7 +121,7 @@ export class LuaMachine {
 
   run(program: LuaProgram, run: ScriptRun): ScriptOutcome {
     const lua = this.#lua
-    this.#begin(program, RUN_STEPS)
+    this.#restore(program, RUN_STEPS)
     this.#run = run
     this.#edition = program.edition
     this.#host.calls = run
@@ -132,16 +133,16 @@ export class LuaMachine {
       stopped = this.#reason(error)
     }
     const steps = RUN_STEPS - lua.steps_left.value
-    if (stopped === null) return { answer: located(this.#answer, program.sha), isStopped: false, steps }
+    if (stopped === null) return { answer: withLocation(this.#answer, program.sha), isStopped: false, steps }
     const error = `ERR script stopped, and nothing of it was done: ${stopped} script: ${program.sha}`
     return { answer: { error }, isStopped: true, steps }
   }
 
-  /** Charges the running script for work done outside Lua on its behalf. Throws BeyondLimit. */
+  /** Charges the running script for work done outside Lua on its behalf. Throws ScriptLimitError. */
   spend(steps: number): void {
     const { steps_left: left } = this.#lua
     left.value -= Math.min(steps, RUN_STEPS)
-    if (left.value < 0) throw new BeyondLimit()
+    if (left.value < 0) throw new ScriptLimitError()
   }
 
   #runMain(state: number): number {
@@ -158,11 +159,12 @@ export class LuaMachine {
     const status = lua.lua_pcall(state, 0, 1, 1)
     if (status === NO_MEMORY) return lua.lua_error(state)
     if (status !== 0) this.#answer = this.#values.failure(state)
-    else this.#answer = new AnswerReader(lua, this.#values, { state, maxAnswerBytes, edition: this.#edition }).read()
+    else
+      this.#answer = new ScriptReplyReader(lua, this.#values, { state, maxAnswerBytes, edition: this.#edition }).read()
     return 0
   }
 
-  #read(text: Uint8Array | string, name: string): number {
+  #compile(text: Uint8Array | string, name: string): number {
     return this.#values.withText(text, (at, bytes) =>
       this.#values.withText(name, (nameAt) => this.#lua.luaL_loadbuffer(this.#state, at, bytes, nameAt)),
     )
@@ -171,7 +173,7 @@ export class LuaMachine {
   /** Runs a library's code, passing the value that represents null and the function `floats`. */
   #open(library: string): void {
     const lua = this.#lua
-    if (this.#read(library, OWN_NAME) !== 0) throw new Error(this.#message())
+    if (this.#compile(library, OWN_NAME) !== 0) throw new Error(this.#message())
     lua.lua_pushlightuserdata(this.#state, 0)
     this.#pushHostFunction(HOST_FUNCTIONS.indexOf('floats'))
     if (lua.lua_pcall(this.#state, 2, 0, 0) !== 0) throw new Error(this.#message())
@@ -188,7 +190,7 @@ export class LuaMachine {
   }
 
   #reason(error: unknown): string {
-    if (error instanceof BeyondLimit && error.message !== '') return error.message
+    if (error instanceof ScriptLimitError && error.message !== '') return error.message
     if (this.#lua.steps_left.value < 0) return `it takes more than ${RUN_STEPS} steps`
     return this.#lua.stack_left.value < 0 ? 'its calls are nested too deep' : 'Lua failed'
   }
@@ -215,7 +217,7 @@ export class LuaMachine {
   }
 
   /** Restores a memory image, overwriting whatever the previous script left behind. */
-  #begin({ fixed, heap }: Image, steps: number): void {
+  #restore({ fixed, heap }: Image, steps: number): void {
     const lua = this.#lua
     this.#memory.set(fixed)
     this.#memory.set(heap, this.#heapAt)
@@ -226,11 +228,11 @@ export class LuaMachine {
 }
 
 function isLimit(error: unknown): boolean {
-  return error instanceof BeyondLimit || error instanceof webAssembly.RuntimeError
+  return error instanceof ScriptLimitError || error instanceof webAssembly.RuntimeError
 }
 
 /** Appends the location of a script failure to its error, as Redis does. */
-function located(answer: ScriptAnswer, sha: string): ScriptAnswer {
+function withLocation(answer: ScriptReply, sha: string): ScriptReply {
   if (typeof answer !== 'object' || answer === null || !('place' in answer)) return answer
   return { error: `${answer.error} script: ${sha}${answer.place}.` }
 }

@@ -3,7 +3,7 @@ import type { Edition } from './edition.js'
 import { LuaMachine, type LuaProgram } from './lua-machine.js'
 
 /** Maximum total size of the cached scripts, in bytes. The least recently run are evicted first. */
-const READY_BYTES: number = 32 * 1024 * 1024
+const MAX_CACHE_BYTES: number = 32 * 1024 * 1024
 
 let machine: LuaMachine | null = null
 /** Compiled scripts, keyed by edition and source. A string value is the script's compile error. */
@@ -29,7 +29,7 @@ export function luaProgram(text: Uint8Array, edition: Edition): LuaProgram | str
   ready.set(name, program)
   readyBytes += bytesOf(name, program)
   for (const [oldest, each] of ready) {
-    if (readyBytes <= READY_BYTES) break
+    if (readyBytes <= MAX_CACHE_BYTES) break
     ready.delete(oldest)
     readyBytes -= bytesOf(oldest, each)
   }

@@ -2,20 +2,20 @@
 import type { LuaExports } from './lua-module.js'
 
 /** A reply from a command to a script, or from a script to its caller. Text is latin1: one character per byte. */
-export type ScriptAnswer =
+export type ScriptReply =
   | null
   | number
   | Uint8Array
   | { readonly status: string }
   | ScriptError
-  | TypedAnswer<ScriptAnswer>
-  | readonly ScriptAnswer[]
+  | TypedReply<ScriptReply>
+  | readonly ScriptReply[]
 
 /**
  * A reply of a RESP3-only type. Depending on the type, `parts` holds the text of a number; the format and text of a
  * verbatim string; alternating keys and values; or the members of a set.
  */
-export interface TypedAnswer<Part> {
+export interface TypedReply<Part> {
   readonly form: 'double' | 'bigNumber' | 'verbatim' | 'map' | 'set'
   readonly parts: readonly Part[]
 }
@@ -27,7 +27,7 @@ export interface ScriptError {
 }
 
 /** A script exceeded a limit. */
-export class BeyondLimit extends Error {}
+export class ScriptLimitError extends Error {}
 
 /** Type codes returned by `lua_type`. */
 export const TYPE = { nil: 0, boolean: 1, number: 3, string: 4, table: 5 } as const
@@ -51,7 +51,7 @@ export class LuaValues {
     const stack = lua.stackSave()
     const isLong = length > STACK_TEXT
     const at = isLong ? lua.malloc(length + 1) : lua.stackAlloc(length + 1)
-    if (at === 0) throw new BeyondLimit('it needs too much memory')
+    if (at === 0) throw new ScriptLimitError('it needs too much memory')
     this.#write(text, at)
     const result = use(at, length)
     if (isLong) lua.free(at)
@@ -72,7 +72,7 @@ export class LuaValues {
   }
 
   /** Pushes a reply as Redis does: null becomes `false`, and statuses and errors become tables. */
-  push(state: number, answer: ScriptAnswer): void {
+  push(state: number, answer: ScriptReply): void {
     const lua = this.#lua
     if (answer === null) lua.lua_pushboolean(state, 0)
     else if (typeof answer === 'number') lua.lua_pushnumber(state, answer)

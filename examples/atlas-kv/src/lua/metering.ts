@@ -184,14 +184,14 @@ class Rewriter {
       this.#from = at + 1
       return
     }
-    this.#skipRest(code)
+    this.#skipOperands(code)
     if (code === 0x10 || code === 0x11) this.calls = true
     else if (code === 0x0b) this.#depth -= 1
     else if (code === 0x02 || code === 0x03 || code === 0x04) this.#depth += 1
     const stored = STORES_64.has(code) ? F64 : STORES_32.has(code) ? F32 : null
     if (stored !== null) {
       this.#copyTo(at)
-      this.#settleSign(stored)
+      this.#canonicalizeNaN(stored)
     }
     if (code === 0x03) {
       this.#copyTo(this.#reader.at)
@@ -200,7 +200,7 @@ class Rewriter {
   }
 
   /** Skips an instruction's immediate operands. */
-  #skipRest(code: number): void {
+  #skipOperands(code: number): void {
     const reader = this.#reader
     if (code === 0x0e) {
       for (let left = reader.number(); left >= 0; left--) reader.skipNumber()
@@ -216,7 +216,7 @@ class Rewriter {
   }
 
   /** Emits code that gives a NaN on top of the stack the sign it has on most machines. */
-  #settleSign(type: typeof F32 | typeof F64): void {
+  #canonicalizeNaN(type: typeof F32 | typeof F64): void {
     const variable = this.#spare + (type === F64 ? 0 : 1)
     const writer = this.#writer
     writer.put(0x22)

@@ -9,13 +9,13 @@ import type { LuaValues } from './lua-values.js'
  * Limit to which string positions are clamped: beyond the end of any string, yet far enough below 2^31 that sums don't
  * overflow.
  */
-const FAR = 2 ** 30
+const MAX_POSITION = 2 ** 30
 /** Steps charged per byte of a format string. */
 const FORMAT_STEPS = 1
 /** Steps charged for formatting and for parsing a 64-bit integer. */
 const [PRINT_STEPS, READ_STEPS] = [100, 500]
 /** Lua rejects a conversion with more flags than this. */
-const MOST_FLAGS = 5
+const MAX_FLAGS = 5
 const CONVERSION = /%(?:%|([-+ #0]*)(\d{0,2})(?:\.(\d{0,2}))?(.?))/gs
 
 /** A wrapper function. Returns the number of results it pushed. */
@@ -32,8 +32,8 @@ export class WideFunctions {
     this.#lua = lua
     this.#values = values
     const add = (wrapper: Wrapper): number => addFunction(lua, wrapper)
-    const range = add((state) => this.#withPlaces(state, [2, 3]))
-    const search = add((state) => this.#withPlaces(state, [3]))
+    const range = add((state) => this.#clampPositions(state, [2, 3]))
+    const search = add((state) => this.#clampPositions(state, [3]))
     this.#wrappers = [
       ['string', 'sub', range],
       ['string', 'byte', range],
@@ -71,12 +71,12 @@ export class WideFunctions {
    * Clamps string positions, then calls the original function.
    * @param places - indexes of the arguments that are string positions
    */
-  #withPlaces(state: number, places: readonly number[]): number {
+  #clampPositions(state: number, places: readonly number[]): number {
     const lua = this.#lua
     for (const at of places) {
-      const place = longOf(lua.lua_tonumber(state, at))
-      if (Math.abs(place) <= FAR) continue
-      lua.lua_pushnumber(state, Math.sign(place) * FAR)
+      const position = longOf(lua.lua_tonumber(state, at))
+      if (Math.abs(position) <= MAX_POSITION) continue
+      lua.lua_pushnumber(state, Math.sign(position) * MAX_POSITION)
       lua.lua_replace(state, at)
     }
     return this.#original(state)
@@ -95,7 +95,7 @@ export class WideFunctions {
     for (const { 0: whole, 1: flags, 2: width, 3: precision, 4: letter = '', index } of format.matchAll(CONVERSION)) {
       if (flags === undefined) continue
       at += 1
-      if (at > count || flags.length > MOST_FLAGS) break
+      if (at > count || flags.length > MAX_FLAGS) break
       const value = lua.lua_tonumber(state, at)
       if (!needsLong(letter, value)) continue
       const digits = precision === undefined ? null : Number(precision)

@@ -5,13 +5,13 @@ import type { Access } from '../access/access.js'
 import type { ClientFaults } from '../doors/client-faults.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import type { RespHost } from '../resp/session.js'
-import type { CertificateEnds } from '../doors/certificate-ends.js'
+import type { CertificateExpiry } from '../doors/certificate-ends.js'
 
 interface Sources {
   readonly resp: Pick<RespHost, 'counters' | 'sessions' | 'room'>
   readonly machine: KvStateMachine
   readonly access: Pick<Access, 'wrongPasswords'>
-  readonly doors: { certificateEnds(): CertificateEnds | null }
+  readonly doors: { certificateEnds(): CertificateExpiry | null }
   readonly version: string
   readonly faults: Pick<ClientFaults, 'count'>
 }

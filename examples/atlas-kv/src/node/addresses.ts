@@ -23,11 +23,11 @@ export interface Endpoint {
 /** Returns a member's RESP endpoint, or null if it is not known yet. */
 export function endpointOf(member: Pick<Member, 'metadata'> | null | undefined): Endpoint | null {
   const { resp } = addressesOf(member)
-  return resp.includes(':') ? endpointIn(resp) : null
+  return resp.includes(':') ? parseEndpoint(resp) : null
 }
 
 /** Parses `host:port` or `[IPv6]:port`. */
-export function endpointIn(address: string): Endpoint {
+export function parseEndpoint(address: string): Endpoint {
   const colon = address.lastIndexOf(':')
   return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) }
 }

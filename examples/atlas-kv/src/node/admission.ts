@@ -11,19 +11,19 @@ const WINDOW_MS = 500
  * Maximum age at which a write is still proposed while others are waiting. Its client then gets a reply within 5
  * seconds in total.
  */
-export const PATIENCE_MS = 3_000
+export const MAX_WAIT_MS = 3_000
 /** Interval between throughput measurements. */
 const MEASURE_MS = 250
 /** Interval between checks for writes that have waited too long. */
-const LOOK_MS = 100
+const POLL_MS = 100
 /** Fixed cost of a write in addition to its size, in bytes. */
 const COMMAND_COST = 512
 /** Minimum window: 1,024 short writes may always be in flight. */
-const LEAST_COST: number = 1_024 * COMMAND_COST
+const MIN_WINDOW: number = 1_024 * COMMAND_COST
 /** Initial window, used until throughput has been measured. */
-const FIRST_COST: number = 4 * LEAST_COST
+const INITIAL_WINDOW: number = 4 * MIN_WINDOW
 /** Minimum number of commands that a client may have in one append, however many clients are waiting. */
-const LEAST_SHARE = 16
+const MIN_SHARE = 16
 
 interface AdmissionOptions {
   /** Returns monotonic time, in ms. */
@@ -49,13 +49,13 @@ export class Admission {
   /** Waiting writes, in arrival order. */
   #waiting: Waiting[] = []
   /** Maximum total cost of in-flight writes. */
-  #window = FIRST_COST
-  #underWayCost = 0
-  #underWayCount = 0
+  #window = INITIAL_WINDOW
+  #inFlightCost = 0
+  #inFlightCount = 0
   #timer: NodeJS.Timeout | undefined
   /** Start of the current measurement, and the cost of the writes completed since then. */
   #measuredSince = 0
-  #answeredCost = 0
+  #completedCost = 0
 
   constructor({ now }: AdmissionOptions) {
     this.#now = now
@@ -64,8 +64,8 @@ export class Admission {
   /** Maximum number of commands that a client may have in one append, so that it doesn't starve the others. */
   get share(): number {
     if (this.#waiting.length === 0) return Number.POSITIVE_INFINITY
-    const clients = this.#waiting.length + this.#underWayCount
-    return Math.max(LEAST_SHARE, Math.floor(this.#window / COMMAND_COST / clients))
+    const clients = this.#waiting.length + this.#inFlightCount
+    return Math.max(MIN_SHARE, Math.floor(this.#window / COMMAND_COST / clients))
   }
 
   /**
@@ -91,45 +91,45 @@ export class Admission {
    */
   enter(work: Work): boolean {
     const cost = costOf(work)
-    if (this.#waiting.length > 0 || !this.#hasRoomFor(cost)) return false
+    if (this.#waiting.length > 0 || !this.#hasCapacityFor(cost)) return false
     this.#enter(cost)
     return true
   }
 
   leave(work: Work, isAnswered: boolean): void {
     const cost = costOf(work)
-    if (isAnswered) this.#answeredCost += cost
+    if (isAnswered) this.#completedCost += cost
     this.#leave(cost)
   }
 
   /** Returns whether the cost fits in the window. With nothing in flight, a write of any size is admitted. */
-  #hasRoomFor(cost: number): boolean {
-    return this.#underWayCount === 0 || this.#underWayCost + cost <= this.#window
+  #hasCapacityFor(cost: number): boolean {
+    return this.#inFlightCount === 0 || this.#inFlightCost + cost <= this.#window
   }
 
   #wait(cost: number, since: number): Promise<void> {
     if (this.#waiting.length === 0) {
       this.#measuredSince = this.#now()
-      this.#answeredCost = 0
+      this.#completedCost = 0
     }
     return new Promise((begin, refuse) => {
-      this.#waiting.push({ cost, endsAt: since + PATIENCE_MS, begin, refuse })
-      this.#timer ??= setInterval(() => this.#refuseLate(), LOOK_MS)
+      this.#waiting.push({ cost, endsAt: since + MAX_WAIT_MS, begin, refuse })
+      this.#timer ??= setInterval(() => this.#rejectExpired(), POLL_MS)
     })
   }
 
   #enter(cost: number): void {
-    this.#underWayCost += cost
-    this.#underWayCount += 1
+    this.#inFlightCost += cost
+    this.#inFlightCount += 1
   }
 
   #leave(cost: number): void {
-    this.#underWayCost -= cost
-    this.#underWayCount -= 1
+    this.#inFlightCost -= cost
+    this.#inFlightCount -= 1
     if (this.#waiting.length === 0) return
     this.#measure()
-    this.#refuseLate()
-    for (let next = this.#waiting[0]; next !== undefined && this.#hasRoomFor(next.cost); next = this.#waiting[0]) {
+    this.#rejectExpired()
+    for (let next = this.#waiting[0]; next !== undefined && this.#hasCapacityFor(next.cost); next = this.#waiting[0]) {
       this.#waiting.shift()
       this.#enter(next.cost)
       next.begin()
@@ -145,13 +145,13 @@ export class Admission {
     const now = this.#now()
     const spentMs = now - this.#measuredSince
     if (spentMs < MEASURE_MS) return
-    const wanted = (this.#answeredCost / spentMs) * WINDOW_MS
-    this.#window = Math.max(LEAST_COST, (this.#window + wanted) / 2)
+    const wanted = (this.#completedCost / spentMs) * WINDOW_MS
+    this.#window = Math.max(MIN_WINDOW, (this.#window + wanted) / 2)
     this.#measuredSince = now
-    this.#answeredCost = 0
+    this.#completedCost = 0
   }
 
-  #refuseLate(): void {
+  #rejectExpired(): void {
     const now = this.#now()
     const late = this.#waiting.filter(({ endsAt }) => endsAt <= now)
     if (late.length === 0) return
@@ -175,6 +175,6 @@ function costOf({ count, sizeBytes }: Work): number {
 export function overloaded(): RaftError {
   return new RaftError(
     'RAFT_OVERLOADED',
-    `clients ask for more writes than the cluster can commit, and this one has waited for ${PATIENCE_MS / 1000} s: it was not applied`,
+    `clients ask for more writes than the cluster can commit, and this one has waited for ${MAX_WAIT_MS / 1000} s: it was not applied`,
   )
 }

@@ -27,7 +27,7 @@ const PROGRAM_BYTES: number = 24 * MIB
 const DATA_SHARE = 0.4
 /** The share of the machine's memory used for data by default. */
 const MACHINE_SHARE = 0.5
-const LEAST_BYTES: number = MIB
+const MIN_BYTES: number = MIB
 
 /**
  * Computes the memory limits of this process.
@@ -37,7 +37,7 @@ export function limitsOfProcess(wantedBytes: number | null): DataLimits {
   if (wantedBytes === 0) return NO_LIMITS
   const limit = getHeapStatistics().heap_size_limit
   const oldSpaceBytes = Math.max(limit - NEW_SPACE_BYTES, DATA_SHARE * limit)
-  const heapBytes = Math.max(LEAST_BYTES, DATA_SHARE * (oldSpaceBytes - PROGRAM_BYTES))
+  const heapBytes = Math.max(MIN_BYTES, DATA_SHARE * (oldSpaceBytes - PROGRAM_BYTES))
   const machineBytes = Math.min(totalmem(), process.constrainedMemory() || Number.POSITIVE_INFINITY)
   return { allBytes: wantedBytes ?? inMegabytes(MACHINE_SHARE * machineBytes), heapBytes: inMegabytes(heapBytes) }
 }
@@ -69,13 +69,13 @@ function orInfinity(bytes: number): number {
   return bytes > 0 ? bytes : Number.POSITIVE_INFINITY
 }
 
-export class DataRoom {
+export class DataCapacity {
   #own: DataLimits
   readonly #state: () => Pick<KvState, 'bytes' | 'heapBytes'>
   /** The lowest limits among all members. */
   #limits: DataLimits
   /** Bytes reserved for in-flight writes. */
-  #expectedBytes = 0
+  #reservedBytes = 0
 
   constructor(own: DataLimits, state: () => Pick<KvState, 'bytes' | 'heapBytes'>) {
     this.#own = own
@@ -117,21 +117,21 @@ export class DataRoom {
   get isFull(): boolean {
     const { bytes, heapBytes } = this.#state()
     const { allBytes, heapBytes: mostInHeap } = this.#limits
-    return bytes + this.#expectedBytes >= allBytes || heapBytes + this.#expectedBytes >= mostInHeap
+    return bytes + this.#reservedBytes >= allBytes || heapBytes + this.#reservedBytes >= mostInHeap
   }
 
   /** Reserves the bytes that a write may add, until `call` settles. */
   async during<T>(addedBytes: number, call: () => Promise<T>): Promise<T> {
-    this.expect(addedBytes)
+    this.reserve(addedBytes)
     try {
       return await call()
     } finally {
-      this.expect(-addedBytes)
+      this.reserve(-addedBytes)
     }
   }
 
   /** Reserves the bytes that a write may add. Call again with the negated amount to release them. */
-  expect(addedBytes: number): void {
-    this.#expectedBytes += addedBytes
+  reserve(addedBytes: number): void {
+    this.#reservedBytes += addedBytes
   }
 }

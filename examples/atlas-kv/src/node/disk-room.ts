@@ -2,9 +2,9 @@
 import { statfs } from 'node:fs/promises'
 import { setTimeout as wait } from 'node:timers/promises'
 
-const PATIENCE_MS = 250
+const TIMEOUT_MS = 250
 
-export interface DiskRoom {
+export interface DiskSpace {
   /** Bytes available to an unprivileged process. */
   readonly freeBytes: number
   readonly sizeBytes: number
@@ -14,17 +14,17 @@ export interface DiskRoom {
 }
 
 /** Returns a function that queries the disk's free space. It resolves to null if the query fails or times out. */
-export function diskRoomOf(directory: string): () => Promise<DiskRoom | null> {
-  let asked: Promise<DiskRoom | null> | null = null
+export function diskSpaceOf(directory: string): () => Promise<DiskSpace | null> {
+  let pending: Promise<DiskSpace | null> | null = null
   return async () => {
-    asked ??= roomOf(directory).finally(() => {
-      asked = null
+    pending ??= querySpace(directory).finally(() => {
+      pending = null
     })
-    return await Promise.race([asked, wait(PATIENCE_MS, null, { ref: false })])
+    return await Promise.race([pending, wait(TIMEOUT_MS, null, { ref: false })])
   }
 }
 
-async function roomOf(directory: string): Promise<DiskRoom | null> {
+async function querySpace(directory: string): Promise<DiskSpace | null> {
   try {
     const { bsize, bavail, blocks, ffree, files } = await statfs(directory)
     return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize, freeInodes: ffree, inodes: files }

@@ -4,7 +4,7 @@
 // session if one is free. All connections share a small pool of sessions, because each session costs a log entry and a
 // record on every node.
 import { isRaftError, type Proposed, RaftError, type RaftNode, type Session } from 'helios-raft'
-import { answersWithValue, bytesIn } from '../state-machine/answers.js'
+import { returnsValue, bytesIn } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 
 /** Maximum number of sessions per node. When all are in use, writes share them. */
@@ -30,13 +30,13 @@ interface ForwardedWrite {
   readonly sizeBytes: number
 }
 
-interface Lane {
+interface PooledSession {
   readonly session: Promise<Session<KvCommand, KvResult>>
   users: number
 }
 
 interface Turn {
-  readonly lane: Lane
+  readonly lane: PooledSession
   count: number
   sizeBytes: number
 }
@@ -44,7 +44,7 @@ interface Turn {
 export class ForwardSessions {
   readonly #node: SessionNode
   /** Sessions that accept writes. A removed session is closed once its last write has finished. */
-  readonly #lanes = new Set<Lane>()
+  readonly #pool = new Set<PooledSession>()
   /** The session that takes this turn's writes, and how much has been assigned to it. */
   #current: Turn | null = null
 
@@ -60,18 +60,18 @@ export class ForwardSessions {
   async propose(write: ForwardedWrite, timeLeftMs: () => number): Promise<readonly Proposed<KvResult>[]> {
     for (;;) {
       try {
-        return await this.#proposeIn(this.#laneOf(write, timeLeftMs()), write.commands, timeLeftMs)
+        return await this.#proposeIn(this.#sessionFor(write, timeLeftMs()), write.commands, timeLeftMs)
       } catch (error) {
-        const isForgotten = isRaftError(error, 'RAFT_SESSION_EXPIRED') && error.outcome === 'rejected'
-        if (!isForgotten || timeLeftMs() === 0) throw error
+        const isExpired = isRaftError(error, 'RAFT_SESSION_EXPIRED') && error.outcome === 'rejected'
+        if (!isExpired || timeLeftMs() === 0) throw error
         // Idle sessions are at least as old, so they have expired too.
-        for (const lane of this.#lanes) if (lane.users === 0) this.#lanes.delete(lane)
+        for (const lane of this.#pool) if (lane.users === 0) this.#pool.delete(lane)
       }
     }
   }
 
   async #proposeIn(
-    lane: Lane,
+    lane: PooledSession,
     commands: readonly KvCommand[],
     timeLeftMs: () => number,
   ): Promise<readonly Proposed<KvResult>[]> {
@@ -79,29 +79,29 @@ export class ForwardSessions {
     try {
       const session = await lane.session
       const proposed = await session.proposeMany(commands, { timeoutMs: timeLeftMs() })
-      if (proposed.reduce((sum, { result }) => sum + bytesIn(result), 0) > MAX_KEPT_BYTES) this.#lanes.delete(lane)
+      if (proposed.reduce((sum, { result }) => sum + bytesIn(result), 0) > MAX_KEPT_BYTES) this.#pool.delete(lane)
       return proposed
     } catch (error) {
       // The session may have cached a result that never arrived here and that exceeds MAX_KEPT_BYTES.
-      const mayKeepValue = isRaftError(error) && error.outcome === 'unknown' && commands.some(answersWithValue)
-      if (mayKeepValue || isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#lanes.delete(lane)
+      const mayKeepValue = isRaftError(error) && error.outcome === 'unknown' && commands.some(returnsValue)
+      if (mayKeepValue || isRaftError(error, 'RAFT_SESSION_EXPIRED')) this.#pool.delete(lane)
       throw error
     } finally {
       lane.users -= 1
-      if (lane.users === 0 && !this.#lanes.has(lane)) close(lane)
+      if (lane.users === 0 && !this.#pool.has(lane)) close(lane)
     }
   }
 
   /** Returns the session already in use in this turn, or another one if that session's batch is full. */
-  #laneOf({ commands, sizeBytes }: ForwardedWrite, timeLeftMs: number): Lane {
+  #sessionFor({ commands, sizeBytes }: ForwardedWrite, timeLeftMs: number): PooledSession {
     // A session caches a proposal's results until the next proposal, so allow at most one result that may be as large
     // as a value.
-    if (commands.some(answersWithValue)) return this.#take(timeLeftMs)
+    if (commands.some(returnsValue)) return this.#take(timeLeftMs)
     if (this.#current === null) queueMicrotask(() => (this.#current = null))
     let current = this.#current
     const hasRoom =
       current !== null &&
-      this.#lanes.has(current.lane) &&
+      this.#pool.has(current.lane) &&
       current.count + commands.length <= TURN_COMMANDS &&
       current.sizeBytes + sizeBytes <= TURN_BYTES
     if (current === null || !hasRoom) current = { lane: this.#take(timeLeftMs), count: 0, sizeBytes: 0 }
@@ -112,29 +112,29 @@ export class ForwardSessions {
   }
 
   /** Returns an idle session, else a new one, else the session with the fewest writes. */
-  #take(timeLeftMs: number): Lane {
-    let best: Lane | null = null
-    for (const lane of this.#lanes) {
+  #take(timeLeftMs: number): PooledSession {
+    let best: PooledSession | null = null
+    for (const lane of this.#pool) {
       if (lane.users === 0) return lane
       if (best === null || lane.users < best.users) best = lane
     }
-    return best === null || this.#lanes.size < MAX_FORWARD_SESSIONS ? this.#open(timeLeftMs) : best
+    return best === null || this.#pool.size < MAX_FORWARD_SESSIONS ? this.#open(timeLeftMs) : best
   }
 
-  #open(timeLeftMs: number): Lane {
+  #open(timeLeftMs: number): PooledSession {
     const options = { ttlMs: SESSION_TTL_MS, timeoutMs: timeLeftMs, forgetAbandonedCalls: true }
     const session = this.#node.openSession(options).catch((error: unknown) => {
-      this.#lanes.delete(lane)
-      throw unsent(error)
+      this.#pool.delete(lane)
+      throw asRejected(error)
     })
-    const lane: Lane = { session, users: 0 }
-    this.#lanes.add(lane)
+    const lane: PooledSession = { session, users: 0 }
+    this.#pool.add(lane)
     return lane
   }
 }
 
 /** Closes a session in the background, ignoring errors. */
-function close({ session }: Lane): void {
+function close({ session }: PooledSession): void {
   session.then((opened) => opened.close({ timeoutMs: CLOSE_MS })).catch(() => {})
 }
 
@@ -142,7 +142,7 @@ function close({ session }: Lane): void {
  * Converts a failure to open a session into a `rejected` error: the session may or may not exist, but no write was sent
  * through it.
  */
-function unsent(error: unknown): unknown {
+function asRejected(error: unknown): unknown {
   if (!isRaftError(error) || error.outcome === 'rejected') return error
   return new RaftError(error.code, `no session could be opened: ${error.message}`, { cause: error })
 }

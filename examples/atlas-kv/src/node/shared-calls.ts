@@ -18,16 +18,16 @@ interface Asked<Request, Answer> {
 export class SharedCalls<Request, Answer> {
   readonly #options: SharedCallsOptions<Request, Answer>
   /** Queued requests, in arrival order. The first `#begunCount` of them go into the next call. */
-  #asked: Asked<Request, Answer>[] = []
+  #queue: Asked<Request, Answer>[] = []
   #begunCount = 0
 
   constructor(options: SharedCallsOptions<Request, Answer>) {
     this.#options = options
   }
 
-  ask(request: Request): Promise<Answer> {
+  enqueue(request: Request): Promise<Answer> {
     return new Promise((resolve, reject) => {
-      this.#asked.push({ request, resolve, reject })
+      this.#queue.push({ request, resolve, reject })
       this.#options.turns.begin(this.#onBegun)
     })
   }
@@ -40,7 +40,7 @@ export class SharedCalls<Request, Answer> {
 
   async #call(): Promise<void> {
     const { turns, call } = this.#options
-    const begun = this.#asked.splice(0, this.#begunCount)
+    const begun = this.#queue.splice(0, this.#begunCount)
     this.#begunCount = 0
     try {
       const answers = await call(begun.map(({ request }) => request))

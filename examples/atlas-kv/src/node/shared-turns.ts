@@ -11,12 +11,12 @@ interface SharedTurnsOptions {
   /** Returns monotonic time, in ms. */
   readonly now: () => number
   /** Schedules a callback to run after the I/O of the current event loop turn. @defaultValue setImmediate */
-  readonly nextTurn?: (look: () => void) => void
+  readonly nextTurn?: (callback: () => void) => void
 }
 
 export class SharedTurns {
   readonly #options: SharedTurnsOptions
-  readonly #nextTurn: (look: () => void) => void
+  readonly #nextTurn: (callback: () => void) => void
   /** Callbacks that start the waiting calls. */
   #waiting: (() => void)[] = []
   #beganAt = 0
@@ -25,11 +25,11 @@ export class SharedTurns {
   /** Number of calls in flight. */
   #openCount = 0
   /** Whether several clients are making calls concurrently. */
-  #hasCompany = false
+  #isConcurrent = false
 
   constructor(options: SharedTurnsOptions) {
     this.#options = options
-    this.#nextTurn = options.nextTurn ?? ((look) => void setImmediate(look))
+    this.#nextTurn = options.nextTurn ?? ((callback) => void setImmediate(callback))
   }
 
   /** Starts the call, immediately or after a short delay, and settles with its outcome. */
@@ -44,8 +44,8 @@ export class SharedTurns {
 
   /** Like `run`, for callers that report completion themselves with `end`. Calls start in arrival order. */
   begin(call: () => void): void {
-    this.#hasCompany ||= this.#openCount > 0
-    if (this.#hasCompany) {
+    this.#isConcurrent ||= this.#openCount > 0
+    if (this.#isConcurrent) {
       this.#add(call)
       return
     }
@@ -63,19 +63,19 @@ export class SharedTurns {
     if (this.#waiting.length > 1) return
     this.#beganAt = this.#options.now()
     this.#seenCount = 0
-    this.#nextTurn(() => this.#look())
+    this.#nextTurn(() => this.#poll())
   }
 
-  #look(): void {
+  #poll(): void {
     const isGrowing = this.#waiting.length > this.#seenCount
     this.#seenCount = this.#waiting.length
     if (isGrowing && this.#options.now() - this.#beganAt < GATHER_MS) {
-      this.#nextTurn(() => this.#look())
+      this.#nextTurn(() => this.#poll())
       return
     }
     const waiting = this.#waiting
     this.#waiting = []
-    this.#hasCompany = waiting.length > 1
+    this.#isConcurrent = waiting.length > 1
     this.#openCount += waiting.length
     for (const begin of waiting) begin()
   }

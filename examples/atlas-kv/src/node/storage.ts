@@ -7,7 +7,7 @@ import { type LogKind, logKindIn } from 'helios-raft/files'
 import { levelStorage } from 'helios-raft/level'
 import { walStorage } from 'helios-raft/wal'
 import type { AtlasOptions } from '../config/options.js'
-import { NEW_STORE } from '../config/store.js'
+import { DEFAULT_STORE } from '../config/store.js'
 import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
 import { directoryError, reasonOf } from './start-error.js'
@@ -44,11 +44,11 @@ export async function storageFor(directory: string, wanted: LogKind | null, flag
       `${JSON.stringify(directory)} holds a log in the store ${found}, but ${wanted} is asked for: leave --store and ATLAS_STORE out to keep using that log, or choose another directory`,
     )
   }
-  return storageOf(directory, found ?? wanted ?? NEW_STORE, found !== null)
+  return storageOf(directory, found ?? wanted ?? DEFAULT_STORE, found !== null)
 }
 
 /** Like `storageFor`, but requires an existing log and creates nothing. Throws StartError. */
-export async function storageIn(directory: string, flag: string): Promise<NodeStorage> {
+export async function existingStorage(directory: string, flag: string): Promise<NodeStorage> {
   const cannot = `cannot read ${JSON.stringify(directory)} (${flag})`
   await stat(directory).catch((error: unknown) => {
     throw new StartError(`${cannot}: ${reasonOf(error)}`, { cause: error })
@@ -70,13 +70,13 @@ async function makeDataDirectory(directory: string, flag: string): Promise<void>
  * call concurrently for the same directories.
  */
 async function makeDirectory(path: string): Promise<void> {
-  if (await isMade(path)) return
+  if (await tryMakeDirectory(path)) return
   await makeDirectory(dirname(path))
-  if (!(await isMade(path))) throw Object.assign(new Error(`cannot make ${path}`), { code: 'ENOENT' })
+  if (!(await tryMakeDirectory(path))) throw Object.assign(new Error(`cannot make ${path}`), { code: 'ENOENT' })
 }
 
 /** Creates the directory unless it exists. Returns false if its parent is missing. */
-async function isMade(path: string): Promise<boolean> {
+async function tryMakeDirectory(path: string): Promise<boolean> {
   try {
     await mkdir(path, { mode: OWNER_ONLY })
     return true

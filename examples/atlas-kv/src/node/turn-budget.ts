@@ -38,7 +38,7 @@ export class TurnBudget {
   next(): Promise<void> {
     return new Promise((resolve) => {
       this.#waiting.push(resolve)
-      setImmediate(() => this.#letOneGo())
+      setImmediate(() => this.#resumeNext())
     })
   }
 
@@ -46,8 +46,8 @@ export class TurnBudget {
    * Resumes the oldest waiter. Scheduled once per waiter, so each waiter's work runs before the budget is checked for
    * the next.
    */
-  #letOneGo(): void {
-    if (this.isSpent) setImmediate(() => this.#letOneGo())
+  #resumeNext(): void {
+    if (this.isSpent) setImmediate(() => this.#resumeNext())
     else this.#waiting.shift()?.()
   }
 }

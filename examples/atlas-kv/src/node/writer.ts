@@ -2,11 +2,11 @@
 // them through a session, so that it can resend them after a leader change without applying anything twice. A leader
 // doesn't need that overhead: if it loses leadership but stays up, it still learns the outcome of its writes.
 import { isRaftError, type Proposed, RaftError, type RaftNode } from 'helios-raft'
-import { answersWithValue } from '../state-machine/answers.js'
+import { returnsValue } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize } from '../state-machine/command-codec.js'
 import { Admission } from './admission.js'
-import { DataRoom, NO_LIMITS } from './data-room.js'
+import { DataCapacity, NO_LIMITS } from './data-room.js'
 import { ForwardSessions } from './forward-sessions.js'
 import { growthOf } from './growth.js'
 import { SharedTurns } from './shared-turns.js'
@@ -21,7 +21,7 @@ interface WriterOptions {
   /** Returns monotonic time, in ms. */
   readonly now: () => number
   /** Tracks the memory limits for data. @defaultValue no limits */
-  readonly room?: DataRoom
+  readonly room?: DataCapacity
   /** Whether writes join their callers' traces, which adds overhead to each write. @defaultValue false */
   readonly isTraced?: boolean
 }
@@ -39,7 +39,7 @@ interface Write {
 
 export class Writer {
   /** The remaining capacity for data. Callers check it before a write that adds data. */
-  readonly room: DataRoom
+  readonly room: DataCapacity
   readonly #options: WriterOptions
   readonly #sessions: ForwardSessions
   readonly #turns: SharedTurns
@@ -47,7 +47,7 @@ export class Writer {
 
   constructor(options: WriterOptions) {
     this.#options = options
-    this.room = options.room ?? new DataRoom(NO_LIMITS, () => ({ bytes: 0, heapBytes: 0 }))
+    this.room = options.room ?? new DataCapacity(NO_LIMITS, () => ({ bytes: 0, heapBytes: 0 }))
     this.#sessions = new ForwardSessions(options.node)
     this.#turns = new SharedTurns({ now: options.now })
     this.#admission = new Admission({ now: options.now })
@@ -58,7 +58,7 @@ export class Writer {
    * next one, so only one of them may be as large as a value.
    */
   endsAppend(command: KvCommand): boolean {
-    return answersWithValue(command) && !this.#options.node.isLeader
+    return returnsValue(command) && !this.#options.node.isLeader
   }
 
   /**
@@ -67,7 +67,7 @@ export class Writer {
    */
   write(commands: readonly KvCommand[], ageMs = 0): Promise<Results> {
     const write = writeOf(commands)
-    if (this.#isUsual(commands) && this.#admission.enter(write)) return this.#writeAtOnce(write)
+    if (this.#canUseFastPath(commands) && this.#admission.enter(write)) return this.#writeFast(write)
     return this.#admit(write, () => this.#write(write, this.#deadline()), ageMs)
   }
 
@@ -89,21 +89,21 @@ export class Writer {
     return this.room.during(addedBytes, () => this.#admission.run({ count, sizeBytes, ageMs }, call))
   }
 
-  #isUsual(commands: readonly KvCommand[]): boolean {
+  #canUseFastPath(commands: readonly KvCommand[]): boolean {
     const { node, isTraced = false } = this.#options
-    return !isTraced && node.isLeader && isForSession(commands)
+    return !isTraced && node.isLeader && canUseSession(commands)
   }
 
   /** Fast path of `#write` on a leader. It uses fewer promises, because they cost more than most commands do. */
-  #writeAtOnce(write: Write): Promise<Results> {
+  #writeFast(write: Write): Promise<Results> {
     const { commands, addedBytes } = write
     const timeLeftMs = this.#deadline()
     const leave = (isAnswered: boolean): void => {
       this.#turns.end(1)
-      this.room.expect(-addedBytes)
+      this.room.reserve(-addedBytes)
       this.#admission.leave(write, isAnswered)
     }
-    this.room.expect(addedBytes)
+    this.room.reserve(addedBytes)
     return new Promise((resolve, reject) => {
       const onResults = (results: Results): void => {
         leave(true)
@@ -111,7 +111,7 @@ export class Writer {
       }
       const onError = (error: unknown): void => {
         leave(false)
-        if (isLost(error)) resolve(this.#admit(write, () => this.#passOn(write, timeLeftMs), 0))
+        if (isRejectedAsNonLeader(error)) resolve(this.#admit(write, () => this.#forward(write, timeLeftMs), 0))
         else reject(error)
       }
       this.#turns.begin(() => void this.#append(commands).then(onResults, onError))
@@ -127,23 +127,23 @@ export class Writer {
   async #write(write: Write, timeLeftMs: () => number): Promise<Results> {
     const { node } = this.#options
     const { commands } = write
-    if (!isForSession(commands)) return node.proposeMany(commands)
+    if (!canUseSession(commands)) return node.proposeMany(commands)
     if (node.isLeader) {
       try {
         return await this.#turns.run(() => this.#append(commands))
       } catch (error) {
-        if (!isLost(error)) throw error
+        if (!isRejectedAsNonLeader(error)) throw error
       }
     }
-    return this.#passOn(write, timeLeftMs)
+    return this.#forward(write, timeLeftMs)
   }
 
   /** Forwards a write to the leader. Writes that start in the same turn are sent together. */
-  #passOn(write: Write, timeLeftMs: () => number): Promise<Results> {
-    return this.#turns.run(() => this.#proposeElsewhere(write, timeLeftMs))
+  #forward(write: Write, timeLeftMs: () => number): Promise<Results> {
+    return this.#turns.run(() => this.#proposeViaSession(write, timeLeftMs))
   }
 
-  async #proposeElsewhere(write: Write, timeLeftMs: () => number): Promise<Results> {
+  async #proposeViaSession(write: Write, timeLeftMs: () => number): Promise<Results> {
     try {
       return await this.#sessions.propose(write, timeLeftMs)
     } catch (error) {
@@ -176,15 +176,15 @@ function writeOf(commands: readonly KvCommand[]): Write {
  * Returns whether the commands may go through a session. A session caches the results of an append, so only the last
  * one may be as large as a value.
  */
-function isForSession(commands: readonly KvCommand[]): boolean {
+function canUseSession(commands: readonly KvCommand[]): boolean {
   for (let at = commands.length - 2; at >= 0; at--) {
     const command = commands[at]
-    if (command !== undefined && answersWithValue(command)) return false
+    if (command !== undefined && returnsValue(command)) return false
   }
   return true
 }
 
 /** Returns whether the error means that this node is no longer the leader and the write was not applied. */
-function isLost(error: unknown): boolean {
+function isRejectedAsNonLeader(error: unknown): boolean {
   return isRaftError(error, 'RAFT_LEADERSHIP_LOST', 'RAFT_NOT_LEADER') && error.outcome === 'rejected'
 }

@@ -7,9 +7,9 @@ import { INLINE_BYTES } from './limits.js'
 
 const [LF, CR, SPACE, STAR, DOLLAR, ZERO, NINE] = [10, 13, 32, 42, 36, 48, 57]
 /** Maximum number of digits in a length. */
-const MOST_DIGITS = 9
+const MAX_DIGITS = 9
 
-export interface Alike {
+export interface SimilarCommands {
   readonly count: number
   /** Offset of the first command that was not skipped. */
   readonly end: number
@@ -20,7 +20,10 @@ export interface Alike {
  * (case-sensitive) as the command at `first`.
  * @param last - the highest offset at which a counted command may begin
  */
-export function commandsAlike(input: Buffer, { first, at, last }: { first: number; at: number; last: number }): Alike {
+export function countSimilarCommands(
+  input: Buffer,
+  { first, at, last }: { first: number; at: number; last: number },
+): SimilarCommands {
   const isArray = input[first] === STAR
   const headBytes = (isArray ? endOfName(input, first) : input.indexOf(SPACE, first) + 1) - first
   let [count, end] = [0, at]
@@ -65,7 +68,7 @@ function lengthAt(input: Buffer, at: number): number {
   let digit = at + 1
   for (; isDigit(input[digit]); digit++) length = 10 * length + (input[digit] ?? 0) - ZERO
   const digits = digit - at - 1
-  return digits === 0 || digits > MOST_DIGITS || (digits > 1 && input[at + 1] === ZERO) ? -1 : length
+  return digits === 0 || digits > MAX_DIGITS || (digits > 1 && input[at + 1] === ZERO) ? -1 : length
 }
 
 /** Returns the offset after a number and its CRLF, or -1 if the line contains anything else. */

@@ -2,10 +2,10 @@
 // rejected, so that the client gets a timely reply and later commands can still succeed. This applies only to a client
 // that keeps sending. A client that sent a long pipeline in one burst is bulk loading: it mostly waits on its own
 // commands and wants all of them run. Nothing is rejected either when there are only a few clients.
-import { PATIENCE_MS } from '../node/admission.js'
+import { MAX_WAIT_MS } from '../node/admission.js'
 
 /** Bytes received within this interval count as one arrival, in ms. */
-const GRAIN_MS = 100
+const ARRIVAL_WINDOW_MS = 100
 /** Approximate maximum spread of arrival times within one batch. */
 const SAME_AGE_MS = 1_000
 /** Bytes that arrive within this interval count as one burst, such as a pipeline sent in one go. */
@@ -17,16 +17,16 @@ const FEW_CLIENTS = 8
  */
 const CATCH_UP_MS = 1_000
 /** The overload ends once no batch has been too old for this long. */
-const OVER_MS = 5_000
+const OVERLOAD_RESET_MS = 5_000
 
 /** Detects sustained overload: commands that keep being too old, across all clients. */
-export class Lateness {
+export class OverloadDetector {
   #since = 0
   #lastAt = Number.NEGATIVE_INFINITY
 
   /** Records a batch that is too old. Returns whether the overload has outlasted the grace period. */
-  lasts(now: number): boolean {
-    if (now - this.#lastAt > OVER_MS) this.#since = now
+  recordLateBatch(now: number): boolean {
+    if (now - this.#lastAt > OVERLOAD_RESET_MS) this.#since = now
     this.#lastAt = now
     return now - this.#since > CATCH_UP_MS
   }
@@ -44,7 +44,7 @@ interface BacklogOptions {
   /** Returns the number of clients currently being served. */
   readonly clients: () => number
   /** Overload detector shared by all connections. */
-  readonly lateness: Lateness
+  readonly lateness: OverloadDetector
 }
 
 export class Backlog {
@@ -66,7 +66,7 @@ export class Backlog {
   add(bytes: number, now: number = this.#options.now()): void {
     this.#totalBytes += bytes
     const last = this.#arrivals.at(-1)
-    if (last !== undefined && (this.#isHeldUp || now - last.at < GRAIN_MS)) last.end = this.#totalBytes
+    if (last !== undefined && (this.#isHeldUp || now - last.at < ARRIVAL_WINDOW_MS)) last.end = this.#totalBytes
     else this.#arrivals.push({ at: now, end: this.#totalBytes })
     if (!this.#isHeldUp) this.#lastAt = now
     this.#isHeldUp = false
@@ -112,7 +112,7 @@ export class Backlog {
   /** Whether the batch is too old and the overload has outlasted the grace period. */
   get isTooLate(): boolean {
     const { lateness, now } = this.#options
-    return this.ageMs > PATIENCE_MS && lateness.lasts(now())
+    return this.ageMs > MAX_WAIT_MS && lateness.recordLateBatch(now())
   }
 
   #arrivalOf(waitingBytes: number): number {

@@ -8,19 +8,19 @@ import { overloaded } from '../node/admission.js'
 import { growthOf } from '../node/growth.js'
 import type { TurnBudget } from '../node/turn-budget.js'
 import type { Writer } from '../node/writer.js'
-import { answersWithValue } from '../state-machine/answers.js'
+import { returnsValue } from '../state-machine/answers.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize } from '../state-machine/command-codec.js'
 import type { Backlog } from './backlog.js'
 import { ACCOUNTED_BYTES } from './client-memory.js'
 import { hashSlot } from './hash-slot.js'
-import type { Inbox, TakenUp } from './inbox.js'
+import type { Inbox, ParsedBatch } from './inbox.js'
 import { ANSWERS_BYTES, REPLY_BYTES } from './limits.js'
 import type { Outbox } from './outbox.js'
 import { LOADING, NO_LEADER, NO_MEMORY, raftErrorLine } from './raft-errors.js'
 import type { Reader } from './reader.js'
 import type { RespHost, Session } from './session.js'
-import { answerBytes, type CallStep, type ReadStep, type ReadValue, type Step, type WriteStep } from './step.js'
+import { replySize, type CallStep, type ReadStep, type ReadValue, type Step, type WriteStep } from './step.js'
 
 /** Same error text as Redis. */
 const ABORTED_BY_MEMORY = `EXECABORT Transaction discarded because of: ${NO_MEMORY}`
@@ -62,19 +62,19 @@ interface Run {
 export class Batch {
   readonly #client: Client
   readonly #backend: Backend
-  readonly #takenUp: TakenUp
+  readonly #parsed: ParsedBatch
   /** Size of the results that have not been written to the outbox yet. */
   #answersBytes = 0
 
   constructor(client: Client, backend: Backend) {
     this.#client = client
     this.#backend = backend
-    this.#takenUp = client.inbox.takeUp(backend.writer.share)
+    this.#parsed = client.inbox.takeBatch(backend.writer.share)
   }
 
   /** Approximate memory used by the batch's commands and results. */
   get heldBytes(): number {
-    return this.#takenUp.bytes + this.#answersBytes
+    return this.#parsed.bytes + this.#answersBytes
   }
 
   /**
@@ -84,7 +84,7 @@ export class Batch {
   async run(): Promise<void> {
     const { session, outbox } = this.#client
     const { reader, turns } = this.#backend
-    const { steps, error } = this.#takenUp
+    const { steps, error } = this.#parsed
     if (steps.length > 1 && turns.isSpent) await turns.next()
     for (let from = 0; from < steps.length; ) {
       const first = steps[from]
@@ -135,7 +135,7 @@ export class Batch {
 
   /** Returns the end of the run of steps that starts at `from`. A run of writes ends early if its replies are large. */
   #endOfRun(from: number): number {
-    const { steps } = this.#takenUp
+    const { steps } = this.#parsed
     const { writer } = this.#backend
     let kind: Step['kind'] = 'answer'
     let [bytes, writesLeft] = [0, writer.share]
@@ -183,7 +183,7 @@ export class Batch {
     if (host.isLoading) return LOADING
     if (step.kind === 'read') return null
     const { followerWrites } = host.settings
-    if (followerWrites === 'forward' || node.isLeader) return tooMuch(step.command, host)
+    if (followerWrites === 'forward' || node.isLeader) return limitError(step.command, host)
     if (followerWrites === 'reject') return "READONLY You can't write against a read only replica."
     const { leader } = node
     if (leader === null) return NO_LEADER
@@ -223,7 +223,7 @@ export class Batch {
 
   /** Accounts for a reply's size, and checks it against the limit, before the reply is encoded. */
   #outcome(value: KvResult | ReadValue): Outcome {
-    const bytes = answerBytes(value)
+    const bytes = replySize(value)
     if (bytes > REPLY_BYTES)
       return { ok: false, line: `ERR the answer has ${bytes} bytes and the limit is ${REPLY_BYTES}: ask for less` }
     this.#answersBytes += bytes
@@ -264,7 +264,7 @@ export class Batch {
 
 /** Estimates the size of a write's reply, in bytes, from the current state. */
 function expectedBytes(command: KvCommand, host: RespHost): number {
-  if (!answersWithValue(command)) return 0
+  if (!returnsValue(command)) return 0
   const bytesAt = (key: string): number => host.machine.state.get(key)?.value.length ?? 0
   // Most scripts return a number or the value of one of their keys.
   if (command.type === 'script') return command.keys.reduce((sum, key) => sum + bytesAt(key), ANSWERS_BYTES / 1024)
@@ -276,7 +276,7 @@ function expectedBytes(command: KvCommand, host: RespHost): number {
  * Returns the error line for a write that exceeds the memory or size limit, or null. Checked up front, so that a
  * command that the log would reject doesn't fail the rest of its batch.
  */
-function tooMuch(command: KvCommand, { room, settings: { commandBytes } }: RespHost): string | null {
+function limitError(command: KvCommand, { room, settings: { commandBytes } }: RespHost): string | null {
   if (room.isFull && growthOf(command) > 0) return command.type === 'transaction' ? ABORTED_BY_MEMORY : NO_MEMORY
   const size = commandSize(command)
   return size > commandBytes ? `ERR command of ${size} bytes is larger than the limit of ${commandBytes}` : null

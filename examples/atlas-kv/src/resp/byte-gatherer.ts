@@ -2,9 +2,9 @@
 // at least doubles each time, so however small the chunks are, each byte is copied only a few times and needs no object
 // of its own.
 
-const LEAST_BYTES = 64
+const MIN_BYTES = 64
 
-export class ByteGatherer {
+export class GrowableBuffer {
   readonly #maxBytes: number
   #memory: Buffer
   #length = 0
@@ -12,7 +12,7 @@ export class ByteGatherer {
   /** @param maxBytes - upper limit on both the allocated memory and the bytes added */
   constructor(firstBytes: number, maxBytes: number = Number.POSITIVE_INFINITY) {
     this.#maxBytes = maxBytes
-    this.#memory = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(firstBytes, LEAST_BYTES)))
+    this.#memory = Buffer.allocUnsafe(Math.min(maxBytes, Math.max(firstBytes, MIN_BYTES)))
   }
 
   /** A view of the bytes added so far. Later additions don't change it. */
@@ -21,12 +21,12 @@ export class ByteGatherer {
   }
 
   /** Returns whether this many bytes can be added without reallocating. */
-  hasRoom(bytes: number): boolean {
+  hasCapacity(bytes: number): boolean {
     return this.#length + bytes <= this.#memory.length
   }
 
   add(bytes: Buffer): void {
-    if (!this.hasRoom(bytes.length)) this.#grow(this.#length + bytes.length)
+    if (!this.hasCapacity(bytes.length)) this.#grow(this.#length + bytes.length)
     this.#memory.set(bytes, this.#length)
     this.#length += bytes.length
   }

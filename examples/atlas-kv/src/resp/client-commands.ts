@@ -5,32 +5,32 @@ import { argument, CommandError, checkedName, SYNTAX_ERROR, wordAt } from './arg
 import type { CommandSpec } from './command-spec.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
-import { answering, commandOf } from './subcommands.js'
+import { immediateSubcommand, commandOf } from './subcommands.js'
 
 export const CLIENT_COMMAND: CommandSpec = commandOf(
   'client',
   [
-    answering(
+    immediateSubcommand(
       { name: 'id', arity: 2, help: ['', 'Return the ID of the current connection.'] },
       (_args, session) => (writer) => writer.integer(session.id),
     ),
-    answering(
+    immediateSubcommand(
       { name: 'info', arity: 2, help: ['', 'Return information about the current client connection.'] },
       (_args, session) => (writer) => writer.verbatim(`${clientLine(session)}\n`),
     ),
-    answering(
+    immediateSubcommand(
       { name: 'list', arity: -2, needs: 'admin', help: ['', 'Return information about client connections.'] },
       list,
     ),
-    answering(
+    immediateSubcommand(
       { name: 'getname', arity: 2, help: ['', 'Return the name of the current connection.'] },
       (_args, session) => (writer) => (session.name === '' ? writer.null() : writer.string(session.name)),
     ),
-    answering(
+    immediateSubcommand(
       { name: 'setname', arity: 3, help: ['<name>', 'Assign the name <name> to the current connection.'] },
       setName,
     ),
-    answering(
+    immediateSubcommand(
       { name: 'setinfo', arity: 4, help: ['(LIB-NAME|LIB-VER) <value>', 'Say which library the client uses.'] },
       setInfo,
     ),

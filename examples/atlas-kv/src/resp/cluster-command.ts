@@ -21,11 +21,11 @@ import { LOADING } from './raft-errors.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
 import { type ReadStep, writeValue } from './step.js'
-import { answering, commandOf, type Subcommand } from './subcommands.js'
+import { immediateSubcommand, commandOf, type Subcommand } from './subcommands.js'
 
 /** Maximum wait for members to announce their addresses. Clients time out after a second. */
 const ANNOUNCEMENT_MS = 600
-const LOOK_MS = 20
+const POLL_MS = 20
 
 export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
   commandOf(
@@ -38,17 +38,17 @@ export const CLUSTER_COMMANDS: readonly CommandSpec[] = [
       map('nodes', 'Return cluster configuration seen by node. Output format:', writeNodes, [
         '<id> <ip:port@bus-port[,hostname]> <flags> <master> <pings> <pongs> <epoch> <link> <slot> ...',
       ]),
-      answering(
+      immediateSubcommand(
         { name: 'info', arity: 2, help: ['', 'Return information about the cluster.'] },
         (_args, session) => (writer) => writer.verbatim(infoText(session)),
       ),
-      answering(
+      immediateSubcommand(
         { name: 'myid', arity: 2, help: ['', 'Return the node id.'] },
         (_args, { host }) =>
           (writer) =>
             writer.string(ownName(host.status())),
       ),
-      answering({ name: 'keyslot', arity: 3, help: ['<key>', 'Return the hash slot for <key>.'] }, (args) => {
+      immediateSubcommand({ name: 'keyslot', arity: 3, help: ['<key>', 'Return the hash slot for <key>.'] }, (args) => {
         const slot = hashSlot(argument(args, 2).toString('latin1'))
         return (writer) => writer.integer(slot)
       }),
@@ -96,7 +96,7 @@ function map(
     else write(writer, nodes, session)
   }
   const run = async (session: Session): Promise<(writer: ReplyWriter) => void> => {
-    await announcements(session)
+    await waitForAnnouncements(session)
     return reply(session, await membersNow(session.host))
   }
   return {
@@ -111,9 +111,9 @@ function map(
 }
 
 /** Resolves when all members have announced their addresses, or after a short wait. */
-async function announcements({ host }: Session): Promise<void> {
+async function waitForAnnouncements({ host }: Session): Promise<void> {
   const end = host.now() + ANNOUNCEMENT_MS
-  while (!haveAnnounced(host.status()) && host.now() < end) await wait(LOOK_MS)
+  while (!haveAnnounced(host.status()) && host.now() < end) await wait(POLL_MS)
 }
 
 function writeSlots(writer: ReplyWriter, { owner, others }: ClusterNodes): void {
@@ -165,10 +165,10 @@ function writeNodes(writer: ReplyWriter, { owner, others }: ClusterNodes, { host
   const line = (node: ClusterNode): string => {
     const role = node === owner ? 'master' : 'slave'
     const flags = [...(node.isSelf ? ['myself'] : []), role, ...(node.isUp ? [] : ['fail'])]
-    const place = `${node.host}:${node.port}@${node.raftPort}`
+    const address = `${node.host}:${node.port}@${node.raftPort}`
     const link = node.isUp ? 'connected' : 'disconnected'
     const [master, slots] = node === owner ? ['-', [`0-${SLOTS - 1}`]] : [owner.name, []]
-    return `${[node.name, place, flags.join(','), master, 0, 0, currentTerm, link, ...slots].join(' ')}\n`
+    return `${[node.name, address, flags.join(','), master, 0, 0, currentTerm, link, ...slots].join(' ')}\n`
   }
   writer.verbatim([owner, ...others].map(line).join(''))
 }

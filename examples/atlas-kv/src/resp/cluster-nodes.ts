@@ -5,7 +5,7 @@ import { createHash } from 'node:crypto'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { Member, RaftStatus } from 'helios-raft'
 import { type ClusterView, clusterView } from '../admin/node-view.js'
-import { type Endpoint, endpointIn, endpointOf } from '../node/addresses.js'
+import { type Endpoint, parseEndpoint, endpointOf } from '../node/addresses.js'
 import type { RespHost, Session } from './session.js'
 
 /** A member that the leader hasn't heard from for this long counts as down. */
@@ -90,5 +90,5 @@ function clusterNode(
 
 /** Returns the address that this client connected to, as a fallback for a node that has announced none. */
 function ownEndpoint({ localAddress }: Session): Endpoint {
-  return endpointIn(localAddress)
+  return parseEndpoint(localAddress)
 }

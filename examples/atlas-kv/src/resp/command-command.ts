@@ -7,7 +7,7 @@ import { categoriesOf } from './command-facts.js'
 import { keysOf } from './command-keys.js'
 import type { CommandSpec } from './command-spec.js'
 import type { ReplyWriter } from './reply-writer.js'
-import { answering, commandOf, type Subcommand } from './subcommands.js'
+import { immediateSubcommand, commandOf, type Subcommand } from './subcommands.js'
 
 /**
  * Creates the spec of COMMAND.
@@ -21,11 +21,11 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
   const command = commandOf(
     'command',
     [
-      answering(
+      immediateSubcommand(
         { name: 'count', arity: 2, help: ['', 'Return the total number of commands in this server.'] },
         () => (writer) => writer.integer(specs().length),
       ),
-      answering(
+      immediateSubcommand(
         { name: 'list', arity: -2, help: ['[FILTERBY (ACLCAT <category>|PATTERN <pattern>)]', 'Return their names.'] },
         (args) => {
           const listed = listedNames(args, specs())
@@ -35,16 +35,16 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
           }
         },
       ),
-      answering(
+      immediateSubcommand(
         { name: 'info', arity: -2, help: ['[<command-name> ...]', 'Return details about commands, or about all.'] },
         (args) => (args.length === 2 ? all : (writer) => writeSpecs(writer, names(args).map(find))),
       ),
       // Interactive clients use the docs for completion, but work without them.
-      answering(
+      immediateSubcommand(
         { name: 'docs', arity: -2, help: ['[<command-name> ...]', 'Nothing: the documentation is that of Redis.'] },
         () => (writer) => writer.map(0),
       ),
-      ...keyQuestions(find),
+      ...keySubcommands(find),
     ],
     ['loading', 'stale'],
   )
@@ -57,11 +57,11 @@ export function commandCommand(specs: () => readonly CommandSpec[]): CommandSpec
 }
 
 /** Returns the GETKEYS and GETKEYSANDFLAGS subcommands. */
-function keyQuestions(find: (name: string) => Described | undefined): readonly Subcommand[] {
+function keySubcommands(find: (name: string) => Described | undefined): readonly Subcommand[] {
   const keysIn = (args: Arguments): ReturnType<typeof keysOf> =>
     keysOf(args.slice(2), find(argument(args, 2).toString('latin1')))
   return [
-    answering(
+    immediateSubcommand(
       { name: 'getkeys', arity: -4, help: ['<full-command>', 'Return the keys of a full command.'] },
       (args) => {
         const keys = keysIn(args)
@@ -71,7 +71,7 @@ function keyQuestions(find: (name: string) => Described | undefined): readonly S
         }
       },
     ),
-    answering(
+    immediateSubcommand(
       { name: 'getkeysandflags', arity: -4, help: ['<full-command>', 'Return the keys, and how each is used.'] },
       (args) => {
         const keys = keysIn(args)

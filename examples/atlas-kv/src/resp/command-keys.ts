@@ -4,7 +4,7 @@ import { argument, CommandError } from './arguments.js'
 import { keyUsesOf } from './command-facts.js'
 import type { CommandSpec } from './command-spec.js'
 
-type Places = Pick<CommandSpec, 'name' | 'arity' | 'flags' | 'keys'>
+type KeyedCommand = Pick<CommandSpec, 'name' | 'arity' | 'flags' | 'keys'>
 
 export interface KeySpec {
   readonly note: string | null
@@ -19,7 +19,7 @@ export interface KeySpec {
   readonly step: number
 }
 
-export function keySpecsOf({ name, flags, keys: [first, last, step] }: Places): readonly KeySpec[] {
+export function keySpecsOf({ name, flags, keys: [first, last, step] }: KeyedCommand): readonly KeySpec[] {
   const isCounted = flags.includes('movablekeys')
   if (first === 0 && !isCounted) return []
   const uses = keyUsesOf(name, flags)
@@ -37,7 +37,7 @@ export function keySpecsOf({ name, flags, keys: [first, last, step] }: Places): 
  */
 export function keysOf(
   args: Arguments,
-  spec: Places | undefined,
+  spec: KeyedCommand | undefined,
 ): readonly { readonly key: Buffer; readonly flags: readonly string[] }[] {
   if (spec === undefined) throw new CommandError('ERR Invalid command specified')
   const specs = keySpecsOf(spec)

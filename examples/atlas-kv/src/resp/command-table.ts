@@ -9,7 +9,7 @@ import type { CommandSpec } from './command-spec.js'
 import { CONNECTION_COMMANDS } from './connection-commands.js'
 import { CONSISTENCY_COMMANDS } from './consistency-commands.js'
 import { DATA_SPECS } from './data-specs.js'
-import { NotYet, TooOld } from './data-version.js'
+import { VersionPending, VersionUnsupported } from './data-version.js'
 import { LOGIN_COMMANDS } from './login-commands.js'
 import { RAFT_COMMANDS } from './raft-command.js'
 import { SCRIPT_COMMANDS } from './script-commands.js'
@@ -34,8 +34,8 @@ const SPECS: readonly CommandSpec[] = [
   commandCommand(() => SPECS),
 ]
 const TABLE: ReadonlyMap<string, CommandSpec> = new Map(SPECS.map((spec) => [spec.name, spec]))
-/** The most common commands, keyed by `lettersOf`, so that no string is created for their names. */
-const SHORT: ReadonlyMap<number, CommandSpec> = new Map(SPECS.map((spec) => [lettersOf(Buffer.from(spec.name)), spec]))
+/** The most common commands, keyed by `packName`, so that no string is created for their names. */
+const SHORT: ReadonlyMap<number, CommandSpec> = new Map(SPECS.map((spec) => [packName(Buffer.from(spec.name)), spec]))
 
 const LONGEST_NAME = 32
 
@@ -56,12 +56,12 @@ export function flagsOf(name: Buffer): readonly string[] {
 }
 
 function specOf(name: Buffer): CommandSpec | undefined {
-  const letters = lettersOf(name)
+  const letters = packName(name)
   return letters > 0 ? SHORT.get(letters) : TABLE.get(name.toString('latin1', 0, LONGEST_NAME + 1).toLowerCase())
 }
 
 /** Packs a name of one to five letters into a number, ignoring case. Returns 0 for any other name. */
-function lettersOf(name: Uint8Array): number {
+function packName(name: Uint8Array): number {
   if (name.length > 5) return 0
   let letters = 0
   for (let at = 0; at < name.length; at++) {
@@ -79,9 +79,9 @@ export function commandStep(args: Arguments, session: Session): Step {
   // Never record the raw name: it may be a password that was sent without AUTH.
   session.lastCommand = spec?.name ?? ''
   const refusal =
-    spec === undefined ? unknownCommand(args, session) : (formError(spec, args) ?? refusalOf(spec, args, session))
+    spec === undefined ? unknownCommand(args, session) : (arityError(spec, args) ?? refusalOf(spec, args, session))
   if (spec === undefined || refusal !== null) {
-    transaction.spoil()
+    transaction.markFailed()
     if (spec?.name !== 'exec') return errorStep(refusal ?? '')
     transaction.discard(session)
     return errorStep(`EXECABORT Transaction discarded because of: ${refusal?.replace(/^ERR /, '')}`)
@@ -91,15 +91,15 @@ export function commandStep(args: Arguments, session: Session): Step {
     const step = spec.step(args, session)
     return isQueued && !(step.kind === 'call' && step.isPreparation === true) ? transaction.add(step) : step
   } catch (error) {
-    if (error instanceof NotYet) {
+    if (error instanceof VersionPending) {
       const { dataVersion } = session.host
       return { kind: 'call', isPreparation: true, run: () => dataVersion.rise().then(() => ({ again: args })) }
     }
     if (!(error instanceof CommandError)) throw error
     const step = errorStep(error.message)
     // Only a version error aborts the transaction. Any other error is queued, and fails just this command at EXEC.
-    if (error instanceof TooOld) transaction.spoil()
-    return isQueued && !(error instanceof TooOld) ? transaction.add(step) : step
+    if (error instanceof VersionUnsupported) transaction.markFailed()
+    return isQueued && !(error instanceof VersionUnsupported) ? transaction.add(step) : step
   }
 }
 
@@ -107,7 +107,7 @@ export function commandStep(args: Arguments, session: Session): Step {
  * Returns Redis's error text for a wrong number of arguments or an unknown subcommand, or null if the command is
  * well-formed.
  */
-function formError({ name, arity, subcommands }: CommandSpec, args: Arguments): string | null {
+function arityError({ name, arity, subcommands }: CommandSpec, args: Arguments): string | null {
   if (!fits(arity, args)) return wrongArity(name).message
   if (subcommands === undefined || args.length === 1) return null
   const word = wordAt(args, 1).toLowerCase()

@@ -12,7 +12,7 @@ import { LOGIN_FLAGS } from './login-commands.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { RespHost, Session } from './session.js'
 import type { Step } from './step.js'
-import { answering, commandOf } from './subcommands.js'
+import { immediateSubcommand, commandOf } from './subcommands.js'
 
 const QUIT: CommandSpec = {
   name: 'quit',
@@ -48,7 +48,7 @@ export const CONNECTION_COMMANDS: readonly CommandSpec[] = [
   commandOf(
     'config',
     [
-      answering(
+      immediateSubcommand(
         {
           ...{ name: 'get', arity: -3, needs: 'admin' },
           help: ['<pattern>', 'Return parameters matching the glob-like <pattern> and their values.'],

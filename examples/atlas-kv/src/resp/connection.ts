@@ -5,8 +5,8 @@
 //   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
 import type { Socket } from 'node:net'
 import type { ClientFaults } from '../doors/client-faults.js'
-import { endpointIn } from '../node/addresses.js'
-import { Backlog, type Lateness } from './backlog.js'
+import { parseEndpoint } from '../node/addresses.js'
+import { Backlog, type OverloadDetector } from './backlog.js'
 import { type Backend, Batch, type Client } from './batch.js'
 import { ACCOUNTED_BYTES, type ClientMemory, type MemoryHolder } from './client-memory.js'
 import { Inbox } from './inbox.js'
@@ -23,7 +23,7 @@ export interface Shared extends Backend {
   readonly memory: ClientMemory
   /** Connections whose commands are running or waiting to run. */
   readonly atWork: Set<MemoryHolder>
-  readonly lateness: Lateness
+  readonly lateness: OverloadDetector
   readonly faults: ClientFaults | undefined
 }
 
@@ -36,10 +36,10 @@ export class RespConnection implements MemoryHolder {
   #isRunning = false
   #stopping = false
   /** The connection's memory use when it was last reported. */
-  #toldBytes = 0
+  #reportedBytes = 0
   /** Time at which bytes were last received from the client. */
-  #heardAt: number
-  #silenceMs = IDLE_MS
+  #lastReceivedAt: number
+  #idleTimeoutMs = IDLE_MS
 
   constructor(socket: Socket, session: Session, shared: Shared) {
     const { now, counters } = session.host
@@ -57,7 +57,7 @@ export class RespConnection implements MemoryHolder {
     this.session = session
     this.#client = { socket, session, backlog, inbox, outbox, onGrown: account }
     this.#shared = shared
-    this.#heardAt = now()
+    this.#lastReceivedAt = now()
     socket.setNoDelay(true)
     socket.setKeepAlive(true, KEEP_ALIVE_MS)
     socket.setTimeout(IDLE_MS, () => socket.destroy())
@@ -88,12 +88,12 @@ export class RespConnection implements MemoryHolder {
   get waitingMs(): number {
     const { inbox, outbox } = this.#client
     if (this.#isRunning) return outbox.waitingMs
-    return inbox.isWithinCommand ? this.session.host.now() - this.#heardAt : 0
+    return inbox.isWithinCommand ? this.session.host.now() - this.#lastReceivedAt : 0
   }
 
   #receive(chunk: Buffer): void {
-    this.#heardAt = this.session.host.now()
-    this.#client.inbox.receive(chunk, this.#heardAt)
+    this.#lastReceivedAt = this.session.host.now()
+    this.#client.inbox.receive(chunk, this.#lastReceivedAt)
     this.#wake()
     this.#account()
   }
@@ -102,7 +102,7 @@ export class RespConnection implements MemoryHolder {
     if (this.#isRunning || this.#stopping) return
     this.#isRunning = true
     this.#shared.atWork.add(this)
-    this.#limitSilence(IDLE_MS)
+    this.#setIdleTimeout(IDLE_MS)
     this.#running = this.#run()
   }
 
@@ -114,13 +114,13 @@ export class RespConnection implements MemoryHolder {
     const { socket, session, inbox, outbox } = this.#client
     const { turns, atWork } = this.#shared
     try {
-      while (inbox.hasNews && !session.isClosing && !socket.destroyed) {
+      while (inbox.hasInput && !session.isClosing && !socket.destroyed) {
         if (turns.isSpent) await turns.next()
         this.#batch = new Batch(this.#client, this.#shared)
         await this.#batch.run()
         this.#batch = null
         if (!this.#stopping) inbox.resume()
-        if (!inbox.hasNews || outbox.isFull || outbox.isLate) {
+        if (!inbox.hasInput || outbox.isFull || outbox.isLate) {
           const pause = outbox.send()
           if (pause !== undefined) await pause
         }
@@ -133,7 +133,7 @@ export class RespConnection implements MemoryHolder {
       atWork.delete(this)
       this.#batch = null
       this.#account()
-      this.#limitSilence(inbox.isWithinCommand ? STALLED_MS : IDLE_MS)
+      this.#setIdleTimeout(inbox.isWithinCommand ? STALLED_MS : IDLE_MS)
     }
   }
 
@@ -142,16 +142,19 @@ export class RespConnection implements MemoryHolder {
     const queuedBytes = (this.#batch?.heldBytes ?? 0) + session.transaction.heldBytes
     const heldBytes = socket.destroyed ? 0 : inbox.heldBytes + queuedBytes + outbox.heldBytes
     session.heldBytes = heldBytes
-    if (heldBytes === this.#toldBytes || (heldBytes > 0 && Math.abs(heldBytes - this.#toldBytes) < ACCOUNTED_BYTES))
+    if (
+      heldBytes === this.#reportedBytes ||
+      (heldBytes > 0 && Math.abs(heldBytes - this.#reportedBytes) < ACCOUNTED_BYTES)
+    )
       return
-    this.#toldBytes = heldBytes
+    this.#reportedBytes = heldBytes
     this.#shared.memory.hold(this, heldBytes)
   }
 
   /** Sets the socket's idle timeout. */
-  #limitSilence(ms: number): void {
-    if (ms === this.#silenceMs) return
-    this.#silenceMs = ms
+  #setIdleTimeout(ms: number): void {
+    if (ms === this.#idleTimeoutMs) return
+    this.#idleTimeoutMs = ms
     this.#client.socket.setTimeout(ms)
   }
 
@@ -163,7 +166,7 @@ export class RespConnection implements MemoryHolder {
       const { fault, message } = error
       if (fault !== null) {
         session.host.counters.protocolErrors += 1
-        this.#shared.faults?.add(fault, endpointIn(session.address).host, fault === 'badResp' ? message : undefined)
+        this.#shared.faults?.add(fault, parseEndpoint(session.address).host, fault === 'badResp' ? message : undefined)
       }
       outbox.writer.error(`ERR Protocol error: ${message}`)
     } else session.host.report(error)

@@ -1,7 +1,7 @@
 // Specs of the commands that read or write data, and their conversion to steps in the connection's selected database.
 import { isQuery, type KvCommand, type SimpleCommand, versionOf } from '../state-machine/command.js'
 import type { KvQuery } from '../state-machine/queries.js'
-import { answer } from '../state-machine/query.js'
+import { evaluateQuery } from '../state-machine/query.js'
 import type { DataCommand } from '../state-machine/redis/data-command.js'
 import { DATA_COMMANDS } from '../state-machine/redis/data-commands.js'
 import type { Arguments } from './arguments.js'
@@ -40,20 +40,23 @@ function readStep(query: KvQuery, session: Session, reply: ReadStep['reply']): R
   if (database > 0) requireVersion(2, session.host)
   return {
     kind: 'read',
-    command: placed(query, database),
-    query: (state, now) => answer(query, state.database(database), now),
+    command: withDatabase(query, database),
+    query: (state, now) => evaluateQuery(query, state.database(database), now),
     ...(query.type === 'keys' ? { survey: { database, pattern: query.pattern } } : {}),
     reply,
   }
 }
 
 export function writeStep(command: SimpleCommand, session: Session, reply: WriteStep['reply']): WriteStep {
-  const inPlace = placed(command, session.database)
-  requireVersion(versionOf(inPlace), session.host)
-  return { kind: 'write', command: inPlace, reply }
+  const scoped = withDatabase(command, session.database)
+  requireVersion(versionOf(scoped), session.host)
+  return { kind: 'write', command: scoped, reply }
 }
 
 /** Returns the command as it is written to the log: wrapped with its database number, unless that is 0. */
-export function placed(command: SimpleCommand, database: number): Exclude<KvCommand, { type: 'once' | 'transaction' }> {
+export function withDatabase(
+  command: SimpleCommand,
+  database: number,
+): Exclude<KvCommand, { type: 'once' | 'transaction' }> {
   return database === 0 ? command : { type: 'within', database, command }
 }

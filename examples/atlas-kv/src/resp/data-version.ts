@@ -8,8 +8,8 @@ import { CommandError } from './arguments.js'
 import { LOADING, NO_LEADER } from './raft-errors.js'
 
 /** Maximum wait for a version upgrade, in ms. */
-export const RISE_MS = 3_000
-const LOOK_MS = 20
+export const UPGRADE_WAIT_MS = 3_000
+const POLL_MS = 20
 
 export const TOO_OLD =
   'ERR not run: a member of the cluster runs an older release that does not know this command, or knows only database 0. It works when all members run this release'
@@ -28,41 +28,41 @@ export interface DataVersion {
  * Thrown when the cluster may reach the required version shortly. See `Again` in step.ts for how the command is
  * retried.
  */
-export class NotYet extends Error {}
+export class VersionPending extends Error {}
 
 /** Thrown when a member can't run the command, or this node can't determine whether all members can. */
-export class TooOld extends CommandError {}
+export class VersionUnsupported extends CommandError {}
 
-/** Throws NotYet or TooOld unless commands of the given version may be appended to the log. */
+/** Throws VersionPending or VersionUnsupported unless commands of the given version may be appended to the log. */
 export function requireVersion(version: number, { dataVersion }: { readonly dataVersion: DataVersion }): void {
   if (version <= dataVersion.inForce) return
-  throw dataVersion.mayRise ? new NotYet() : new TooOld(dataVersion.refusal)
+  throw dataVersion.mayRise ? new VersionPending() : new VersionUnsupported(dataVersion.refusal)
 }
 
 /** How up to date a node is: it has applied all committed entries, only some, or has no leader and can't be sure. */
 type Standing = 'current' | 'behind' | 'leaderless'
 
-interface StandingStatus {
+interface SyncStatus {
   readonly leader: object | null
   readonly commitIndex: number
   readonly lastApplied: number
 }
 
-export class VersionOfMachine implements DataVersion {
+export class StateMachineVersion implements DataVersion {
   readonly #machine: Pick<KvStateMachine, 'version' | 'versionInForce'>
-  readonly #status: () => StandingStatus
-  readonly #riseMs: number
-  #rising: Promise<void> | null = null
+  readonly #status: () => SyncStatus
+  readonly #upgradeWaitMs: number
+  #upgradeWait: Promise<void> | null = null
   /** Total time that commands have waited so far, for each sync state. */
   readonly #waitedMs: Record<Standing, number> = { current: 0, behind: 0, leaderless: 0 }
 
   constructor(
     machine: Pick<KvStateMachine, 'version' | 'versionInForce'>,
-    options: { readonly status: () => StandingStatus; readonly riseMs: number },
+    options: { readonly status: () => SyncStatus; readonly riseMs: number },
   ) {
     this.#machine = machine
     this.#status = options.status
-    this.#riseMs = options.riseMs
+    this.#upgradeWaitMs = options.riseMs
   }
 
   get inForce(): number {
@@ -71,22 +71,26 @@ export class VersionOfMachine implements DataVersion {
 
   /** Allows at least one wait in each sync state, because the entry that raises the version may be in flight. */
   get mayRise(): boolean {
-    const standing = this.#standing
-    return standing !== 'leaderless' && this.#waitedMs[standing] <= this.#riseMs && this.inForce < this.#machine.version
+    const syncState = this.#syncState
+    return (
+      syncState !== 'leaderless' &&
+      this.#waitedMs[syncState] <= this.#upgradeWaitMs &&
+      this.inForce < this.#machine.version
+    )
   }
 
   get refusal(): string {
-    return { current: TOO_OLD, behind: LOADING, leaderless: NO_LEADER }[this.#standing]
+    return { current: TOO_OLD, behind: LOADING, leaderless: NO_LEADER }[this.#syncState]
   }
 
   rise(): Promise<void> {
-    this.#rising ??= this.#wait().finally(() => {
-      this.#rising = null
+    this.#upgradeWait ??= this.#wait().finally(() => {
+      this.#upgradeWait = null
     })
-    return this.#rising
+    return this.#upgradeWait
   }
 
-  get #standing(): Standing {
+  get #syncState(): Standing {
     const { leader, commitIndex, lastApplied } = this.#status()
     return leader === null ? 'leaderless' : lastApplied < commitIndex ? 'behind' : 'current'
   }
@@ -95,8 +99,8 @@ export class VersionOfMachine implements DataVersion {
   async #wait(): Promise<void> {
     const { inForce } = this
     while (this.mayRise && this.inForce === inForce) {
-      await wait(LOOK_MS)
-      this.#waitedMs[this.#standing] += LOOK_MS
+      await wait(POLL_MS)
+      this.#waitedMs[this.#syncState] += POLL_MS
     }
   }
 }

@@ -4,7 +4,7 @@
 export const SLOTS = 16_384
 
 /** CRC lookup table, indexed by byte. */
-const STEPS = Uint16Array.from({ length: 256 }, (_, byte) => {
+const CRC_TABLE = Uint16Array.from({ length: 256 }, (_, byte) => {
   let crc = byte << 8
   for (let bit = 0; bit < 8; bit++) crc = crc & 0x8000 ? (crc << 1) ^ 0x1021 : crc << 1
   return crc
@@ -20,7 +20,7 @@ export function hashSlot(key: string): number {
   const hashed = close > open + 1 ? key.slice(open + 1, close) : key
   let crc = 0
   for (let i = 0; i < hashed.length; i++) {
-    crc = ((crc << 8) & 0xffff) ^ (STEPS[(crc >> 8) ^ hashed.charCodeAt(i)] ?? 0)
+    crc = ((crc << 8) & 0xffff) ^ (CRC_TABLE[(crc >> 8) ^ hashed.charCodeAt(i)] ?? 0)
   }
   return crc % SLOTS
 }

@@ -6,7 +6,7 @@ import type { Arguments } from './arguments.js'
 import type { Backlog } from './backlog.js'
 import { commandStep, flagsOf, NOT_LOGGED_IN } from './command-table.js'
 import { ARGUMENT_COST, BATCH_BYTES, BATCH_COMMANDS, INPUT_BYTES } from './limits.js'
-import { parserLimits, RefusedCommand, RespParser, STRANGER_LIMITS } from './parser.js'
+import { parserLimits, RefusedCommand, RespParser, UNAUTHENTICATED_LIMITS } from './parser.js'
 import { BUSY, NO_MEMORY } from './raft-errors.js'
 import type { Session } from './session.js'
 import { refusalStep, type Step } from './step.js'
@@ -24,7 +24,7 @@ interface InboxOptions {
 }
 
 /** The commands of one batch. */
-export interface TakenUp {
+export interface ParsedBatch {
   readonly steps: readonly Step[]
   /** Memory used by the commands. */
   readonly bytes: number
@@ -35,7 +35,7 @@ export interface TakenUp {
 export class Inbox {
   readonly #options: InboxOptions
   readonly #parser: RespParser
-  #hasNews = false
+  #hasInput = false
   #again: Arguments | null = null
   /** Whether the batch being parsed contains a write. */
   #hasWrites = false
@@ -47,12 +47,12 @@ export class Inbox {
     const { session } = options
     const refusalOf = (name: Buffer): string | null => this.#refusalOf(name)
     const usual = { ...parserLimits(session.host.settings.commandBytes), refusalOf }
-    this.#parser = new RespParser(() => (session.identity === null ? STRANGER_LIMITS : usual))
+    this.#parser = new RespParser(() => (session.identity === null ? UNAUTHENTICATED_LIMITS : usual))
   }
 
-  /** Whether `takeUp` may find a command. */
-  get hasNews(): boolean {
-    return this.#hasNews
+  /** Whether `takeBatch` may find a command. */
+  get hasInput(): boolean {
+    return this.#hasInput
   }
 
   get isWithinCommand(): boolean {
@@ -72,7 +72,7 @@ export class Inbox {
     const { socket, backlog } = this.#options
     backlog.add(chunk.length, now)
     this.#parser.push(chunk)
-    this.#hasNews = true
+    this.#hasInput = true
     if (this.#parser.waitingBytes > INPUT_BYTES) socket.pause()
   }
 
@@ -87,7 +87,7 @@ export class Inbox {
   /** Requeues the last command of the previous batch as the first command of the next. */
   putBack(command: Arguments): void {
     this.#again = command
-    this.#hasNews = true
+    this.#hasInput = true
   }
 
   /**
@@ -95,7 +95,7 @@ export class Inbox {
    * @param writeShare - maximum number of writes. The rest stay unparsed, which makes them cheaper to reject if it
    * comes to that.
    */
-  takeUp(writeShare: number): TakenUp {
+  takeBatch(writeShare: number): ParsedBatch {
     const { session, backlog, turns } = this.#options
     const steps: Step[] = []
     let [bytes, writesLeft] = [0, writeShare]
@@ -127,16 +127,16 @@ export class Inbox {
     } catch (error) {
       return { steps, bytes, error }
     } finally {
-      this.#hasNews = this.#parser.hasRest || (steps.length > 0 && this.#parser.waitingBytes > 0)
+      this.#hasInput = this.#parser.hasRest || (steps.length > 0 && this.#parser.waitingBytes > 0)
     }
   }
 
   /** Rejects a command, and the following commands that fail for the same reason. Returns how many were rejected. */
   #refuse({ line }: RefusedCommand, steps: Step[]): number {
     const { session, backlog } = this.#options
-    session.transaction.spoil()
+    session.transaction.markFailed()
     const lateBytes = this.#isLate && line === BUSY ? backlog.lateBytes(this.#parser.waitingBytes) : 0
-    const more = lateBytes > 0 ? this.#parser.skipAlike(Math.min(lateBytes, REFUSED_BYTES)) : 0
+    const more = lateBytes > 0 ? this.#parser.skipSimilar(Math.min(lateBytes, REFUSED_BYTES)) : 0
     session.host.counters.commandsProcessed += more
     addRefusals(steps, session.identity === null ? NOT_LOGGED_IN : line, 1 + more)
     // Check again, because commands that arrived later may still be on time.

@@ -21,9 +21,9 @@ export const ARGUMENTS_PER_COMMAND = 4
  */
 export const SKIPPED_BYTES: number = 512 * 1024 * 1024
 /** Maximum number of arguments, including the command name, from an unauthenticated client. Same as in Redis. */
-export const STRANGER_ARGUMENTS = 10
+export const UNAUTHENTICATED_ARGUMENTS = 10
 /** Maximum size of one argument from an unauthenticated client, in bytes. */
-export const STRANGER_BULK_BYTES: number = 16 * 1024
+export const UNAUTHENTICATED_BULK_BYTES: number = 16 * 1024
 /** Maximum number of commands parsed per batch. The rest stay unparsed. */
 export const BATCH_COMMANDS = 1024
 /** Maximum bytes of commands parsed per batch. */
@@ -41,7 +41,7 @@ export const CLIENTS_BYTES: number = 512 * 1024 * 1024
 /** Maximum number of concurrent connections. Further clients get an error and are disconnected. */
 export const MAX_CONNECTIONS = 10_000
 /** Time that a rejected client is given to read the error. */
-export const FAREWELL_MS = 1_000
+export const REJECT_LINGER_MS = 1_000
 /** Time within which a connection must authenticate, if a password is required, before it is closed. */
 export const LOGIN_MS: number = 60 * 1000
 /**

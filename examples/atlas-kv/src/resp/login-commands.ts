@@ -1,7 +1,7 @@
 // AUTH, HELLO and RESET, which set a client's identity and protocol version. A password is checked when its command is
 // parsed, not when the reply is written, because later commands in the pipeline already need its permissions.
 import { DEFAULT_USER } from '../access/credentials.js'
-import { endpointIn } from '../node/addresses.js'
+import { parseEndpoint } from '../node/addresses.js'
 import type { Arguments } from './arguments.js'
 import { argument, CommandError, checkedName, SYNTAX_ERROR, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
@@ -17,7 +17,7 @@ const NO_PASSWORD =
   'ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?'
 const HELLO_NEEDS_LOGIN =
   'NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO AUTH <user> <pass> option can be used to authenticate the client and select the RESP protocol version at the same time'
-const CROWDED = 'ERR too many wrong passwords from your address: try again in a second'
+const THROTTLED = 'ERR too many wrong passwords from your address: try again in a second'
 
 /** Maximum bytes of an invalid option that are quoted in the error. */
 const QUOTED_BYTES = 128
@@ -121,14 +121,14 @@ function writeHello(writer: ReplyWriter, session: Session): void {
  * Authenticates the client. A wrong password changes nothing: an authenticated client stays authenticated, as in Redis.
  */
 function logIn(session: Session, name: string, password: Buffer, reply: Reply): Step {
-  const address = endpointIn(session.address).host
+  const address = parseEndpoint(session.address).host
   const answer = session.host.access.logIn({ address, name, password })
   if (!('refused' in answer)) {
     session.identity = answer
     return { kind: 'answer', reply }
   }
   const { refused, delay } = answer
-  const text = refused === 'wrong' ? WRONG_PASSWORD : CROWDED
+  const text = refused === 'wrong' ? WRONG_PASSWORD : THROTTLED
   if (delay === null) return errorStep(text)
   return { kind: 'call', run: () => delay.then(() => (writer) => writer.error(text)) }
 }

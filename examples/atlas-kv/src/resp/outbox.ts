@@ -65,7 +65,7 @@ export class Outbox {
     const { socket, now, onWaiting } = this.#options
     this.#waitingSince = now()
     onWaiting()
-    const timer = this.#limitTime()
+    const timer = this.#startStallTimer()
     await new Promise<void>((resolve) => {
       const done = (): void => {
         socket.off('drain', done)
@@ -84,7 +84,7 @@ export class Outbox {
     const { socket } = this.#options
     if (socket.destroyed) return
     if (this.writer.length > 0) socket.write(this.writer.take(), 'latin1')
-    const timer = this.#limitTime()
+    const timer = this.#startStallTimer()
     socket.on('close', () => clearTimeout(timer))
     socket.destroySoon()
   }
@@ -93,7 +93,7 @@ export class Outbox {
    * Starts the stall timer. The socket's own timeout won't do, because it resets whenever the client reads part of a
    * chunk.
    */
-  #limitTime(): NodeJS.Timeout {
+  #startStallTimer(): NodeJS.Timeout {
     const { socket, onStalled } = this.#options
     return setTimeout(() => {
       onStalled()

@@ -2,9 +2,9 @@
 // commands. It checks each length before trusting it (H91), and holds at most one command plus the bytes it was given.
 // An oversized command is read to its end and discarded, so that the connection's other commands still run. It doesn't
 // know what commands mean.
-import { commandsAlike } from './alike.js'
+import { countSimilarCommands } from './alike.js'
 import type { ClientFault } from '../doors/client-faults.js'
-import { ByteGatherer } from './byte-gatherer.js'
+import { GrowableBuffer } from './byte-gatherer.js'
 import { firstWord, splitInline } from './inline.js'
 import {
   ARGUMENT_COST,
@@ -12,8 +12,8 @@ import {
   COMMAND_BYTES,
   INLINE_BYTES,
   SKIPPED_BYTES,
-  STRANGER_ARGUMENTS,
-  STRANGER_BULK_BYTES,
+  UNAUTHENTICATED_ARGUMENTS,
+  UNAUTHENTICATED_BULK_BYTES,
 } from './limits.js'
 
 /** The rest of the stream can't be parsed. The connection is closed after the error message has been sent. */
@@ -74,14 +74,14 @@ export function parserLimits(commandBytes: number): ParserLimits {
   })
 }
 
-export const USUAL_LIMITS: ParserLimits = parserLimits(COMMAND_BYTES)
+export const DEFAULT_LIMITS: ParserLimits = parserLimits(COMMAND_BYTES)
 
 /** Limits for a client that hasn't authenticated yet. */
-export const STRANGER_LIMITS: ParserLimits = Object.freeze({
-  ...USUAL_LIMITS,
-  argumentCount: STRANGER_ARGUMENTS,
-  bulkBytes: STRANGER_BULK_BYTES,
-  skippedBytes: USUAL_LIMITS.argumentBytes,
+export const UNAUTHENTICATED_LIMITS: ParserLimits = Object.freeze({
+  ...DEFAULT_LIMITS,
+  argumentCount: UNAUTHENTICATED_ARGUMENTS,
+  bulkBytes: UNAUTHENTICATED_BULK_BYTES,
+  skippedBytes: DEFAULT_LIMITS.argumentBytes,
 })
 
 const CR = 13
@@ -94,7 +94,7 @@ const EMPTY = Buffer.alloc(0)
 /** The first byte of a TLS connection, which no typed command starts with. */
 const HANDSHAKE_RECORD = 0x16
 /** Maximum number of headers and arguments parsed in one call, which takes a millisecond or two. */
-const STEPS_AT_ONCE = 4096
+const MAX_STEPS_PER_CALL = 4096
 /** Memory overhead of the Buffer object for one argument. */
 const ARGUMENT_OBJECT_BYTES = 100
 /** Maximum header length: `*` or `$`, nine digits, CR and LF. */
@@ -112,7 +112,7 @@ export class RespParser {
    * Backing storage of `#input` if it was assembled from several chunks. Null if `#input` is a single chunk, as
    * received.
    */
-  #gathered: ByteGatherer | null = null
+  #gathered: GrowableBuffer | null = null
   /** Arguments of the current command, or null between commands. */
   #args: Buffer[] | null = null
   #argsLeft = 0
@@ -124,12 +124,12 @@ export class RespParser {
   /** Bytes of the current bulk string that are still missing. */
   #bulkLeft = 0
   /** The part of the current bulk string received so far, if it spans several chunks. */
-  #bulk: ByteGatherer | null = null
+  #bulk: GrowableBuffer | null = null
   #hasRest = false
   /** Offset in `#input` at which the last command began, or -1 if it began in an earlier chunk. */
   #begunAt = -1
 
-  constructor(limitsNow: () => ParserLimits = () => USUAL_LIMITS) {
+  constructor(limitsNow: () => ParserLimits = () => DEFAULT_LIMITS) {
     this.#limitsNow = limitsNow
     this.#limits = limitsNow()
   }
@@ -164,11 +164,11 @@ export class RespParser {
       this.#at = 0
       return
     }
-    if (this.#gathered?.hasRoom(chunk.length) !== true) {
+    if (this.#gathered?.hasCapacity(chunk.length) !== true) {
       // Usually only a partial command is pending, and is parsed soon. Reserve spare capacity only from the second copy
       // on.
       const spareBytes = this.#gathered === null ? 0 : waitingBytes + chunk.length
-      this.#gathered = new ByteGatherer(waitingBytes + chunk.length + spareBytes)
+      this.#gathered = new GrowableBuffer(waitingBytes + chunk.length + spareBytes)
       this.#gathered.add(this.#input.subarray(this.#at))
       this.#at = 0
     }
@@ -182,7 +182,7 @@ export class RespParser {
    */
   next(): Buffer[] | RefusedCommand | null {
     this.#hasRest = false
-    for (let steps = 0; steps < STEPS_AT_ONCE; steps++) {
+    for (let steps = 0; steps < MAX_STEPS_PER_CALL; steps++) {
       const command = this.#args === null ? this.#begin() : this.#argument()
       if (command === 'more') return null
       if (command !== 'again') return command
@@ -196,9 +196,9 @@ export class RespParser {
    * @param bytes - only commands that begin within this many bytes are skipped
    * @returns the number of skipped commands
    */
-  skipAlike(bytes: number): number {
+  skipSimilar(bytes: number): number {
     if (this.#begunAt < 0 || this.#args !== null) return 0
-    const { count, end } = commandsAlike(this.#input, {
+    const { count, end } = countSimilarCommands(this.#input, {
       first: this.#begunAt,
       at: this.#at,
       last: this.#at + bytes - 1,
@@ -281,7 +281,7 @@ export class RespParser {
     }
     const taken = Math.min(this.#bulkLeft, this.waitingBytes)
     if (this.#refused === null && taken > 0) {
-      this.#bulk ??= new ByteGatherer(taken, this.#bulkLength)
+      this.#bulk ??= new GrowableBuffer(taken, this.#bulkLength)
       this.#bulk.add(this.#input.subarray(this.#at, this.#at + taken))
     }
     this.#at += taken

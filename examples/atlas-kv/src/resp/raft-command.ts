@@ -13,7 +13,7 @@ import { raftStatusText } from './info.js'
 import { LOADING, raftErrorLine } from './raft-errors.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { RespHost, Session } from './session.js'
-import { joinQuestion, judgeSigned, NODES_QUESTION, type Question, STATUS_QUESTION } from './signed-requests.js'
+import { joinRequest, verifySigned, NODES_REQUEST, type RaftRequest, STATUS_REQUEST } from './signed-requests.js'
 import type { CallStep, Step } from './step.js'
 
 type Reply = (writer: ReplyWriter) => void
@@ -130,8 +130,8 @@ const SUBCOMMANDS: readonly Subcommand[] = [
       return {
         kind: 'call',
         run: async (client) => {
-          const request = { text: signature, parts: joinQuestion(spec).parts, needed: 'admin' } as const
-          const verdict = await judgeSigned(host, session, request)
+          const request = { text: signature, parts: joinRequest(spec).parts, needed: 'admin' } as const
+          const verdict = await verifySigned(host, session, request)
           if ('error' in verdict) return (writer) => writer.error(verdict.error)
           const add = call(
             host,
@@ -148,14 +148,14 @@ const SUBCOMMANDS: readonly Subcommand[] = [
     'nothing',
     'RAFT REPORT signature',
     'What atlasctl sends: RAFT STATUS, signed by the password. The answer is signed, too.',
-    signedText(STATUS_QUESTION, raftStatusText),
+    signedText(STATUS_REQUEST, raftStatusText),
   ),
   subcommand(
     'ROSTER',
     'nothing',
     'RAFT ROSTER signature',
     'The same for RAFT NODES.',
-    signedText(NODES_QUESTION, nodesText),
+    signedText(NODES_REQUEST, nodesText),
   ),
   subcommand('HELP', 'read', 'RAFT HELP', 'Prints this.', () => answer(writeHelp)),
 ]
@@ -290,11 +290,11 @@ function writeHelp(writer: ReplyWriter): void {
 }
 
 /** Creates a handler that verifies a signed request and replies with the text and its signature. */
-function signedText({ parts }: Question, textOf: (host: RespHost) => string | Promise<string>): Subcommand['step'] {
+function signedText({ parts }: RaftRequest, textOf: (host: RespHost) => string | Promise<string>): Subcommand['step'] {
   return (args, host, session) => ({
     kind: 'call',
     run: async () => {
-      const verdict = await judgeSigned(host, session, { text: textAt(args, 2), parts, needed: 'read' })
+      const verdict = await verifySigned(host, session, { text: textAt(args, 2), parts, needed: 'read' })
       if ('error' in verdict) return (writer) => writer.error(verdict.error)
       const text = await textOf(host)
       return (writer) => {

@@ -10,7 +10,7 @@ import type { KeyPart } from '../state-machine/key-table.js'
 import type { KvState } from '../state-machine/kv-state.js'
 import { ANSWERS_BYTES, LONG_READS_MS } from './limits.js'
 import type { Session } from './session.js'
-import { answerBytes, type ReadStep, type ReadValue, type SurveyQuery } from './step.js'
+import { replySize, type ReadStep, type ReadValue, type KeysQuery } from './step.js'
 
 interface ReaderOptions {
   readonly node: Pick<RaftNode, 'read'>
@@ -22,7 +22,7 @@ interface ReaderOptions {
   readonly now: () => number
 }
 
-type Found = ReadValue | KeySurvey
+type Found = ReadValue | KeysScan
 
 export class Reader {
   readonly #options: ReaderOptions
@@ -47,13 +47,13 @@ export class Reader {
    */
   read(steps: readonly ReadStep[], session: Session): Promise<readonly ReadValue[]> {
     const consistency = session.readConsistency ?? session.host.settings.readConsistency
-    if (consistency !== 'linearizable') return this.#readAlone(steps, session, consistency)
-    const found = this.#sharedReads.ask(steps)
+    if (consistency !== 'linearizable') return this.#readUnbatched(steps, session, consistency)
+    const found = this.#sharedReads.enqueue(steps)
     const hasSurvey = steps.some(({ survey }) => survey !== undefined)
-    return hasSurvey ? found.then((values) => this.#settled(values)) : (found as Promise<readonly ReadValue[]>)
+    return hasSurvey ? found.then((values) => this.#completeScans(values)) : (found as Promise<readonly ReadValue[]>)
   }
 
-  async #readAlone(
+  async #readUnbatched(
     steps: readonly ReadStep[],
     session: Session,
     consistency: 'lease' | 'local',
@@ -62,17 +62,17 @@ export class Reader {
     const options =
       consistency === 'local' ? { consistency, minIndex: session.lastWriteIndex } : ({ consistency } as const)
     const [values = []] = await this.#read([steps], options)
-    return this.#settled(values)
+    return this.#completeScans(values)
   }
 
   /**
    * Completes any KEYS scans among the values. This happens after the shared read, so other connections in the same
    * round don't wait for the scan.
    */
-  async #settled(values: readonly Found[]): Promise<readonly ReadValue[]> {
+  async #completeScans(values: readonly Found[]): Promise<readonly ReadValue[]> {
     const { turns } = this.#options
     const settled: ReadValue[] = []
-    for (const value of values) settled.push(value instanceof KeySurvey ? await value.run(turns) : value)
+    for (const value of values) settled.push(value instanceof KeysScan ? await value.run(turns) : value)
     return settled
   }
 
@@ -99,12 +99,12 @@ export class Reader {
     let bytes = 0
     for (const step of steps) {
       if (step.survey !== undefined) {
-        values.push(new KeySurvey(machine.state, step.survey))
+        values.push(new KeysScan(machine.state, step.survey))
         break
       }
       const value = step.query(machine.state, now)
       values.push(value)
-      bytes += answerBytes(value)
+      bytes += replySize(value)
       if (bytes > ANSWERS_BYTES || turns.isSpent) break
     }
     return values
@@ -115,12 +115,12 @@ export class Reader {
  * KEYS over a whole database. Takes a point-in-time view of the keys, which copies no data, and scans it over many
  * event loop turns while writes continue.
  */
-class KeySurvey {
+class KeysScan {
   readonly #parts: readonly KeyPart[]
   readonly #logTime: number
   readonly #pattern: ByteString
 
-  constructor(state: KvState, { database, pattern }: SurveyQuery) {
+  constructor(state: KvState, { database, pattern }: KeysQuery) {
     this.#parts = state.database(database).capture()
     this.#logTime = state.logTime
     this.#pattern = pattern

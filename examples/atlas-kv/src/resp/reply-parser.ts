@@ -43,7 +43,7 @@ export class ReplyParser {
     this.#append(chunk)
     const replies: Reply[] = []
     for (let value = this.#next(); value !== undefined; value = this.#next()) {
-      const reply = this.#placed(value)
+      const reply = this.#addValue(value)
       if (reply === undefined) continue
       replies.push(reply)
       this.#replyBytes = 0
@@ -60,9 +60,9 @@ export class ReplyParser {
   #append(chunk: Buffer): void {
     const length = this.#end - this.#start
     if (this.#end + chunk.length > this.#buffer.length) {
-      const room = Buffer.allocUnsafe(Math.max(FIRST_BYTES, 2 * (length + chunk.length)))
-      this.#buffer.copy(room, 0, this.#start, this.#end)
-      this.#buffer = room
+      const grown = Buffer.allocUnsafe(Math.max(FIRST_BYTES, 2 * (length + chunk.length)))
+      this.#buffer.copy(grown, 0, this.#start, this.#end)
+      this.#buffer = grown
       this.#searched -= this.#start
       this.#start = 0
       this.#end = length
@@ -139,7 +139,7 @@ export class ReplyParser {
    * Adds a value to the innermost open array, if any. Returns the reply that the value completes, or undefined while an
    * array is still incomplete.
    */
-  #placed(value: Reply | OpenArray): Reply | undefined {
+  #addValue(value: Reply | OpenArray): Reply | undefined {
     this.#values += 1
     if (this.#values > MAX_VALUES) throw tooLarge()
     if (isOpen(value)) {

@@ -8,17 +8,17 @@ import type { Administration } from '../admin/administration.js'
 import { type Address, formatAddress } from '../config/values.js'
 import type { ClientDescriptors } from '../doors/client-descriptors.js'
 import type { ClientFaults } from '../doors/client-faults.js'
-import type { Door } from '../doors/door.js'
-import { Gatekeeper } from '../doors/gatekeeper.js'
+import type { TlsTerminator } from '../doors/door.js'
+import { SignatureVerifier } from '../doors/gatekeeper.js'
 import { BACKLOG } from '../node/backlog.js'
 import { TurnBudget } from '../node/turn-budget.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
-import { Lateness } from './backlog.js'
+import { OverloadDetector } from './backlog.js'
 import { ClientMemory } from './client-memory.js'
 import { RespConnection, type Shared } from './connection.js'
-import { RISE_MS, VersionOfMachine } from './data-version.js'
-import { COMMAND_BYTES, FAREWELL_MS, LOGIN_MS, MAX_CONNECTIONS, SILENT_MS } from './limits.js'
+import { UPGRADE_WAIT_MS, StateMachineVersion } from './data-version.js'
+import { COMMAND_BYTES, REJECT_LINGER_MS, LOGIN_MS, MAX_CONNECTIONS, SILENT_MS } from './limits.js'
 import { Reader } from './reader.js'
 import { newCounters, type RespHost, type RespSettings, type Session } from './session.js'
 import { Transaction } from './transaction.js'
@@ -37,7 +37,7 @@ export interface RespServerOptions {
   /** @defaultValue true */
   readonly isRaftEnabled?: boolean
   /** TLS termination in front of this server. */
-  readonly door?: Door | null | undefined
+  readonly door?: TlsTerminator | null | undefined
   /** File descriptor budget, shared with the other ports. @defaultValue no limit */
   readonly descriptors?: ClientDescriptors | undefined
   readonly version: string
@@ -50,7 +50,7 @@ export interface RespServerOptions {
   /** @defaultValue 10,000 */
   readonly maxConnections?: number
   /**
-   * How long the first command that needs a newer data version may wait for the upgrade, in ms. @defaultValue RISE_MS
+   * How long the first command that needs a newer data version may wait for the upgrade, in ms. @defaultValue UPGRADE_WAIT_MS
    */
   readonly riseMs?: number
   /** Receives client faults. @defaultValue not reported */
@@ -60,11 +60,11 @@ export interface RespServerOptions {
 }
 
 /** The mutable view of RespHost. Only the server modifies it. */
-type OwnHost = RespHost & { settings: RespSettings; isLoading: boolean }
+type MutableHost = RespHost & { settings: RespSettings; isLoading: boolean }
 
 export class RespServer {
   readonly #options: RespServerOptions
-  readonly #host: OwnHost
+  readonly #host: MutableHost
   readonly #shared: Shared
   readonly #server: Server
   readonly #connections = new Set<RespConnection>()
@@ -82,11 +82,11 @@ export class RespServer {
       turns,
       memory: new ClientMemory(),
       atWork: new Set(),
-      lateness: new Lateness(),
+      lateness: new OverloadDetector(),
       faults,
     }
     this.#server = createServer({ allowHalfOpen: true }, (socket) => this.#accept(socket))
-    options.access.onChange(() => this.#endWithdrawn())
+    options.access.onChange(() => this.#disconnectRevoked())
     options.door?.guard(this.#server)
     options.descriptors?.guard(this.#server, () => {
       this.#host.counters.connectionsReceived += 1
@@ -138,7 +138,7 @@ export class RespServer {
   }
 
   /** Disconnects clients whose password was revoked, so that they must reconnect with a current one. */
-  #endWithdrawn(): void {
+  #disconnectRevoked(): void {
     for (const connection of this.#connections) {
       const { identity } = connection.session
       if (identity !== null && !this.#host.access.accepts(identity)) void connection.drain()
@@ -149,7 +149,7 @@ export class RespServer {
    * Frees a slot by closing the oldest connection that has sent no command or is unauthenticated. Returns false if
    * there is none.
    */
-  #makePlace(): boolean {
+  #freeSlot(): boolean {
     for (const connection of this.#connections) {
       const { lastCommand, connectedAt, identity } = connection.session
       if (this.#host.now() - connectedAt < SILENT_MS) return false
@@ -165,16 +165,16 @@ export class RespServer {
     this.#host.counters.connectionsReceived += 1
     const { maxConnections = MAX_CONNECTIONS, descriptors } = this.#options
     const { size } = this.#connections
-    if ((size >= maxConnections || descriptors?.isShort(size) === true) && !this.#makePlace()) {
+    if ((size >= maxConnections || descriptors?.isExhausted(size) === true) && !this.#freeSlot()) {
       this.#host.counters.connectionsRejected += 1
       descriptors?.countRefusal()
-      turnAway(socket)
+      rejectConnection(socket)
       return
     }
     const session: Session = {
       id: this.#nextId++,
-      address: endOf(socket.remoteAddress, socket.remotePort),
-      localAddress: endOf(socket.localAddress, socket.localPort),
+      address: formatSocketAddress(socket.remoteAddress, socket.remotePort),
+      localAddress: formatSocketAddress(socket.localAddress, socket.localPort),
       isEncrypted: 'encrypted' in socket,
       connectedAt: this.#options.now(),
       name: '',
@@ -194,26 +194,26 @@ export class RespServer {
     const connection = new RespConnection(socket, session, this.#shared)
     this.#connections.add(connection)
     socket.on('close', () => this.#connections.delete(connection))
-    if (session.identity === null) endStranger(connection, socket)
+    if (session.identity === null) startAuthTimeout(connection, socket)
   }
 }
 
-function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnection>): OwnHost {
+function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnection>): MutableHost {
   const { node, writer, machine, admin, access, version, now, report } = options
   const { readConsistency, followerWrites, commandBytes = COMMAND_BYTES, isRaftEnabled = true } = options
   const { maxConnections = MAX_CONNECTIONS, descriptors } = options
-  const maxClients = Math.min(maxConnections, descriptors?.mostServed ?? maxConnections)
+  const maxClients = Math.min(maxConnections, descriptors?.maxClients ?? maxConnections)
   const status: RespHost['status'] = () => node.status()
   return {
     version,
     settings: { port: 0, readConsistency, followerWrites, commandBytes, isRaftEnabled, maxClients },
     isLoading: true,
     machine,
-    dataVersion: new VersionOfMachine(machine, { status, riseMs: options.riseMs ?? RISE_MS }),
+    dataVersion: new StateMachineVersion(machine, { status, riseMs: options.riseMs ?? UPGRADE_WAIT_MS }),
     room: writer.room,
     admin,
     access,
-    gatekeeper: new Gatekeeper(access, () => status().id),
+    gatekeeper: new SignatureVerifier(access, () => status().id),
     counters: newCounters(),
     now,
     status,
@@ -228,16 +228,16 @@ function hostOf(options: RespServerOptions, connections: ReadonlySet<RespConnect
  * Rejects a client because the server is full. Sends the error, and releases the socket even if the client doesn't
  * close it.
  */
-function turnAway(socket: Socket): void {
+function rejectConnection(socket: Socket): void {
   socket.on('error', () => socket.destroy())
-  socket.setTimeout(FAREWELL_MS, () => socket.destroy())
+  socket.setTimeout(REJECT_LINGER_MS, () => socket.destroy())
   // Discard incoming data, or the socket never emits `end`.
   socket.resume()
   socket.end('-ERR max number of clients reached\r\n')
 }
 
 /** Closes the connection unless it authenticates in time, so that unauthenticated clients can't occupy all slots. */
-function endStranger(connection: RespConnection, socket: Socket): void {
+function startAuthTimeout(connection: RespConnection, socket: Socket): void {
   const timer = setTimeout(() => {
     if (connection.session.identity === null) void connection.drain()
   }, LOGIN_MS)
@@ -248,6 +248,6 @@ function endStranger(connection: RespConnection, socket: Socket): void {
  * Formats a socket address as Redis shows it. A server that listens on all interfaces sees 10.0.0.1 as ::ffff:10.0.0.1,
  * so that prefix is stripped.
  */
-function endOf(host = '?', port = 0): string {
+function formatSocketAddress(host = '?', port = 0): string {
   return formatAddress({ host: host.replace(/^::ffff:(?=[\d.]+$)/, ''), port })
 }

@@ -4,10 +4,10 @@ import { may } from '../access/rights.js'
 import { editionOf } from '../lua/edition.js'
 import { luaProgram } from '../lua/lua-programs.js'
 import { type KvResult, NEWEST_VERSION, type ScriptCommand, versionOf } from '../state-machine/command.js'
-import { askScript } from '../state-machine/execute.js'
+import { runReadOnlyScript } from '../state-machine/execute.js'
 import { argument, type Arguments, CommandError, integerAt, keysFrom, wordAt } from './arguments.js'
 import type { CommandSpec } from './command-spec.js'
-import { placed, writeStep } from './data-specs.js'
+import { withDatabase, writeStep } from './data-specs.js'
 import { requireVersion } from './data-version.js'
 import type { ReplyWriter } from './reply-writer.js'
 import type { Session } from './session.js'
@@ -69,12 +69,12 @@ function evaluation(name: string, mayWrite: boolean, step: Evaluate): CommandSpe
 function evaluateKnown(args: Arguments, session: Session, mayWrite: boolean): Step {
   const sha = wordAt(args, 1).toLowerCase()
   const text = session.host.machine.scripts.find(sha)
-  if (text === null) return { kind: 'call', isPreparation: true, run: () => lookAgain(sha, args, session) }
+  if (text === null) return { kind: 'call', isPreparation: true, run: () => retryScriptLookup(sha, args, session) }
   return evaluate([argument(args, 0), text, ...args.slice(2)], session, mayWrite)
 }
 
 /** Catches up with the log and looks the script up again, because it may have just been loaded through another node. */
-async function lookAgain(
+async function retryScriptLookup(
   sha: string,
   args: Arguments,
   session: Session,
@@ -115,7 +115,7 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
   if (transaction.isOpen) requireVersion(versionOf(command), session.host)
   return {
     kind: 'read',
-    command: placed(command, database),
+    command: withDatabase(command, database),
     query: (state, logTime) => {
       const { scripts } = host.machine
       const { inForce } = host.dataVersion
@@ -125,7 +125,7 @@ function readingStep(command: ScriptCommand, session: Session): ReadStep {
       // Log time alone lags by however long the cluster was down. Taking the maximum ensures that TIME is never earlier
       // than what a script in the log has seen.
       const present = { logTime, wallTime: Math.max(logTime, Date.now()) }
-      return askScript(command, { state, number: database, version, present, scripts }) as ReadValue
+      return runReadOnlyScript(command, { state, number: database, version, present, scripts }) as ReadValue
     },
     reply: (writer, answer) => {
       writeResult(writer, answer as KvResult, 'eval')

@@ -35,18 +35,20 @@ function writeTime(writer: ReplyWriter): void {
 function writeRole(writer: ReplyWriter, host: RespHost): void {
   const { role, lastIndex, lastApplied, quorumOk, leader, peers, configuration } = host.status()
   if (role !== 'leader') {
-    const place = endpointOf(leader)
+    const endpoint = endpointOf(leader)
     writer.array(5)
     writer.string('slave')
-    writer.string(place?.host ?? '')
-    writer.integer(place?.port ?? 0)
+    writer.string(endpoint?.host ?? '')
+    writer.integer(endpoint?.port ?? 0)
     writer.string(quorumOk ? 'connected' : 'connect')
     writer.integer(lastApplied)
     return
   }
   const replicas = peers.flatMap(({ id, state, matchIndex }) => {
-    const place = endpointOf(configuration.members.find((member) => member.id === id))
-    return place === null || state !== 'replicate' ? [] : [[place.host, String(place.port), String(matchIndex)]]
+    const endpoint = endpointOf(configuration.members.find((member) => member.id === id))
+    return endpoint === null || state !== 'replicate'
+      ? []
+      : [[endpoint.host, String(endpoint.port), String(matchIndex)]]
   })
   writer.array(3)
   writer.string('master')

@@ -4,8 +4,8 @@ import type { CallOptions, LogIndex, RaftStatus, ReadConsistency } from 'helios-
 import type { Access } from '../access/access.js'
 import type { Identity } from '../access/rights.js'
 import type { Administration } from '../admin/administration.js'
-import type { Gatekeeper } from '../doors/gatekeeper.js'
-import type { DataRoom } from '../node/data-room.js'
+import type { SignatureVerifier } from '../doors/gatekeeper.js'
+import type { DataCapacity } from '../node/data-room.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import type { DataVersion } from './data-version.js'
 import type { Transaction } from './transaction.js'
@@ -47,11 +47,11 @@ export interface RespHost {
   readonly settings: RespSettings
   readonly machine: Pick<KvStateMachine, 'state' | 'scripts'>
   readonly dataVersion: DataVersion
-  readonly room: DataRoom
+  readonly room: DataCapacity
   readonly admin: Administration
   readonly access: Access
   /** Verifies signed requests. */
-  readonly gatekeeper: Gatekeeper
+  readonly gatekeeper: SignatureVerifier
   /** Whether the node is still starting up and not serving yet. */
   readonly isLoading: boolean
   /** Returns monotonic time, in ms. */

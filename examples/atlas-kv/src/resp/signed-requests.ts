@@ -4,10 +4,10 @@ import type { MemberSpec } from 'helios-raft'
 import type { SigningKey } from '../access/access.js'
 import { may, type Right } from '../access/rights.js'
 import type { Signer } from '../doors/gatekeeper.js'
-import { prove, UnprovenAnswer } from '../doors/node-client.js'
+import { createProof, UnsignedResponseError } from '../doors/node-client.js'
 import { dial, isTlsOnly, type Target, type Trust } from '../doors/outbound.js'
-import { formatProof, isSame, parseProof, signAnswer, type SignedParts } from '../doors/signature.js'
-import { endpointIn } from '../node/addresses.js'
+import { formatProof, isSame, parseProof, signResponse, type SignedParts } from '../doors/signature.js'
+import { parseEndpoint } from '../node/addresses.js'
 import { RespClient } from './resp-client.js'
 import type { RespHost, Session } from './session.js'
 
@@ -21,7 +21,7 @@ const REFUSALS = {
 } as const
 
 /** A RAFT subcommand that can be sent as a signed request. */
-export interface Question {
+export interface RaftRequest {
   /** Names of the unsigned and the signed form of the subcommand. */
   readonly names: readonly [plain: string, signed: string]
   readonly args: readonly string[]
@@ -31,26 +31,26 @@ export interface Question {
 }
 
 /** Builds the request with which a node asks to be added to the cluster. */
-export function joinQuestion({ id, address }: Pick<MemberSpec, 'id' | 'address'>): Question {
+export function joinRequest({ id, address }: Pick<MemberSpec, 'id' | 'address'>): RaftRequest {
   const parts = { method: METHOD, path: 'RAFT ADD', body: Buffer.from(JSON.stringify([id, address])) }
   return { names: ['ADD', 'JOIN'], args: [id, address], parts, isForOlder: true }
 }
 
-export const STATUS_QUESTION: Question = {
+export const STATUS_REQUEST: RaftRequest = {
   names: ['STATUS', 'REPORT'],
   args: [],
   parts: { method: METHOD, path: 'RAFT STATUS', body: Buffer.alloc(0) },
   isForOlder: false,
 }
 
-export const NODES_QUESTION: Question = {
+export const NODES_REQUEST: RaftRequest = {
   names: ['NODES', 'ROSTER'],
   args: [],
   parts: { method: METHOD, path: 'RAFT NODES', body: Buffer.alloc(0) },
   isForOlder: false,
 }
 
-interface Asker {
+interface RequestOptions {
   readonly trust: Trust | null
   /** The signing key, or null if no password is configured. */
   readonly key: SigningKey | null
@@ -59,9 +59,13 @@ interface Asker {
 
 /**
  * Sends the request and resolves with the reply text. Rejects with the system error, the node's error reply, the
- * signal's reason, or UnprovenAnswer.
+ * signal's reason, or UnsignedResponseError.
  */
-export async function askOverResp(target: Target, question: Question, { trust, key, signal }: Asker): Promise<string> {
+export async function requestOverResp(
+  target: Target,
+  question: RaftRequest,
+  { trust, key, signal }: RequestOptions,
+): Promise<string> {
   const { args, parts, isForOlder } = question
   const [plain, signed] = question.names
   const client = await RespClient.over(dial(trust, target, signal))
@@ -76,12 +80,12 @@ export async function askOverResp(target: Target, question: Question, { trust, k
       if (reply instanceof Error) throw reply
       return String(reply)
     }
-    const proof = prove(key, target.id, challenge, parts)
+    const proof = createProof(key, target.id, challenge, parts)
     const reply = await client.call('RAFT', signed, formatProof(proof), ...args)
     if (reply instanceof Error) throw reply
     // A reply that consists of only a signature means OK.
     const [text = '', signature = ''] = Array.isArray(reply) ? reply.map(String) : ['OK', String(reply)]
-    if (!isSame(signature, signAnswer(key.key, proof.mac, 200, Buffer.from(text)))) throw new UnprovenAnswer()
+    if (!isSame(signature, signResponse(key.key, proof.mac, 200, Buffer.from(text)))) throw new UnsignedResponseError()
     return text
   } catch (error) {
     throw signal.aborted ? signal.reason : error
@@ -99,15 +103,15 @@ interface SignedRequest {
 }
 
 /** Verifies a signed request. Resolves with the signer for the reply, or with an error line. */
-export async function judgeSigned(
+export async function verifySigned(
   host: RespHost,
   session: Session,
   { text, parts, needed }: SignedRequest,
 ): Promise<Signer | { readonly error: string }> {
   const proof = parseProof(text)
   if (proof === null) return { error: 'ERR there is no signature: see RAFT HELP' }
-  const address = endpointIn(session.address).host
-  const judgement = await host.gatekeeper.judge({ address, parts, proof })
+  const address = parseEndpoint(session.address).host
+  const judgement = await host.gatekeeper.verify({ address, parts, proof })
   if (!('refused' in judgement)) {
     if (may(judgement.identity, needed)) return judgement
     return { error: `NOPERM ${judgement.identity.name} has no right to ${parts.path}` }

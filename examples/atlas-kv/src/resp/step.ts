@@ -1,7 +1,7 @@
 // Steps are parsed commands: a write for the log, a read of the state, or an immediate reply (`answer`) that needs
 // neither. A batch runs adjacent steps of the same kind together (one append, one read round) and replies in order. An
 // administrative call runs on its own.
-import type { TypedAnswer } from '../lua/lua-values.js'
+import type { TypedReply } from '../lua/lua-values.js'
 import { byteString } from '../state-machine/bytes.js'
 import type { ByteString } from '../state-machine/byte-string.js'
 import {
@@ -38,7 +38,7 @@ export interface ReadStep {
    */
   query(state: KvState, now: number): ReadValue
   /** Used instead of `query` for KEYS, which may take many event loop turns. */
-  readonly survey?: SurveyQuery
+  readonly survey?: KeysQuery
   /**
    * Writes the reply. A long reply returns an iterable that writes it in parts, so that the connection can flush in
    * between.
@@ -47,7 +47,7 @@ export interface ReadStep {
 }
 
 /** The database and pattern of a KEYS command. */
-export interface SurveyQuery {
+export interface KeysQuery {
   readonly database: number
   readonly pattern: ByteString
 }
@@ -79,8 +79,8 @@ export interface CallStep {
  * waits, and resolves to this instead of a reply. A call always ends its batch, so the command is put back in the inbox
  * and starts the next batch as if it had just arrived. This is invisible to the client. There are two cases:
  * - The command needs a newer data version than the one in effect, just after startup or during a rolling upgrade.
- *   `requireVersion` throws `NotYet`, which `commandStep` turns into the call. Once waiting is pointless, it throws
- *   `TooOld` instead, which becomes an error reply.
+ *   `requireVersion` throws `VersionPending`, which `commandStep` turns into the call. Once waiting is pointless, it throws
+ *   `VersionUnsupported` instead, which becomes an error reply.
  * - EVALSHA refers to a script that was just loaded through another node. The call catches up with the log and looks
  *   the script up again.
  */
@@ -110,11 +110,11 @@ export function refusalStep(line: string, count: number): AnswerStep {
 }
 
 /** Estimates the size of a value's reply, in bytes, without encoding it. */
-export function answerBytes(value: ReadValue | KvResult): number {
+export function replySize(value: ReadValue | KvResult): number {
   if (typeof value === 'string' || value instanceof Uint8Array) return value.length + HEADER_BYTES
-  if (typeof value === 'object' && value !== null && 'form' in value) return answerBytes(value.parts)
+  if (typeof value === 'object' && value !== null && 'form' in value) return replySize(value.parts)
   let bytes = HEADER_BYTES
-  if (Array.isArray(value)) for (const item of value as readonly (ReadValue | KvResult)[]) bytes += answerBytes(item)
+  if (Array.isArray(value)) for (const item of value as readonly (ReadValue | KvResult)[]) bytes += replySize(item)
   return bytes
 }
 
@@ -159,7 +159,7 @@ export function writeResult(writer: ReplyWriter, result: KvResult, name: string)
   }
 }
 
-function writeTyped(writer: ReplyWriter, { form, parts }: TypedAnswer<KvResult>, name: string): void {
+function writeTyped(writer: ReplyWriter, { form, parts }: TypedReply<KvResult>, name: string): void {
   if (form === 'map' || form === 'set') {
     if (form === 'map') writer.map(parts.length / 2)
     else writer.set(parts.length)

@@ -21,7 +21,7 @@ export interface Subcommand {
 }
 
 /** Creates a subcommand that replies immediately. */
-export function answering(
+export function immediateSubcommand(
   facts: Omit<Subcommand, 'step'>,
   reply: (args: Arguments, session: Session) => (writer: ReplyWriter) => void,
 ): Subcommand {
@@ -33,7 +33,7 @@ export function answering(
  * @param flags - the flags of each subcommand
  */
 export function commandOf(name: string, given: readonly Subcommand[], flags: readonly string[]): CommandSpec {
-  const help = answering({ name: 'help', arity: 2, help: ['', 'Prints this help.'] }, () => (writer) => {
+  const help = immediateSubcommand({ name: 'help', arity: 2, help: ['', 'Prints this help.'] }, () => (writer) => {
     const title = `${name.toUpperCase()} <subcommand> [<arg> [value] [opt] ...]. Subcommands are:`
     const lines = [title, ...subcommands.flatMap(helpLines)]
     writer.array(lines.length)

@@ -71,7 +71,7 @@ export class Transaction {
   }
 
   /** Marks the transaction as failed because a command couldn't be queued. EXEC then runs nothing. */
-  spoil(): void {
+  markFailed(): void {
     if (this.#queue !== null) this.#queue.isSpoilt = true
   }
 

@@ -15,18 +15,18 @@ interface AnnouncerOptions {
 
 export class Announcer {
   readonly #options: AnnouncerOptions
-  #facts: Readonly<Record<string, string>>
+  #metadata: Readonly<Record<string, string>>
   readonly #ended = new AbortController()
   #wake = (): void => {}
 
   constructor(options: AnnouncerOptions) {
     this.#options = options
-    this.#facts = options.facts
+    this.#metadata = options.facts
   }
 
   /** Updates metadata entries and announces the change. */
   change(facts: Readonly<Record<string, string>>): void {
-    this.#facts = { ...this.#facts, ...facts }
+    this.#metadata = { ...this.#metadata, ...facts }
     this.#wake()
   }
 
@@ -42,7 +42,7 @@ export class Announcer {
       const changed = new Promise<void>((resolve) => {
         this.#wake = resolve
       })
-      const facts = this.#facts
+      const facts = this.#metadata
       try {
         await node.ready({ signal })
         const self = node.status().configuration.members.find(({ id }) => id === node.id)

@@ -6,35 +6,35 @@ import type { Logger, RaftError } from 'helios-raft'
 import { statusPage } from 'helios-raft/status-page'
 import type { Access } from '../access/access.js'
 import { Administration } from '../admin/administration.js'
-import { otherStatuses } from '../admin/other-statuses.js'
+import { peerStatuses } from '../admin/other-statuses.js'
 import type { AtlasOptions } from '../config/options.js'
-import { NEW_STORE } from '../config/store.js'
+import { DEFAULT_STORE } from '../config/store.js'
 import type { Address } from '../config/values.js'
 import { formatAddress, isWildcard } from '../config/values.js'
 import { ClientDescriptors } from '../doors/client-descriptors.js'
 import { ClientFaults } from '../doors/client-faults.js'
 import { NodeClient } from '../doors/node-client.js'
-import { diskRoomOf } from '../node/disk-room.js'
+import { diskSpaceOf } from '../node/disk-room.js'
 import { HttpServer } from '../http/http-server.js'
 import { addAtlasMetrics } from '../metrics/atlas-metrics.js'
 import { nodeMetrics } from '../metrics/registry.js'
 import { RespServer } from '../resp/resp-server.js'
 import { unexpectedErrors } from '../log/unexpected-errors.js'
-import { ALONE, clusterOfOneWarning } from './cluster-of-one.js'
-import { Doors } from './doors.js'
+import { SINGLE_NODE_MESSAGE, singleNodeWarning } from './cluster-of-one.js'
+import { ClientTls } from './doors.js'
 import { JoinLoop } from './join-loop.js'
 import type { NodeAddresses } from '../node/addresses.js'
 import type { NodeStorage } from '../node/storage.js'
 import { listenError } from '../node/start-error.js'
 import { RaftAtlas } from './raft-atlas.js'
-import { type LoginFact, unlikeMembers } from './unlike-members.js'
+import { type LoginMode, memberMismatchWarner } from './unlike-members.js'
 import type { Tracing } from '../tracing/otlp-tracing.js'
 import { VERSION } from './version.js'
 
 /** How long accepted commands may wait for a quorum during shutdown. */
 const DRAIN_MS = 1_500
 /** How long clients get to receive their last replies after the drain. */
-const FAREWELL_MS = 500
+const LAST_REPLIES_MS = 500
 
 export interface AtlasServerOptions {
   readonly options: AtlasOptions
@@ -67,7 +67,7 @@ export class AtlasServer {
   readonly #resp: RespServer
   readonly #http: HttpServer | null
   readonly #metrics: HttpServer | null
-  readonly #doors: Doors
+  readonly #clientTls: ClientTls
   #joining: JoinLoop | null = null
 
   constructor({ access, onFatal, ...atlas }: AtlasServerOptions) {
@@ -85,8 +85,8 @@ export class AtlasServer {
     const { node, writer, machine, clock } = this.#atlas
     const now = (): number => performance.now()
     const faults = new ClientFaults({ logger, now })
-    this.#doors = new Doors(options, logger, faults)
-    const client = new NodeClient({ trust: () => this.#doors.trustFor('http'), key: () => access.ownKey() })
+    this.#clientTls = new ClientTls(options, logger, faults)
+    const client = new NodeClient({ trust: () => this.#clientTls.trustFor('http'), key: () => access.ownKey() })
     this.#admin = new Administration({ node, client })
     const shared = {
       node,
@@ -105,26 +105,26 @@ export class AtlasServer {
       ...shared,
       isRaftEnabled: options.isRaftEnabled,
       commandBytes: options.maxValueBytes,
-      door: this.#doors.resp,
+      door: this.#clientTls.resp,
       logTime: () => clock.now(),
       now,
     })
     const counted = { resp: this.#resp.host, machine, access, faults }
-    addAtlasMetrics(register, { ...counted, doors: this.#doors, version: VERSION })
-    const diskRoom = diskRoomOf(options.raftDirectory)
-    const page = statusPage(node, { others: otherStatuses(client) })
+    addAtlasMetrics(register, { ...counted, doors: this.#clientTls, version: VERSION })
+    const diskRoom = diskSpaceOf(options.raftDirectory)
+    const page = statusPage(node, { others: peerStatuses(client) })
     const http = { ...shared, tracing, page, diskRoom, commandBytes: options.maxValueBytes, metrics: register }
     const serverAt = (address: Address | null, hasOnlyMetrics: boolean): HttpServer | null =>
-      address === null ? null : new HttpServer({ ...http, address, hasOnlyMetrics }, this.#doors.http)
+      address === null ? null : new HttpServer({ ...http, address, hasOnlyMetrics }, this.#clientTls.http)
     this.#http = serverAt(options.http, false)
     this.#metrics = serverAt(options.metrics, true)
     node.on('snapshot', () => this.#admin.observeSnapshot())
     node.on('fatal', onFatal)
-    node.on('configuration', unlikeMembers({ logger, followerWrites: options.followerWrites }))
+    node.on('configuration', memberMismatchWarner({ logger, followerWrites: options.followerWrites }))
   }
 
   /** The node's membership and peer connection state. */
-  get standing(): Pick<RaftAtlas, 'isMember' | 'isUnused' | 'hasPeers'> {
+  get membership(): Pick<RaftAtlas, 'isMember' | 'isUnused' | 'hasPeers'> {
     return this.#atlas
   }
 
@@ -148,12 +148,12 @@ export class AtlasServer {
   async stop(): Promise<void> {
     this.#access.stop()
     this.#joining?.stop()
-    this.#doors.close()
+    this.#clientTls.close()
     const served = Promise.all([this.#resp.close(), this.#http?.close(), this.#metrics?.close()])
     await within(DRAIN_MS, served)
     // This fails the calls still waiting for a quorum, and their clients get an error.
     await this.#atlas.close()
-    await within(FAREWELL_MS, served)
+    await within(LAST_REPLIES_MS, served)
     // Drop the clients that still haven't read their replies.
     this.#resp.destroy()
     this.#http?.destroy()
@@ -170,9 +170,9 @@ export class AtlasServer {
     const { dataDirectory, raftDirectory, resp, announced, http, metrics, nodeId, warnings } = this.#options
     for (const warning of warnings) this.#logger.warn({}, warning)
     const { store, isFound } = this.#storage
-    const places = { directory: absolute(dataDirectory), log: absolute(raftDirectory), store }
-    this.#logger.info(places, isFound ? 'Data directory' : 'New data directory')
-    if (isFound && store !== NEW_STORE && this.#options.store === null)
+    const paths = { directory: absolute(dataDirectory), log: absolute(raftDirectory), store }
+    this.#logger.info(paths, isFound ? 'Data directory' : 'New data directory')
+    if (isFound && store !== DEFAULT_STORE && this.#options.store === null)
       this.#logger.info({ store }, 'The existing log stays in its store')
     await this.#resp.listen(resp).catch((error: unknown) => {
       throw listenError(error, 'RESP', resp, '--listen')
@@ -196,16 +196,16 @@ export class AtlasServer {
     }
     if (http !== null) addresses.http = this.#reachable(http, this.#http?.port ?? 0)
     this.#logger.info({ node: nodeId, ...addresses }, 'Serving clients')
-    const login: LoginFact = this.#access.guest === null ? 'password' : 'none'
+    const login: LoginMode = this.#access.guest === null ? 'password' : 'none'
     this.#atlas.announce(addresses, { login })
-    if (this.#atlas.isAlone) this.#tellAlone(addresses)
+    if (this.#atlas.isAlone) this.#logStandalone(addresses)
     else this.#join(addresses)
   }
 
-  #tellAlone({ resp, http }: NodeAddresses): void {
-    const warning = clusterOfOneWarning(this.#options, http === '' ? resp : http)
+  #logStandalone({ resp, http }: NodeAddresses): void {
+    const warning = singleNodeWarning(this.#options, http === '' ? resp : http)
     for (const line of warning) this.#logger.warn({}, line)
-    if (warning.length === 0) this.#logger.info({}, ALONE)
+    if (warning.length === 0) this.#logger.info({}, SINGLE_NODE_MESSAGE)
   }
 
   /** Starts the join loop if --raft-join is set. */
@@ -214,7 +214,7 @@ export class AtlasServer {
     if (join.length === 0) return
     const joiner = {
       ...{ id: nodeId, address: formatAddress(raft), addresses },
-      trust: (port: 'http' | 'resp') => this.#doors.trustFor(port),
+      trust: (port: 'http' | 'resp') => this.#clientTls.trustFor(port),
       key: () => this.#access.ownKey(),
     }
     this.#joining = new JoinLoop({ node: this.#atlas.node, members: join, joiner, logger: this.#logger })

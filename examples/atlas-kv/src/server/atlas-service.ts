@@ -5,8 +5,8 @@ import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { serverStorage } from '../node/storage.js'
 import { AtlasServer, type AtlasServerOptions } from './atlas-server.js'
-import { calledAdvice } from './cluster-of-one.js'
-import { leaveCluster, provesLeaders } from './unused-cluster.js'
+import { waitingToJoinAdvice } from './cluster-of-one.js'
+import { leaveCluster, authenticatesLeaders } from './unused-cluster.js'
 
 /** How long to wait for the other cluster to add this node, in ms. */
 const WAITING_MS = 30_000
@@ -60,8 +60,8 @@ export class AtlasService {
 
   #make(storage: AtlasServerOptions['storage'], isWaiting: boolean): AtlasServer {
     const { waitingMs: _, ...given } = this.#given
-    const onCalled = (): void => this.#next(() => this.#leave())
-    const raftLogger = this.#withoutRefusals(given.raftLogger)
+    const onCalled = (): void => this.#enqueue(() => this.#leave())
+    const raftLogger = this.#quietWhileLeaving(given.raftLogger)
     return new AtlasServer({ ...given, raftLogger, options: this.#options, storage, isWaiting, onCalled })
   }
 
@@ -69,10 +69,10 @@ export class AtlasService {
    * Wraps the logger to downgrade warnings to debug while this node is leaving its cluster. The node first refuses the
    * other cluster's peers with a RAFT_IDENTITY warning, which is misleading if it is about to join them.
    */
-  #withoutRefusals(logger: Logger): Logger {
+  #quietWhileLeaving(logger: Logger): Logger {
     const warn: Logger['warn'] = (fields, text) => {
       const isRefusal = 'code' in fields && fields.code === 'RAFT_IDENTITY'
-      if (isRefusal && this.#isFree && this.#server.standing.isUnused) this.#isLeaving = true
+      if (isRefusal && this.#canLeave && this.#server.membership.isUnused) this.#isLeaving = true
       logger[this.#isLeaving ? 'debug' : 'warn'](fields, text)
     }
     const passed =
@@ -82,18 +82,18 @@ export class AtlasService {
     return { debug: passed('debug'), info: passed('info'), warn, error: passed('error') }
   }
 
-  get #isFree(): boolean {
-    return this.#mayLeave && !this.#isStopping && this.#options.isRaftEnabled && provesLeaders(this.#options)
+  get #canLeave(): boolean {
+    return this.#mayLeave && !this.#isStopping && this.#options.isRaftEnabled && authenticatesLeaders(this.#options)
   }
 
   /** Queues a lifecycle change, so that changes run one at a time. */
-  #next(change: () => Promise<void>): void {
+  #enqueue(change: () => Promise<void>): void {
     this.#change = this.#change.then(change).catch((error: unknown) => this.#given.onFatal(error))
   }
 
   async #leave(): Promise<void> {
     const { logger } = this.#given
-    if (!this.#isFree) return
+    if (!this.#canLeave) return
     this.#mayLeave = false
     // Stop first. Any write accepted until then is in the log, and prevents the node from leaving.
     await this.#server.stop()
@@ -101,15 +101,15 @@ export class AtlasService {
     const hasLeft = await leaveCluster(this.#options, logger)
     await this.#restart(hasLeft)
     if (!hasLeft || this.#isStopping) return
-    logger.warn({}, calledAdvice(this.#options))
+    logger.warn({}, waitingToJoinAdvice(this.#options))
     this.#wait()
   }
 
   #wait(): void {
     const { logger, waitingMs = WAITING_MS } = this.#given
     this.#waiting = setTimeout(() => {
-      this.#next(async () => {
-        const { isMember, hasPeers } = this.#server.standing
+      this.#enqueue(async () => {
+        const { isMember, hasPeers } = this.#server.membership
         if (isMember || this.#isStopping) return
         // Initial members are still waiting for this node. If it ran standalone meanwhile, a single write would prevent
         // it from ever joining them.

@@ -5,7 +5,7 @@ import { isRaftError, type Logger, type RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import type { Peer } from '../config/values.js'
 import { formatAddress, isWildcard, memberAddress } from '../config/values.js'
-import { type Founding, readFounding, writeFounding } from './founding-record.js'
+import { type BootstrapRecord, readBootstrapRecord, writeBootstrapRecord } from './founding-record.js'
 
 /** Retry delay after a failure to write the bootstrap record. */
 const RETRY_MS = 5_000
@@ -14,7 +14,7 @@ type EnteringNode = Pick<RaftNode, 'status' | 'ready'>
 
 export class ClusterEntry {
   readonly #options: AtlasOptions
-  readonly #founding: Founding
+  readonly #bootstrap: BootstrapRecord
   /** Whether the node has been in a cluster before. If so, the peer flags only update member addresses. */
   readonly #isRecorded: boolean
 
@@ -24,28 +24,28 @@ export class ClusterEntry {
    */
   constructor(options: AtlasOptions, isWaiting: boolean) {
     this.#options = options
-    const recorded = readFounding(options.dataDirectory)
+    const recorded = readBootstrapRecord(options.dataDirectory)
     this.#isRecorded = recorded !== undefined
-    this.#founding = recorded === undefined ? (isWaiting ? null : foundingOf(options)) : recorded
+    this.#bootstrap = recorded === undefined ? (isWaiting ? null : bootstrapRecordOf(options)) : recorded
   }
 
   /** The members that bootstrap the cluster; undefined for a node that joins. */
-  get founders(): readonly Peer[] | undefined {
+  get initialMembers(): readonly Peer[] | undefined {
     // If this is another node's directory, the list is not ours. The store then reports its owner and how to fix it.
-    return this.#founding?.some(({ id }) => id === this.#options.nodeId) === true ? this.#founding : undefined
+    return this.#bootstrap?.some(({ id }) => id === this.#options.nodeId) === true ? this.#bootstrap : undefined
   }
 
   /** Whether this node is the only member of the cluster in the log, or of the cluster it is about to create. */
   isAlone(node: EnteringNode): boolean {
     const { members } = node.status().configuration
-    const known = members.length > 0 ? members : (this.#founding ?? [])
+    const known = members.length > 0 ? members : (this.#bootstrap ?? [])
     return known.length === 1 && known[0]?.id === this.#options.nodeId
   }
 
   /** Persists how this node entered its cluster, as soon as it is a member. The record never changes afterwards. */
   record(node: EnteringNode, logger: Logger): void {
     if (!this.#isRecorded) return void this.#write(node, logger)
-    const known = new Set(this.#founding?.map(({ id }) => id))
+    const known = new Set(this.#bootstrap?.map(({ id }) => id))
     const other = this.#options.peers.find(({ id }) => !known.has(id))
     if (other === undefined || this.isAlone(node)) return
     logger.warn(
@@ -62,7 +62,7 @@ export class ClusterEntry {
     for (;;) {
       try {
         await node.ready()
-        return await writeFounding(this.#options.dataDirectory, this.#founding)
+        return await writeBootstrapRecord(this.#options.dataDirectory, this.#bootstrap)
       } catch (error) {
         logger.debug({ error }, 'Not recorded how this node came into its cluster')
         if (isRaftError(error)) return
@@ -72,14 +72,14 @@ export class ClusterEntry {
   }
 }
 
-function foundingOf({ nodeId, raft, peers, join }: AtlasOptions): Founding {
+function bootstrapRecordOf({ nodeId, raft, peers, join }: AtlasOptions): BootstrapRecord {
   return join.length > 0 ? null : [{ id: nodeId, address: memberAddress(raft) }, ...peers]
 }
 
 /**
  * Returns the node addresses from the current options, which may be newer than those in the cluster's configuration.
  */
-export function placesIn({ nodeId, raft, peers }: AtlasOptions): Readonly<Record<string, string>> {
+export function configuredAddresses({ nodeId, raft, peers }: AtlasOptions): Readonly<Record<string, string>> {
   const own = isWildcard(raft) || raft.port === 0 ? [] : [{ id: nodeId, address: formatAddress(raft) }]
   return Object.fromEntries([...own, ...peers].map(({ id, address }) => [id, address]))
 }

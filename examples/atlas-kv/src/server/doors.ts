@@ -2,20 +2,20 @@
 import type { Logger } from 'helios-raft'
 import type { TcpCredentials } from 'helios-raft/tcp'
 import type { AtlasOptions } from '../config/options.js'
-import { type CertificateEnds, certificateEnds } from '../doors/certificate-ends.js'
+import { type CertificateExpiry, certificateExpiry } from '../doors/certificate-ends.js'
 import { Certificates } from '../doors/certificates.js'
 import type { ClientFaults } from '../doors/client-faults.js'
-import { Door } from '../doors/door.js'
+import { TlsTerminator } from '../doors/door.js'
 import type { Trust } from '../doors/outbound.js'
 
 const RESP_REFUSAL = '-ERR this port takes TLS only: redis-cli --tls --cacert FILE\r\n'
 const HTTP_REFUSAL =
   'HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain\r\nConnection: close\r\n\r\nthis port takes TLS only: use https://\n'
 
-export class Doors {
+export class ClientTls {
   /** TLS termination for the RESP port; null if the port is plaintext only. */
-  readonly resp: Door | null = null
-  readonly http: Door | null = null
+  readonly resp: TlsTerminator | null = null
+  readonly http: TlsTerminator | null = null
   readonly #certificates: Certificates | null = null
   readonly #options: Pick<AtlasOptions, 'tls' | 'insecure'>
 
@@ -25,16 +25,17 @@ export class Doors {
     this.#options = options
     if (tls === null) return
     const certificates = new Certificates({ files: tls.files, logger })
-    const door = (refusal: string): Door => new Door({ certificates, takesPlain: insecure, refusal, faults })
-    if (tls.ports.has('resp')) this.resp = door(RESP_REFUSAL)
-    if (tls.ports.has('http')) this.http = door(HTTP_REFUSAL)
+    const terminator = (refusal: string): TlsTerminator =>
+      new TlsTerminator({ certificates, takesPlain: insecure, refusal, faults })
+    if (tls.ports.has('resp')) this.resp = terminator(RESP_REFUSAL)
+    if (tls.ports.has('http')) this.http = terminator(HTTP_REFUSAL)
     certificates.watch()
     this.#certificates = certificates
   }
 
   /** Returns the certificate expiry times, or null without TLS. */
-  certificateEnds(): CertificateEnds | null {
-    return this.#certificates === null ? null : certificateEnds(this.#certificates.current)
+  certificateEnds(): CertificateExpiry | null {
+    return this.#certificates === null ? null : certificateExpiry(this.#certificates.current)
   }
 
   /**

@@ -7,17 +7,17 @@ import { StartError } from '../config/usage-error.js'
 import type { Peer } from '../config/values.js'
 
 /** Name of the bootstrap record in the data directory. */
-export const FOUNDING_FILE = 'founding.json'
+export const BOOTSTRAP_FILE = 'founding.json'
 const OWNER_ONLY = 0o600
 
 /** The initial members, including this node; null for a node that joined an existing cluster. */
-export type Founding = readonly Peer[] | null
+export type BootstrapRecord = readonly Peer[] | null
 
 /**
  * Reads the bootstrap record. Returns undefined if the file is missing or empty. Throws StartError if it is unreadable.
  */
-export function readFounding(dataDirectory: string): Founding | undefined {
-  const path = join(dataDirectory, FOUNDING_FILE)
+export function readBootstrapRecord(dataDirectory: string): BootstrapRecord | undefined {
+  const path = join(dataDirectory, BOOTSTRAP_FILE)
   let text: string
   try {
     text = readFileSync(path, 'utf8')
@@ -40,8 +40,8 @@ export function readFounding(dataDirectory: string): Founding | undefined {
 }
 
 /** Atomically and durably replaces the bootstrap record. */
-export async function writeFounding(dataDirectory: string, founders: Founding): Promise<void> {
-  const path = join(dataDirectory, FOUNDING_FILE)
+export async function writeBootstrapRecord(dataDirectory: string, founders: BootstrapRecord): Promise<void> {
+  const path = join(dataDirectory, BOOTSTRAP_FILE)
   const file = await open(`${path}.tmp`, 'w', OWNER_ONLY)
   try {
     await file.writeFile(`${JSON.stringify({ founders })}\n`)
@@ -50,14 +50,14 @@ export async function writeFounding(dataDirectory: string, founders: Founding): 
     await file.close()
   }
   await rename(`${path}.tmp`, path)
-  await syncNames(dataDirectory)
+  await syncDirectory(dataDirectory)
 }
 
 /**
  * Fsyncs a directory to make renames in it durable. A no-op on Windows, which can't open directories and persists
  * renames itself.
  */
-export async function syncNames(directory: string): Promise<void> {
+export async function syncDirectory(directory: string): Promise<void> {
   if (process.platform === 'win32') return
   const names = await open(directory, 'r')
   try {

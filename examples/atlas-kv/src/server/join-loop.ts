@@ -19,13 +19,13 @@ const MAX_DELAY_MS = 5_000
  */
 const REQUEST_MS = 60_000
 /** The leader contacts a new member immediately. If it hasn't within this time, the next member is asked as well. */
-const PATIENCE_MS = 2_000
+const NEXT_MEMBER_MS = 2_000
 /**
  * Default wait for the leader to contact an existing member. It does so immediately, unless it rejects the node's
  * store.
  */
 const SETTLE_MS = 5_000
-const LOOK_MS = 50
+const POLL_MS = 50
 /**
  * Matches the error returned when this node was already added under another address, such as localhost. That is
  * harmless once the node is in the cluster.
@@ -75,7 +75,7 @@ export class JoinLoop {
         const asked = this.#ask(member, delayMs).finally(() => open.delete(member))
         open.set(member, asked)
       }
-      const isAnswered = await this.#hears([...open.values()])
+      const isAnswered = await this.#waitForResponse([...open.values()])
       if (signal.aborted) return
       if (!isAnswered && open.size < members.length) {
         logger.info({ member: formatAddress(member) }, 'No answer yet: asking the next member, too')
@@ -84,7 +84,7 @@ export class JoinLoop {
       await this.#pause(delayMs)
       delayMs = Math.min(MAX_DELAY_MS, 2 * delayMs)
       // An operator may have added the node in the meantime.
-      if (await this.#votes()) this.#finish()
+      if (await this.#isVoter()) this.#finish()
     }
   }
 
@@ -103,12 +103,12 @@ export class JoinLoop {
     try {
       logger.info({ node: joiner.id, member: from }, 'Asking to join')
       const answer = await requestJoin(member, joiner, AbortSignal.any([signal, AbortSignal.timeout(REQUEST_MS)]))
-      if (answer === 'added' || this.#isInside() || (await this.#settles(from))) return this.#finish()
-      if (!signal.aborted) logger.warn({ node: joiner.id, member: from, retryMs }, strangerAdvice(joiner.id))
+      if (answer === 'added' || this.#knowsMembership() || (await this.#waitForLeader(from))) return this.#finish()
+      if (!signal.aborted) logger.warn({ node: joiner.id, member: from, retryMs }, unknownStoreAdvice(joiner.id))
     } catch (error) {
       if (signal.aborted) return
       const reason = joinFailure(error)
-      if (this.#isInside() && OTHER_ADDRESS.test(reason)) return this.#finish()
+      if (this.#knowsMembership() && OTHER_ADDRESS.test(reason)) return this.#finish()
       logger.warn({ member: from, reason, retryMs }, 'Not joined yet')
     }
   }
@@ -117,7 +117,7 @@ export class JoinLoop {
    * Returns whether this node is a voter. Confirms it with a read, because a node that is catching up may see an old
    * configuration in which a former member with its id was a voter.
    */
-  async #votes(): Promise<boolean> {
+  async #isVoter(): Promise<boolean> {
     const { node } = this.#options
     const isVoter = (): boolean => node.status().suffrage === 'voter'
     if (!isVoter()) return false
@@ -135,25 +135,25 @@ export class JoinLoop {
    * Waits for any request to finish, and returns false on timeout. Keeps waiting while the leader is in contact,
    * because the node is then catching up.
    */
-  async #hears(requests: readonly Promise<void>[]): Promise<boolean> {
-    const { node, patienceMs = PATIENCE_MS } = this.#options
+  async #waitForResponse(requests: readonly Promise<void>[]): Promise<boolean> {
+    const { node, patienceMs = NEXT_MEMBER_MS } = this.#options
     const answered = Promise.race(requests).then(() => true)
     for (;;) {
       if (await Promise.race([answered, this.#pause(patienceMs).then(() => false)])) return true
       const { leaderContactMs } = node.status()
-      if (this.#ended.signal.aborted || leaderContactMs === null || leaderContactMs > PATIENCE_MS) return false
+      if (this.#ended.signal.aborted || leaderContactMs === null || leaderContactMs > NEXT_MEMBER_MS) return false
     }
   }
 
   /** Waits for the leader to contact this node after it was reported to be a member. Returns false on timeout. */
-  async #settles(from: string): Promise<boolean> {
+  async #waitForLeader(from: string): Promise<boolean> {
     const { joiner, logger, settleMs = SETTLE_MS } = this.#options
     logger.info({ node: joiner.id, member: from }, 'Is a member already: waiting for the cluster')
     const until = performance.now() + settleMs
-    while (!this.#isInside() && performance.now() < until && !this.#ended.signal.aborted) {
-      await this.#pause(LOOK_MS)
+    while (!this.#knowsMembership() && performance.now() < until && !this.#ended.signal.aborted) {
+      await this.#pause(POLL_MS)
     }
-    return this.#isInside()
+    return this.#knowsMembership()
   }
 
   /** Sleeps for `ms`, or until `stop`. */
@@ -162,7 +162,7 @@ export class JoinLoop {
   }
 
   /** Returns whether the node knows the membership, which it can only have learned from its leader. */
-  #isInside(): boolean {
+  #knowsMembership(): boolean {
     return this.#options.node.status().configuration.members.length > 0
   }
 }
@@ -171,7 +171,7 @@ export class JoinLoop {
  * Returns advice for a node whose id is a member but that the cluster ignores. Members don't replicate to an unknown
  * store, because it has lost its vote history.
  */
-function strangerAdvice(id: string): string {
+function unknownStoreAdvice(id: string): string {
   return (
     `'${id}' is a member, but the cluster doesn't contact this node: the id is known with another store (was its disk lost?), ` +
     `or the member has another address. RAFT REMOVE ${id} on a member; this node joins by itself then`

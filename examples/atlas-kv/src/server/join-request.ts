@@ -6,7 +6,7 @@ import { jsonIn, NodeClient } from '../doors/node-client.js'
 import { isPlainServer, isTlsOnly, tlsReason, type Trust } from '../doors/outbound.js'
 import { errorText } from '../log/error-text.js'
 import type { NodeAddresses } from '../node/addresses.js'
-import { askOverResp, joinQuestion } from '../resp/signed-requests.js'
+import { requestOverResp, joinRequest } from '../resp/signed-requests.js'
 
 const PASSWORD_MISSING =
   'the cluster has a password, and this node has none: start it with --requirepass-file FILE, as the others'
@@ -37,7 +37,7 @@ export async function requestJoin(member: Address, joiner: Joiner, signal: Abort
     if (isHttp) throw error
   }
   const asker = { trust: joiner.trust?.('resp') ?? null, key: (await joiner.key?.()) ?? null, signal }
-  await askOverResp({ address: member, id: null }, joinQuestion(joiner), asker).catch((error: unknown) => {
+  await requestOverResp({ address: member, id: null }, joinRequest(joiner), asker).catch((error: unknown) => {
     if (isTlsOnly(errorText(error))) throw new Error(TLS_MISSING)
     throw errorText(error).startsWith('NOAUTH') ? new Error(PASSWORD_MISSING) : error
   })

@@ -3,14 +3,14 @@
 import { isRaftError, type TransportLocal } from 'helios-raft'
 import { TcpTransport } from 'helios-raft/tcp'
 
-export class NoticingTransport extends TcpTransport {
-  readonly #onStranger: () => void
+export class ObservedTransport extends TcpTransport {
+  readonly #onForeignPeer: () => void
   readonly #connected = new Set<string>()
 
-  /** @param onStranger - called when a peer is refused because it belongs to another cluster */
-  constructor(options: ConstructorParameters<typeof TcpTransport>[0], onStranger: () => void) {
+  /** @param onForeignPeer - called when a peer is refused because it belongs to another cluster */
+  constructor(options: ConstructorParameters<typeof TcpTransport>[0], onForeignPeer: () => void) {
     super(options)
-    this.#onStranger = onStranger
+    this.#onForeignPeer = onForeignPeer
   }
 
   /** Whether a peer is connected. */
@@ -19,7 +19,7 @@ export class NoticingTransport extends TcpTransport {
   }
 
   override start(local: TransportLocal): Promise<void> {
-    const onStranger = this.#onStranger
+    const onForeignPeer = this.#onForeignPeer
     return super.start({
       id: local.id,
       get clusterId() {
@@ -36,7 +36,7 @@ export class NoticingTransport extends TcpTransport {
         try {
           return local.accept(hello)
         } catch (error) {
-          if (isRaftError(error, 'RAFT_IDENTITY')) onStranger()
+          if (isRaftError(error, 'RAFT_IDENTITY')) onForeignPeer()
           throw error
         }
       },

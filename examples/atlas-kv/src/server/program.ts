@@ -3,7 +3,7 @@
 import type { Logger } from 'helios-raft'
 import { UsageError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
-import { neverWait } from '../log/line-writer.js'
+import { makeNonBlocking } from '../log/line-writer.js'
 import { oneLine } from '../log/one-line.js'
 
 /** Shutdown timeout, after which the process exits anyway. */
@@ -24,15 +24,15 @@ interface Service {
  * exit with 1.
  */
 export function exitWith(name: string, error: unknown): never {
-  complain(name, error)
+  printError(name, error)
   process.exit(error instanceof UsageError ? 2 : 1)
 }
 
 /** Prints the error without blocking, so that a stalled terminal cannot delay the exit. */
-function complain(name: string, error: unknown): void {
+function printError(name: string, error: unknown): void {
   const text = errorText(error)
   const problems = error instanceof UsageError ? text.split('\n') : [text]
-  neverWait(process.stderr).write(problems.map((problem) => `${name}: ${oneLine(problem)}\n`).join(''))
+  makeNonBlocking(process.stderr).write(problems.map((problem) => `${name}: ${oneLine(problem)}\n`).join(''))
 }
 
 /**
@@ -76,13 +76,13 @@ export async function runService(
   })
   // A closed output pipe must not crash the server.
   process.stdout.on('error', () => {})
-  neverWait(process.stderr).on('error', () => {})
+  makeNonBlocking(process.stderr).on('error', () => {})
   // The parent may have exited while this program was loading. `send` is defined only if there is an IPC channel.
   if (process.send !== undefined && !process.connected) return onSignal()
   try {
     service = create((error) => {
       if (ending) return
-      complain(name, error)
+      printError(name, error)
       end(1)
     })
     await service.start()

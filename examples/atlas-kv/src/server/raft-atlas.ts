@@ -2,11 +2,11 @@
 // the handling of expiry, limits and versions. Applications embed it with `create`, and the server is built on it. It
 // never exits the process.
 import { type DueTicker, type Instrumentation, LogClock, type Logger, RaftError, RaftNode } from 'helios-raft'
-import { MOST_VALUE_BYTES } from '../config/data-limits.js'
+import { VALUE_LIMIT_MAX_BYTES } from '../config/data-limits.js'
 import type { AtlasOptions } from '../config/options.js'
 import { formatAddress } from '../config/values.js'
 import type { NodeAddresses } from '../node/addresses.js'
-import { DataRoom, limitsOfProcess, limitsText } from '../node/data-room.js'
+import { DataCapacity, limitsOfProcess, limitsText } from '../node/data-room.js'
 import { raftState } from '../node/raft-state.js'
 import { listenError, nodeError } from '../node/start-error.js'
 import { type NodeStorage, serverStorage } from '../node/storage.js'
@@ -18,12 +18,12 @@ import { kvResultCodec } from '../state-machine/result-codec.js'
 import { prepareScripts } from '../state-machine/script.js'
 import { valueBytes } from '../state-machine/stored-value.js'
 import { Announcer } from './announcer.js'
-import { ClusterEntry, placesIn } from './cluster-entry.js'
+import { ClusterEntry, configuredAddresses } from './cluster-entry.js'
 import { raftCredentials, raftWarnings } from './doors.js'
 import { type AtlasConfig, embeddedOptions, type RaftConfig } from './embedded-options.js'
 import { evenVoters } from './even-voters.js'
 import { expiryTicker } from './expiry-ticker.js'
-import { NoticingTransport } from './noticing-transport.js'
+import { ObservedTransport } from './noticing-transport.js'
 import { leaveUnusedCluster } from './unused-cluster.js'
 
 /** Time allowed at shutdown for transferring leadership and finishing pending calls. */
@@ -78,8 +78,8 @@ export class RaftAtlas {
   readonly #options: AtlasOptions
   readonly #entry: ClusterEntry
   readonly #logger: Logger
-  readonly #room: DataRoom
-  readonly #transport: NoticingTransport
+  readonly #capacity: DataCapacity
+  readonly #transport: ObservedTransport
   readonly #ticker: DueTicker
   #limitsText: string
   #announcer: Announcer | null = null
@@ -110,10 +110,10 @@ export class RaftAtlas {
     this.#logger = logger
     const limits = limitsOfProcess(options.maxMemoryBytes)
     this.#limitsText = limitsText(limits)
-    this.#room = new DataRoom(limits, () => this.machine.state)
+    this.#capacity = new DataCapacity(limits, () => this.machine.state)
     this.#entry = new ClusterEntry(options, isWaiting)
     const port = { ...raftCredentials(options), onWarning: raftWarnings(raftLogger) }
-    this.#transport = new NoticingTransport({ listen: formatAddress(options.raftListen), ...port }, () => {
+    this.#transport = new ObservedTransport({ listen: formatAddress(options.raftListen), ...port }, () => {
       if (this.isUnused) onCalled?.()
     })
     this.node = new RaftNode<KvCommand, KvResult>({
@@ -122,21 +122,21 @@ export class RaftAtlas {
       logStore: storage.logStore,
       snapshotStore: storage.snapshotStore,
       transport: this.#transport,
-      bootstrap: this.#entry.founders,
-      addresses: placesIn(options),
+      bootstrap: this.#entry.initialMembers,
+      addresses: configuredAddresses(options),
       codec: kvCommandCodec,
       resultCodec: kvResultCodec,
       electionTimeoutMs: options.electionTimeoutMs,
       heartbeatIntervalMs: options.heartbeatIntervalMs,
       snapshot: options.snapshot,
-      limits: { commandBytes: MOST_VALUE_BYTES + SESSION_BYTES },
+      limits: { commandBytes: VALUE_LIMIT_MAX_BYTES + SESSION_BYTES },
       logger: raftLogger,
       instrumentation: more.instrumentation,
     })
     const now = (): number => performance.now()
     this.clock = new LogClock({ logTime: () => this.machine.state.logTime, now })
     this.#ticker = expiryTicker(this.node, this.machine)
-    this.writer = new Writer({ node: this.node, now, room: this.#room, isTraced: more.isTraced ?? false })
+    this.writer = new Writer({ node: this.node, now, room: this.#capacity, isTraced: more.isTraced ?? false })
     this.#watch()
   }
 
@@ -175,7 +175,7 @@ export class RaftAtlas {
     await this.node.start().catch((error: unknown) => {
       throw nodeError(error, raftDirectory)
     })
-    this.#room.observe(this.node.status().configuration)
+    this.#capacity.observe(this.node.status().configuration)
   }
 
   /** Announces this node's client addresses and data limits to the other members. Records how it entered the cluster. */
@@ -191,7 +191,7 @@ export class RaftAtlas {
     this.node.reconfigure({ electionTimeoutMs, heartbeatIntervalMs, snapshot })
     const limits = limitsOfProcess(maxMemoryBytes)
     this.#limitsText = limitsText(limits)
-    this.#room.change(limits, this.node.status().configuration)
+    this.#capacity.change(limits, this.node.status().configuration)
     this.#announcer?.change({ maxmemory: this.#limitsText })
   }
 
@@ -259,7 +259,7 @@ export class RaftAtlas {
       new RaftError(code, text, { outcome: 'rejected' })
     if (commandSize(command) > maxValueBytes)
       throw refuse('RAFT_TOO_LARGE', `key and value are larger than maxValue, ${maxValueBytes} bytes`)
-    if (command.type === 'set' && this.#room.isFull)
+    if (command.type === 'set' && this.#capacity.isFull)
       throw refuse('RAFT_OVERLOADED', 'the data has reached the memory limit of a member (maxMemory): delete keys')
     const [written] = await this.writer.write([command])
     return written?.result ?? null
@@ -271,7 +271,7 @@ export class RaftAtlas {
     const observeVoters = evenVoters(this.#logger)
     this.node.on('configuration', (configuration) => {
       observeVoters(configuration)
-      this.#room.observe(configuration)
+      this.#capacity.observe(configuration)
       this.#enterVersion()
     })
   }

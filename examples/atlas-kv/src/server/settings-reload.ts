@@ -48,7 +48,7 @@ export class SettingsReload {
       const options = await load()
       const changes = this.#changesIn(options)
       if (changes.some(({ isLive }) => isLive)) apply(options)
-      this.#take(options, changes)
+      this.#recordChanges(options, changes)
     } catch (error) {
       for (const problem of errorText(error).split('\n')) logger.error({}, `The settings stay as they were: ${problem}`)
     }
@@ -64,7 +64,7 @@ export class SettingsReload {
     })
   }
 
-  #take({ given, warnings }: AtlasOptions, changes: readonly Change[]): void {
+  #recordChanges({ given, warnings }: AtlasOptions, changes: readonly Change[]): void {
     const { logger } = this.#sources
     for (const warning of warnings) if (!this.#warnings.includes(warning)) logger.warn({}, warning)
     this.#warnings = warnings

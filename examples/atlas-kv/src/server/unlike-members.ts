@@ -4,24 +4,24 @@ import type { Configuration, Logger, Member } from 'helios-raft'
 import { addressesOf } from '../node/addresses.js'
 
 /** Whether a node requires a password, as published in its metadata. Older releases don't publish it. */
-export type LoginFact = 'password' | 'none'
+export type LoginMode = 'password' | 'none'
 
-interface UnlikeMembersOptions {
+interface MemberMismatchOptions {
   readonly logger: Pick<Logger, 'warn'>
   /** How this node handles writes when it is not the leader. */
   readonly followerWrites: 'forward' | 'reject' | 'moved'
 }
 
 /** Returns a configuration listener that warns once about each inconsistency. */
-export function unlikeMembers({
+export function memberMismatchWarner({
   logger,
   followerWrites,
-}: UnlikeMembersOptions): (configuration: Configuration) => void {
-  let told: readonly string[] = []
+}: MemberMismatchOptions): (configuration: Configuration) => void {
+  let logged: readonly string[] = []
   return ({ members }) => {
-    const warnings = [...openMembers(members), ...(followerWrites === 'moved' ? namesakes(members) : [])]
-    for (const { about, text } of warnings) if (!told.includes(about)) logger.warn({}, text)
-    told = warnings.map(({ about }) => about)
+    const warnings = [...openMembers(members), ...(followerWrites === 'moved' ? duplicateAddresses(members) : [])]
+    for (const { about, text } of warnings) if (!logged.includes(about)) logger.warn({}, text)
+    logged = warnings.map(({ about }) => about)
   }
 }
 
@@ -32,7 +32,7 @@ interface Warning {
 }
 
 function openMembers(members: readonly Member[]): readonly Warning[] {
-  const idsOf = (login: LoginFact): string =>
+  const idsOf = (login: LoginMode): string =>
     members
       .filter(({ metadata }) => metadata?.['login'] === login)
       .map(({ id }) => id)
@@ -44,13 +44,13 @@ function openMembers(members: readonly Member[]): readonly Warning[] {
 }
 
 /** Warns about members that advertise the same RESP address, which sends redirected clients back to the same node. */
-function namesakes(members: readonly Member[]): readonly Warning[] {
-  const places = new Map<string, string[]>()
+function duplicateAddresses(members: readonly Member[]): readonly Warning[] {
+  const idsByAddress = new Map<string, string[]>()
   for (const member of members) {
     const { resp } = addressesOf(member)
-    if (resp !== '') places.set(resp, [...(places.get(resp) ?? []), member.id])
+    if (resp !== '') idsByAddress.set(resp, [...(idsByAddress.get(resp) ?? []), member.id])
   }
-  return [...places].flatMap(([resp, ids]) => {
+  return [...idsByAddress].flatMap(([resp, ids]) => {
     if (ids.length < 2) return []
     const text = `${ids.join(', ')} tell clients the same address, ${resp}, so --follower-writes moved sends them round in circles: give each node its own --announce, or leave --follower-writes at forward`
     return { about: `place ${resp}`, text }

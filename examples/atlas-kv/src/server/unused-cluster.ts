@@ -10,15 +10,15 @@ import { logKindIn } from 'helios-raft/files'
 import type { AtlasOptions } from '../config/options.js'
 import { isLoopback } from '../config/values.js'
 import { errorText } from '../log/error-text.js'
-import { storageIn } from '../node/storage.js'
+import { existingStorage } from '../node/storage.js'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
-import { FOUNDING_FILE, readFounding, syncNames } from './founding-record.js'
+import { BOOTSTRAP_FILE, readBootstrapRecord, syncDirectory } from './founding-record.js'
 
 const PAGE_BYTES = 1024 * 1024
 /** The only entries that a node creates in its log directory. */
-const OWN_NAMES: readonly string[] = ['log', 'wal', 'snapshots', FOUNDING_FILE]
+const OWN_NAMES: readonly string[] = ['log', 'wal', 'snapshots', BOOTSTRAP_FILE]
 
-type Place = Pick<
+type NodeSettings = Pick<
   AtlasOptions,
   'join' | 'peers' | 'nodeId' | 'dataDirectory' | 'raftDirectory' | 'raftListen' | 'tls' | 'raftSecret' | 'insecure'
 >
@@ -27,19 +27,20 @@ type Place = Pick<
  * Leaves an unused single-node cluster before startup, if --raft-join or peers are set. Throws StartError and changes
  * nothing if the directory is unreadable.
  */
-export async function leaveUnusedCluster(place: Place, logger: Logger): Promise<void> {
+export async function leaveUnusedCluster(settings: NodeSettings, logger: Logger): Promise<void> {
   // Bootstrapping waits until all peers are up with empty stores, so a peer that has data can't lead to a second
   // cluster.
-  if (place.join.length > 0 ? provesLeaders(place) : place.peers.length > 0) await leaveCluster(place, logger)
+  if (settings.join.length > 0 ? authenticatesLeaders(settings) : settings.peers.length > 0)
+    await leaveCluster(settings, logger)
 }
 
 /**
  * Leaves the single-node cluster if it is unused; the node must be stopped. Returns whether the node is now without a
  * cluster.
  */
-export async function leaveCluster(place: Place, logger: Logger): Promise<boolean> {
-  const { nodeId, dataDirectory, raftDirectory } = place
-  const founders = readFounding(dataDirectory)
+export async function leaveCluster(settings: NodeSettings, logger: Logger): Promise<boolean> {
+  const { nodeId, dataDirectory, raftDirectory } = settings
+  const founders = readBootstrapRecord(dataDirectory)
   // A node that bootstrapped with peers or joined a cluster never leaves it this way.
   if (founders === null || founders?.some(({ id }) => id !== nodeId) === true) return false
   const hasLog = (await logKindIn(raftDirectory).catch(() => 'unreadable')) !== null
@@ -47,8 +48,8 @@ export async function leaveCluster(place: Place, logger: Logger): Promise<boolea
   // If the directories are the same, the record was moved along with the log.
   if (founders === undefined || resolve(dataDirectory) === resolve(raftDirectory)) return true
   // Remove the record last. Left without a log, it would make the node bootstrap a single-node cluster again.
-  await rm(pathOf(dataDirectory, FOUNDING_FILE), { force: true })
-  await syncNames(dataDirectory)
+  await rm(pathOf(dataDirectory, BOOTSTRAP_FILE), { force: true })
+  await syncDirectory(dataDirectory)
   return true
 }
 
@@ -56,7 +57,7 @@ export async function leaveCluster(place: Place, logger: Logger): Promise<boolea
  * Returns whether a leader that contacts this node is authenticated. Merely reaching the port must not be enough to
  * take over the node.
  */
-export function provesLeaders({ raftListen, tls, raftSecret, insecure }: Place): boolean {
+export function authenticatesLeaders({ raftListen, tls, raftSecret, insecure }: NodeSettings): boolean {
   return isLoopback(raftListen) || (!insecure && (tls?.ports.has('raft') === true || raftSecret !== null))
 }
 
@@ -92,7 +93,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
     await rename(aside, directory)
     return false
   }
-  await syncNames(dirname(directory))
+  await syncDirectory(dirname(directory))
   logger.warn({ kept: aside }, 'Leaves its cluster of one, which nobody has ever written to, to be in one with others')
   return true
 }
@@ -104,7 +105,7 @@ async function moveAside(given: string, nodeId: string, logger: Logger): Promise
 async function isUnused(directory: string, nodeId: string): Promise<boolean> {
   let storage: RaftStorage | null = null
   try {
-    storage = await storageIn(directory, '--raft-data-dir')
+    storage = await existingStorage(directory, '--raft-data-dir')
     const { logStore, snapshotStore } = storage
     const { firstIndex, lastIndex, configurations, identity } = await logStore.open()
     // Entries compacted into a snapshot can't be inspected.

@@ -5,10 +5,10 @@ import { isTyped, type KvCommand, type KvResult } from './command.js'
  * Maximum bytes of values in the results of one transaction. Once it is exceeded, further commands that return a value
  * aren't run. Even with one more result, the total is less than a session can store.
  */
-export const ANSWER_BYTES: number = 7 * 1024 * 1024
+export const MAX_RESULT_BYTES: number = 7 * 1024 * 1024
 
 /** Returns whether the command's result may be as large as a value. */
-export function answersWithValue(command: KvCommand): boolean {
+export function returnsValue(command: KvCommand): boolean {
   switch (command.type) {
     case 'set':
       return command.returnPrevious
@@ -21,9 +21,9 @@ export function answersWithValue(command: KvCommand): boolean {
     case 'script':
       return true
     case 'within':
-      return answersWithValue(command.command)
+      return returnsValue(command.command)
     case 'transaction':
-      return command.commands.some(answersWithValue)
+      return command.commands.some(returnsValue)
     default:
       return false
   }

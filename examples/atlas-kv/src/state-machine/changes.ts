@@ -15,7 +15,7 @@ export type Change =
 /**
  * Receives changes. Its methods are called while an entry is being applied, so they must be fast and must not throw.
  */
-export interface ChangeFollower {
+export interface ChangeListener {
   changed(change: Change): void
   /** Number of changes made so far by the entry being applied. */
   readonly changes: number

@@ -190,14 +190,14 @@ function decodeCommand(data: Uint8Array): KvCommand {
 function decodeBody(reader: ByteReader): KvCommand {
   const type = reader.byte()
   if (type === TYPE.once) return decodeOnce(reader)
-  return type === TYPE.transaction ? decodeTransaction(reader) : decodePlaced(reader, type)
+  return type === TYPE.transaction ? decodeTransaction(reader) : decodeScoped(reader, type)
 }
 
 /**
  * Decodes a command that is allowed inside a transaction.
  * @param type - the type byte, already read
  */
-function decodePlaced(reader: ByteReader, type: number): SimpleCommand | WithinCommand {
+function decodeScoped(reader: ByteReader, type: number): SimpleCommand | WithinCommand {
   if (type !== TYPE.within) return decodeSimple(reader, type)
   const database = decodeDatabase(reader)
   if (database === 0) throw reader.corrupt('database 0 is not named')
@@ -209,7 +209,7 @@ function decodeTransaction(reader: ByteReader): TransactionCommand {
     const database = decodeDatabase(reader)
     return { database, key: reader.text(), index: reader.varint() }
   })
-  const commands = Array.from({ length: reader.count(1) }, () => decodePlaced(reader, reader.byte()))
+  const commands = Array.from({ length: reader.count(1) }, () => decodeScoped(reader, reader.byte()))
   return { type: 'transaction', watched, commands }
 }
 

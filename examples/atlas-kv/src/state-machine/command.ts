@@ -1,7 +1,7 @@
 // The commands stored in the log and their results, as plain data with no behaviour. Keys are byte strings (latin1, one
 // character per byte), so that they can contain any byte and still be used as Map keys (H103). Commands contain no
 // clock readings from clients or followers: relative times stay relative until apply adds the entry's timestamp (H74).
-import type { TypedAnswer } from '../lua/lua-values.js'
+import type { TypedReply } from '../lua/lua-values.js'
 import type { ByteString } from './byte-string.js'
 import type { KvQuery } from './queries.js'
 
@@ -234,7 +234,7 @@ export type KvResult =
   | OnceResult
   | KvText
   /** Returned by scripts, since version 4. */
-  | TypedAnswer<KvResult>
+  | TypedReply<KvResult>
   /** Returned by transactions and multi-key queries. */
   | readonly KvResult[]
 
@@ -269,7 +269,7 @@ export function isText(result: KvResult): result is KvText {
 }
 
 /** Returns whether a result has a RESP3-only type. */
-export function isTyped(result: KvResult): result is TypedAnswer<KvResult> {
+export function isTyped(result: KvResult): result is TypedReply<KvResult> {
   return typeof result === 'object' && result !== null && 'form' in result
 }
 

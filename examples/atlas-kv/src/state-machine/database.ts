@@ -2,11 +2,11 @@
 // references them is unaffected by later writes (H52). A key expires when expireAt ≤ log time, and is invisible to all
 // readers from then on. Its memory is freed later and incrementally, which is not observable.
 import type { ByteString } from './byte-string.js'
-import type { ChangeFollower } from './changes.js'
-import { markOf } from './entry-mark.js'
+import type { ChangeListener } from './changes.js'
+import { checksumOf } from './entry-mark.js'
 import { type ExpiryBranch, ExpiryTree } from './expiry-tree.js'
 import { type KeyPart, KeyTable } from './key-table.js'
-import { type KvEntry, type MarkedEntry, NEVER } from './stored-value.js'
+import { type KvEntry, type ChecksummedEntry, NEVER } from './stored-value.js'
 import { Totals } from './totals.js'
 
 export class Database {
@@ -18,16 +18,16 @@ export class Database {
   /** Expired keys that are waiting to be swept. They are still in the table, unless they were overwritten. */
   #expired: ExpiryBranch[] = []
   /** Undo log: the previous entry of each key written since `remember`. */
-  #before: [key: ByteString, entry: MarkedEntry | null][] | null = null
-  #follower: ChangeFollower | null = null
+  #undoLog: [key: ByteString, entry: ChecksummedEntry | null][] | null = null
+  #listener: ChangeListener | null = null
 
   constructor(now: number) {
     this.#now = now
   }
 
   /** Reports all future changes to the given listener. */
-  follow(follower: ChangeFollower): void {
-    this.#follower = follower
+  follow(listener: ChangeListener): void {
+    this.#listener = listener
   }
 
   get size(): number {
@@ -49,7 +49,7 @@ export class Database {
   }
 
   /** Sum of the checksums of all entries, modulo 2^32. */
-  get markSum(): number {
+  get checksumSum(): number {
     return this.#totals.marks
   }
 
@@ -60,7 +60,7 @@ export class Database {
     return this.#expiries.next()
   }
 
-  get(key: ByteString): MarkedEntry | null {
+  get(key: ByteString): ChecksummedEntry | null {
     const entry = this.#table.get(key)
     return entry === undefined || entry.expireAt <= this.#now ? null : entry
   }
@@ -69,37 +69,37 @@ export class Database {
    * Stores an entry. If the entry has already expired, the key is removed instead.
    * @param old - the key's current entry
    */
-  put(key: ByteString, { value, expireAt, index }: KvEntry, old: MarkedEntry | null = this.get(key)): void {
-    this.#before?.push([key, old])
-    if (old !== null) this.#forget(key, old)
+  put(key: ByteString, { value, expireAt, index }: KvEntry, old: ChecksummedEntry | null = this.get(key)): void {
+    this.#undoLog?.push([key, old])
+    if (old !== null) this.#untrack(key, old)
     if (expireAt <= this.#now) {
       this.#table.delete(key)
-      if (old !== null) this.#follower?.changed({ type: 'delete', key })
+      if (old !== null) this.#listener?.changed({ type: 'delete', key })
       return
     }
-    const entry = marked(key, { value, expireAt, index })
+    const entry = withChecksum(key, { value, expireAt, index })
     this.#totals.count(1, key, value, entry.mark)
     if (expireAt !== NEVER) this.#expiries.add(key, entry, Totals.of(key, entry, entry.mark))
     // Delete any unswept expired entry first. Otherwise the key would keep its position in the map, which would show in
     // the order of a snapshot.
     if (old === null && this.#expired.length > 0) this.#table.delete(key)
     this.#table.set(key, entry)
-    this.#follower?.changed({ type: 'put', key, entry })
+    this.#listener?.changed({ type: 'put', key, entry })
   }
 
   delete(key: ByteString): boolean {
     const old = this.get(key)
     if (old === null) return false
-    this.#before?.push([key, old])
-    this.#forget(key, old)
+    this.#undoLog?.push([key, old])
+    this.#untrack(key, old)
     this.#table.delete(key)
-    this.#follower?.changed({ type: 'delete', key })
+    this.#listener?.changed({ type: 'delete', key })
     return true
   }
 
   /** Starts recording an undo log, so that writes can be rolled back. Valid until log time advances. */
   remember(): void {
-    this.#before = []
+    this.#undoLog = []
   }
 
   /**
@@ -107,8 +107,8 @@ export class Database {
    * @param isKept - whether to keep the writes
    */
   settle(isKept: boolean): void {
-    const before = this.#before ?? []
-    this.#before = null
+    const before = this.#undoLog ?? []
+    this.#undoLog = null
     if (isKept) return
     for (const [key, entry] of before.reverse()) {
       if (entry === null) this.delete(key)
@@ -124,7 +124,7 @@ export class Database {
       count += branch.totals.keys
       this.#totals.subtract(branch.totals)
       this.#expired.push(branch)
-      this.#follower?.changed({ type: 'expire', branch })
+      this.#listener?.changed({ type: 'expire', branch })
     }
     return count
   }
@@ -152,13 +152,13 @@ export class Database {
     for (const item of this.#table.part(at) ?? []) if (item[1].expireAt > this.#now) yield item
   }
 
-  #forget(key: ByteString, old: MarkedEntry): void {
+  #untrack(key: ByteString, old: ChecksummedEntry): void {
     this.#totals.count(-1, key, old.value, old.mark)
     if (old.expireAt !== NEVER) this.#expiries.remove(key, old, Totals.of(key, old, old.mark))
   }
 }
 
-function marked(key: ByteString, entry: KvEntry): MarkedEntry {
+function withChecksum(key: ByteString, entry: KvEntry): ChecksummedEntry {
   const { value, expireAt, index } = entry
-  return { value, expireAt, index, mark: markOf(key, entry) }
+  return { value, expireAt, index, mark: checksumOf(key, entry) }
 }

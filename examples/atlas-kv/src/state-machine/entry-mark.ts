@@ -9,29 +9,29 @@ const SAMPLE = 64
 const HALF = 0x1_0000_0000
 
 /** Returns the checksum as a signed 32-bit integer, which V8 stores without a heap allocation. */
-export function markOf(key: ByteString, { value, expireAt, index }: KvEntry): number {
+export function checksumOf(key: ByteString, { value, expireAt, index }: KvEntry): number {
   const expiry = expireAt === NEVER ? 0 : expireAt
-  const numbers = stir(stir(stir(stir(1, index), highHalf(index)), expiry), highHalf(expiry))
+  const numbers = mix(mix(mix(mix(1, index), highHalf(index)), expiry), highHalf(expiry))
   const keyed = sampledText(numbers, key)
   return typeof value === 'string' ? sampledText(keyed, value) : sampledBytes(keyed, value)
 }
 
-/** Returns the bits above the lower 32, which `stir` ignores. */
+/** Returns the bits above the lower 32, which `mix` ignores. */
 function highHalf(number: number): number {
   return number < HALF ? 0 : Math.floor(number / HALF)
 }
 
 function sampledText(from: number, text: ByteString): number {
   const step = stepOf(text.length)
-  let hash = stir(from, text.length)
-  for (let at = text.length - 1; at >= 0; at -= step) hash = stir(hash, text.charCodeAt(at))
+  let hash = mix(from, text.length)
+  for (let at = text.length - 1; at >= 0; at -= step) hash = mix(hash, text.charCodeAt(at))
   return hash
 }
 
 function sampledBytes(from: number, bytes: Uint8Array): number {
   const step = stepOf(bytes.length)
-  let hash = stir(from, bytes.length)
-  for (let at = bytes.length - 1; at >= 0; at -= step) hash = stir(hash, bytes[at] ?? 0)
+  let hash = mix(from, bytes.length)
+  for (let at = bytes.length - 1; at >= 0; at -= step) hash = mix(hash, bytes[at] ?? 0)
   return hash
 }
 
@@ -39,7 +39,7 @@ function stepOf(length: number): number {
   return length <= SAMPLE ? 1 : Math.ceil(length / SAMPLE)
 }
 
-function stir(hash: number, word: number): number {
+function mix(hash: number, word: number): number {
   const mixed = Math.imul(hash ^ word, 0x85ebca6b)
   return mixed ^ (mixed >>> 13)
 }

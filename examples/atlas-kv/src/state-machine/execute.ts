@@ -1,7 +1,7 @@
 // A table of the effect of each log command on the data. A command behaves the same on its own, in a transaction and in
 // a script.
 import { sha1 } from '../lua/sha1.js'
-import { ANSWER_BYTES, answersWithValue, bytesIn } from './answers.js'
+import { MAX_RESULT_BYTES, returnsValue, bytesIn } from './answers.js'
 import {
   isFailure,
   type KvCommand,
@@ -13,8 +13,8 @@ import {
 } from './command.js'
 import { DATABASES } from './kv-state.js'
 import { countKeys, getMany, listKeys, setMany, setManyAbsent } from './many-keys.js'
-import type { Place } from './place.js'
-import { resultOf, shortAnswer } from './query.js'
+import type { ExecutionContext } from './place.js'
+import { resultOf, evaluateShortQuery } from './query.js'
 import { scan } from './scan.js'
 import { runScript } from './script.js'
 import { isWork, Steps, type Work } from './work.js'
@@ -25,7 +25,7 @@ const FLUSH_STEPS = 250
 
 type Type = KvCommand['type']
 type CommandOf<T extends Type> = Extract<KvCommand, { type: T }>
-type Effect<Command> = (command: Command, place: Place) => KvResult | Work
+type Effect<Command> = (command: Command, context: ExecutionContext) => KvResult | Work
 
 const EFFECTS: { readonly [T in Type]: Effect<CommandOf<T>> } = {
   set,
@@ -38,9 +38,9 @@ const EFFECTS: { readonly [T in Type]: Effect<CommandOf<T>> } = {
   renew,
   rename,
   copy,
-  delete: ({ keys }, place) => countKeys(keys, place, (key) => place.database.delete(key)),
-  setMany: ({ pairs }, place) => setMany(pairs, place),
-  setManyAbsent: ({ pairs }, place) => setManyAbsent(pairs, place),
+  delete: ({ keys }, context) => countKeys(keys, context, (key) => context.database.delete(key)),
+  setMany: ({ pairs }, context) => setMany(pairs, context),
+  setManyAbsent: ({ pairs }, context) => setManyAbsent(pairs, context),
   flush: (_, { state, number, steps }) => {
     steps.add(FLUSH_STEPS)
     state.flush(number)
@@ -53,68 +53,74 @@ const EFFECTS: { readonly [T in Type]: Effect<CommandOf<T>> } = {
   },
   tick: () => 'OK',
 
-  get: ask,
-  length: ask,
-  expiry: ask,
-  size: ask,
-  getMany: ({ keys }, place) => getMany(keys, place),
-  exists: ({ keys }, place) => countKeys(keys, place, (key) => place.database.get(key) !== null),
-  keys: ({ pattern }, place) => listKeys(pattern, place),
+  get: runQuery,
+  length: runQuery,
+  expiry: runQuery,
+  size: runQuery,
+  getMany: ({ keys }, context) => getMany(keys, context),
+  exists: ({ keys }, context) => countKeys(keys, context, (key) => context.database.get(key) !== null),
+  keys: ({ pattern }, context) => listKeys(pattern, context),
   scan: (query, { database, steps }) => resultOf(scan(query, database, steps)),
 
-  script: (command, place) => runScript(command, place, execute),
+  script: (command, context) => runScript(command, context, execute),
   learnScript: ({ text }, { scripts }) => {
-    scripts.learn(sha1(text), text)
+    scripts.add(sha1(text), text)
     return 'OK'
   },
   forgetScripts: (_, { scripts }) => {
-    scripts.forget()
+    scripts.clear()
     return 'OK'
   },
 
-  within: ({ command, database }, place) => execute(command, inDatabase(database, place)),
+  within: ({ command, database }, context) => execute(command, inDatabase(database, context)),
   once,
   transaction,
 }
 
 /** Executes a command. Returns its result, or a generator if it may take several event loop turns. */
-export function execute(command: KvCommand, place: Place): KvResult | Work {
-  return (EFFECTS[command.type] as Effect<KvCommand>)(command, place)
+export function execute(command: KvCommand, context: ExecutionContext): KvResult | Work {
+  return (EFFECTS[command.type] as Effect<KvCommand>)(command, context)
 }
 
 /** Runs a read-only script synchronously, outside the log. */
-export function askScript(command: ScriptCommand, where: Omit<Place, 'database' | 'index' | 'steps'>): KvResult {
-  const place = { ...where, database: where.state.database(where.number), index: 0, steps: new Steps() }
-  const work = runScript({ ...command, mayWrite: false }, place, execute)
+export function runReadOnlyScript(
+  command: ScriptCommand,
+  where: Omit<ExecutionContext, 'database' | 'index' | 'steps'>,
+): KvResult {
+  const context = { ...where, database: where.state.database(where.number), index: 0, steps: new Steps() }
+  const work = runScript({ ...command, mayWrite: false }, context, execute)
   for (;;) {
     const step = work.next()
     if (step.done === true) return step.value
   }
 }
 
-function ask(query: CommandOf<'get' | 'length' | 'expiry' | 'size'>, { state, database, present }: Place): KvResult {
-  return resultOf(shortAnswer(query, database, (present ?? state).logTime))
+function runQuery(
+  query: CommandOf<'get' | 'length' | 'expiry' | 'size'>,
+  { state, database, present }: ExecutionContext,
+): KvResult {
+  return resultOf(evaluateShortQuery(query, database, (present ?? state).logTime))
 }
 
-function inDatabase(number: number, place: Place): Place {
-  return { ...place, number, database: place.state.database(number) }
+function inDatabase(number: number, context: ExecutionContext): ExecutionContext {
+  return { ...context, number, database: context.state.database(number) }
 }
 
-function* once({ digest, command }: OnceCommand, place: Place): Work {
-  const result = execute(command, place)
-  return { digest, result: briefly(isWork(result) ? yield* result : result) }
+function* once({ digest, command }: OnceCommand, context: ExecutionContext): Work {
+  const result = execute(command, context)
+  return { digest, result: withoutValue(isWork(result) ? yield* result : result) }
 }
 
 /**
  * Replaces a previous value with `OK`. The value could be up to a megabyte, and would stay in the session for a day.
  */
-function briefly(result: KvResult): OnceResult['result'] {
+function withoutValue(result: KvResult): OnceResult['result'] {
   return result === null || typeof result === 'number' || isFailure(result) ? result : 'OK'
 }
 
 /** Runs all commands at one log index, or none if a watched key has changed since it was watched. */
-function* transaction({ watched, commands }: TransactionCommand, place: Place): Work {
-  const { state, steps } = place
+function* transaction({ watched, commands }: TransactionCommand, context: ExecutionContext): Work {
+  const { state, steps } = context
   for (const { database, key, index } of watched) {
     if ((state.database(database).get(key)?.index ?? 0) !== index) return null
     if (steps.count()) yield
@@ -122,12 +128,12 @@ function* transaction({ watched, commands }: TransactionCommand, place: Place): 
   const results: KvResult[] = []
   let bytes = 0
   for (const command of commands) {
-    if (bytes > ANSWER_BYTES && answersWithValue(command)) {
+    if (bytes > MAX_RESULT_BYTES && returnsValue(command)) {
       results.push({ failure: 'answersTooLong' })
       continue
     }
     // Look up database 0 again, because an earlier flush in this transaction may have replaced it.
-    const begun = execute(command, inDatabase(0, place))
+    const begun = execute(command, inDatabase(0, context))
     const result = isWork(begun) ? yield* begun : begun
     bytes += bytesIn(result)
     results.push(result)

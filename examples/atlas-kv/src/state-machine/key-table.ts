@@ -2,7 +2,7 @@
 // is resized. A key's position depends only on its hash, so SCAN can resume from any position on any node. Snapshots
 // share the maps copy-on-write.
 import type { ByteString } from './byte-string.js'
-import type { KvEntry, MarkedEntry } from './stored-value.js'
+import type { KvEntry, ChecksummedEntry } from './stored-value.js'
 
 /** Number of leading hash bits that select a key's map. */
 const PART_BITS = 12
@@ -25,15 +25,15 @@ export function hashOf(key: ByteString): number {
 
 export class KeyTable {
   /** Allocated on the first write, because most databases never hold a key. */
-  #parts: (Map<ByteString, MarkedEntry> | undefined)[] = []
+  #parts: (Map<ByteString, ChecksummedEntry> | undefined)[] = []
   /** For each map, whether it is shared with a snapshot. */
   #isShared = new Uint8Array(0)
 
-  get(key: ByteString): MarkedEntry | undefined {
+  get(key: ByteString): ChecksummedEntry | undefined {
     return this.#parts[partOf(key)]?.get(key)
   }
 
-  set(key: ByteString, entry: MarkedEntry): void {
+  set(key: ByteString, entry: ChecksummedEntry): void {
     if (this.#parts.length === 0) {
       this.#parts = Array.from({ length: PARTS }, () => undefined)
       this.#isShared = new Uint8Array(PARTS)
@@ -66,7 +66,7 @@ export class KeyTable {
     return this.#parts[at]
   }
 
-  #own(at: number): Map<ByteString, MarkedEntry> | undefined {
+  #own(at: number): Map<ByteString, ChecksummedEntry> | undefined {
     const part = this.#parts[at]
     if (part === undefined || this.#isShared[at] === 0) return part
     const copy = new Map(part)

@@ -2,11 +2,11 @@
 // nodes cache it. Correctness doesn't depend on the cache: on a miss, the client sends the source.
 
 /** Maximum total size of the cached scripts, in bytes. The least recently used are evicted first. */
-const KNOWN_BYTES: number = 16 * 1024 * 1024
+const MAX_CACHE_BYTES: number = 16 * 1024 * 1024
 /** The overhead counted for a script in addition to its text. */
 const SCRIPT_BYTES = 500
 
-export class KnownScripts {
+export class ScriptCache {
   readonly #texts = new Map<string, Buffer>()
   #bytes = 0
 
@@ -14,7 +14,7 @@ export class KnownScripts {
    * Caches a script.
    * @param sha - SHA-1 of the source, used as the cache key
    */
-  learn(sha: string, text: Uint8Array): void {
+  add(sha: string, text: Uint8Array): void {
     const known = this.#texts.get(sha)
     this.#texts.delete(sha)
     // Copy the source, because it may be a view of a much larger buffer.
@@ -22,7 +22,7 @@ export class KnownScripts {
     if (known !== undefined) return
     this.#bytes += SCRIPT_BYTES + text.length
     for (const [oldest, { length }] of this.#texts) {
-      if (this.#bytes <= KNOWN_BYTES) break
+      if (this.#bytes <= MAX_CACHE_BYTES) break
       this.#texts.delete(oldest)
       this.#bytes -= SCRIPT_BYTES + length
     }
@@ -36,7 +36,7 @@ export class KnownScripts {
     return this.#texts.get(sha) ?? null
   }
 
-  forget(): void {
+  clear(): void {
     this.#texts.clear()
     this.#bytes = 0
   }

@@ -2,10 +2,10 @@
 // side effects, uses no clock other than the entry's timestamp, and never throws for anything that a client can send
 // (H74, H75).
 import type { ApplyContext, SnapshotContext, SnapshotMeta, StateMachine } from 'helios-raft'
-import type { ChangeFollower } from './changes.js'
+import type { ChangeListener } from './changes.js'
 import { type KvCommand, type KvResult, NEWEST_VERSION } from './command.js'
 import { execute } from './execute.js'
-import { KnownScripts } from './known-scripts.js'
+import { ScriptCache } from './known-scripts.js'
 import { KvState } from './kv-state.js'
 import { captureSnapshot, restoreSnapshot } from './snapshot-format.js'
 import { settle, Steps } from './work.js'
@@ -17,12 +17,12 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
   /** Later versions add commands. Existing commands keep their meaning, except for scripts. */
   readonly version: number = NEWEST_VERSION
   /** This node's script cache. It is not part of the replicated state, and is lost on restart. */
-  readonly scripts = new KnownScripts()
+  readonly scripts = new ScriptCache()
   #state = new KvState()
   #versionInForce = 1
   #isSweeping = false
   #isUsed = false
-  #follower: ChangeFollower | null = null
+  #listener: ChangeListener | null = null
 
   /** The state after the last apply. A restore replaces the object. Read it between two applies (`node.read`). */
   get state(): KvState {
@@ -51,16 +51,16 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
     const place = { state, number: 0, database: state.database(0), index, version, steps: new Steps(), scripts }
     const result = settle(execute(command, place))
     if (!(result instanceof Promise)) {
-      this.#follower?.applied(index)
+      this.#listener?.applied(index)
       return result
     }
-    return result.finally(() => this.#follower?.applied(index))
+    return result.finally(() => this.#listener?.applied(index))
   }
 
   /** Reports all future changes to the given listener. Call it before the node starts. */
-  follow(follower: ChangeFollower): void {
-    this.#follower = follower
-    this.#state.follow(follower)
+  follow(listener: ChangeListener): void {
+    this.#listener = listener
+    this.#state.follow(listener)
   }
 
   /** Returns a digest of the state, with which the cluster detects a diverged node. */
@@ -77,8 +77,8 @@ export class KvStateMachine implements StateMachine<KvCommand, KvResult> {
   async restore(chunks: AsyncIterable<Uint8Array>, { configuration, lastIncludedIndex }: SnapshotMeta): Promise<void> {
     this.#state = await restoreSnapshot(chunks)
     this.#isUsed = true
-    if (this.#follower !== null) this.#state.follow(this.#follower)
-    this.#follower?.replaced(lastIncludedIndex)
+    if (this.#listener !== null) this.#state.follow(this.#listener)
+    this.#listener?.replaced(lastIncludedIndex)
     this.#versionInForce = configuration.stateVersion ?? 1
   }
 

@@ -1,7 +1,7 @@
 // The replicated data: sixteen databases and their shared log time. It reads no clock. Log entries advance log time,
 // which determines what has expired, so keys expire at the same log index on every replica (H74).
 import type { ByteString } from './byte-string.js'
-import type { ChangeFollower } from './changes.js'
+import type { ChangeListener } from './changes.js'
 import { Database } from './database.js'
 import type { KvEntry } from './stored-value.js'
 
@@ -12,7 +12,7 @@ export class KvState {
   #databases: Database[] = []
   #logTime = 0
   #expiredKeys = 0
-  #follower: ChangeFollower | null = null
+  #listener: ChangeListener | null = null
 
   constructor() {
     this.flushAll()
@@ -34,11 +34,11 @@ export class KvState {
 
   /** A digest that is equal for equal data at the same log time, and almost always differs for different data. */
   get digest(): string {
-    const { size, volatileCount, markSum } = this.database(0)
+    const { size, volatileCount, checksumSum } = this.database(0)
     // This part keeps the format of version 1, which had only one database.
-    const first = `${size}/${volatileCount}/${this.#logTime}/${markSum}`
+    const first = `${size}/${volatileCount}/${this.#logTime}/${checksumSum}`
     let others = 0
-    for (const [number, { size: keys, markSum: marks }] of this.#databases.entries()) {
+    for (const [number, { size: keys, checksumSum: marks }] of this.#databases.entries()) {
       if (number > 0 && keys > 0) others = (others + Math.imul(marks ^ keys, 2 * number + 1)) >>> 0
     }
     return others === 0 ? first : `${first}/${others}`
@@ -107,22 +107,22 @@ export class KvState {
    */
   attempt<Result>(run: () => Result, isKept: (result: Result) => boolean): Result {
     const databases = [...this.#databases]
-    const changes = this.#follower?.changes ?? 0
+    const changes = this.#listener?.changes ?? 0
     for (const database of databases) database.remember()
     const result = run()
     const stays = isKept(result)
     for (const database of databases) database.settle(stays)
     if (!stays) {
       this.#databases = databases
-      this.#follower?.takeBack(changes)
+      this.#listener?.takeBack(changes)
     }
     return result
   }
 
   /** Reports all future changes in database 0 to the given listener. */
-  follow(follower: ChangeFollower): void {
-    this.#follower = follower
-    this.database(0).follow(follower)
+  follow(listener: ChangeListener): void {
+    this.#listener = listener
+    this.database(0).follow(listener)
   }
 
   /** Deletes all keys of one database. Log time is unchanged. */
@@ -136,9 +136,9 @@ export class KvState {
 
   #emptyDatabase(number: number): Database {
     const database = new Database(this.#logTime)
-    if (number > 0 || this.#follower === null) return database
-    this.#follower.changed({ type: 'flush' })
-    database.follow(this.#follower)
+    if (number > 0 || this.#listener === null) return database
+    this.#listener.changed({ type: 'flush' })
+    database.follow(this.#listener)
     return database
   }
 }

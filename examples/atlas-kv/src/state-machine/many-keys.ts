@@ -1,9 +1,9 @@
 // Multi-key commands, which may take several event loop turns.
-import { ANSWER_BYTES, bytesIn } from './answers.js'
+import { MAX_RESULT_BYTES, bytesIn } from './answers.js'
 import type { KvResult } from './command.js'
 import type { ByteString } from './byte-string.js'
 import { globPattern } from './glob.js'
-import type { Place } from './place.js'
+import type { ExecutionContext } from './place.js'
 import { allKeys, resultOf } from './query.js'
 import { NEVER, storedValue, valueBytes } from './stored-value.js'
 import type { Work } from './work.js'
@@ -13,7 +13,11 @@ type Pairs = readonly (readonly [key: ByteString, value: Uint8Array])[]
 const TOO_LONG: KvResult = Object.freeze({ failure: 'answersTooLong' })
 
 /** Counts the keys for which `take` returns true. */
-export function* countKeys(keys: readonly ByteString[], { steps }: Place, take: (key: ByteString) => boolean): Work {
+export function* countKeys(
+  keys: readonly ByteString[],
+  { steps }: ExecutionContext,
+  take: (key: ByteString) => boolean,
+): Work {
   let count = 0
   for (const key of keys) {
     if (take(key)) count += 1
@@ -22,20 +26,20 @@ export function* countKeys(keys: readonly ByteString[], { steps }: Place, take: 
   return count
 }
 
-export function* getMany(keys: readonly ByteString[], { database, steps }: Place): Work {
+export function* getMany(keys: readonly ByteString[], { database, steps }: ExecutionContext): Work {
   const values: KvResult[] = []
   let bytes = 0
   for (const key of keys) {
     const entry = database.get(key)
     values.push(entry === null ? null : valueBytes(entry.value))
     bytes += entry?.value.length ?? 0
-    if (bytes > ANSWER_BYTES) return TOO_LONG
+    if (bytes > MAX_RESULT_BYTES) return TOO_LONG
     if (steps.count()) yield
   }
   return values
 }
 
-export function* setMany(pairs: Pairs, { database, index, steps }: Place): Work {
+export function* setMany(pairs: Pairs, { database, index, steps }: ExecutionContext): Work {
   for (const [key, value] of pairs) {
     database.put(key, { value: storedValue(value), expireAt: NEVER, index })
     if (steps.count()) yield
@@ -47,16 +51,16 @@ export function* setMany(pairs: Pairs, { database, index, steps }: Place): Work 
  * Sets all keys unless any of them exists.
  * @returns 1 if the keys were set, else 0
  */
-export function* setManyAbsent(pairs: Pairs, place: Place): Work {
+export function* setManyAbsent(pairs: Pairs, context: ExecutionContext): Work {
   for (const [key] of pairs) {
-    if (place.database.get(key) !== null) return 0
-    if (place.steps.count()) yield
+    if (context.database.get(key) !== null) return 0
+    if (context.steps.count()) yield
   }
-  yield* setMany(pairs, place)
+  yield* setMany(pairs, context)
   return 1
 }
 
-export function* listKeys(pattern: ByteString, { database, steps }: Place): Work {
+export function* listKeys(pattern: ByteString, { database, steps }: ExecutionContext): Work {
   const keys = resultOf(yield* allKeys(database, globPattern(pattern), steps))
-  return bytesIn(keys) > ANSWER_BYTES ? TOO_LONG : keys
+  return bytesIn(keys) > MAX_RESULT_BYTES ? TOO_LONG : keys
 }

@@ -1,7 +1,7 @@
 // The context in which a command is executed.
 import type { Database } from './database.js'
 import type { KvState } from './kv-state.js'
-import type { KnownScripts } from './known-scripts.js'
+import type { ScriptCache } from './known-scripts.js'
 import type { Steps } from './work.js'
 
 /** The current time, in ms since the Unix epoch. */
@@ -12,7 +12,7 @@ interface Present {
   readonly wallTime: number
 }
 
-export interface Place {
+export interface ExecutionContext {
   readonly state: KvState
   /** Number of the selected database. */
   readonly number: number
@@ -25,5 +25,5 @@ export interface Place {
   readonly present?: Present
   readonly steps: Steps
   /** This node's script cache. */
-  readonly scripts: KnownScripts
+  readonly scripts: ScriptCache
 }

@@ -20,8 +20,8 @@ type QueryWork = Generator<undefined, QueryValue>
  * Evaluates a query synchronously.
  * @param now - log time, in ms
  */
-export function answer(query: KvQuery, database: Database, now: number): QueryValue {
-  if (query.type !== 'keys') return shortAnswer(query, database, now)
+export function evaluateQuery(query: KvQuery, database: Database, now: number): QueryValue {
+  if (query.type !== 'keys') return evaluateShortQuery(query, database, now)
   const work = allKeys(database, globPattern(query.pattern), new Steps())
   for (;;) {
     const step = work.next()
@@ -33,7 +33,11 @@ export function answer(query: KvQuery, database: Database, now: number): QueryVa
  * Evaluates any query except KEYS.
  * @param now - log time, in ms
  */
-export function shortAnswer(query: Exclude<KvQuery, { type: 'keys' }>, database: Database, now: number): QueryValue {
+export function evaluateShortQuery(
+  query: Exclude<KvQuery, { type: 'keys' }>,
+  database: Database,
+  now: number,
+): QueryValue {
   switch (query.type) {
     case 'get':
       return database.get(query.key)?.value ?? null

@@ -3,13 +3,13 @@
 // the replicated state.
 import type { Codec } from 'helios-raft'
 import { msgpackCodec, RaftError } from 'helios-raft'
-import type { TypedAnswer } from '../lua/lua-values.js'
+import type { TypedReply } from '../lua/lua-values.js'
 import { isTyped, type KvResult } from './command.js'
 
 type Stored =
-  | Exclude<KvResult, bigint | TypedAnswer<KvResult> | readonly KvResult[]>
+  | Exclude<KvResult, bigint | TypedReply<KvResult> | readonly KvResult[]>
   | { readonly integer: string }
-  | TypedAnswer<Stored>
+  | TypedReply<Stored>
   | readonly Stored[]
 
 /** Matches the text of a signed 64-bit integer. */
@@ -35,7 +35,7 @@ function resultOf(value: Stored): KvResult {
   throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has an invalid integer')
 }
 
-function partsOf({ parts }: TypedAnswer<Stored>): readonly KvResult[] {
+function partsOf({ parts }: TypedReply<Stored>): readonly KvResult[] {
   if (isList<Stored>(parts)) return parts.map(resultOf)
   throw new RaftError('RAFT_CORRUPTION', 'a result of Atlas KV is damaged: it has a map or the like without parts')
 }

@@ -4,8 +4,8 @@
 import { editionOf } from '../lua/edition.js'
 import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
-import { BeyondLimit, type ScriptAnswer } from '../lua/lua-values.js'
-import { ANSWER_BYTES } from './answers.js'
+import { ScriptLimitError, type ScriptReply } from '../lua/lua-values.js'
+import { MAX_RESULT_BYTES } from './answers.js'
 import {
   isFailure,
   isOnceResult,
@@ -15,7 +15,7 @@ import {
   type PlainCommand,
   type ScriptCommand,
 } from './command.js'
-import type { Place } from './place.js'
+import type { ExecutionContext } from './place.js'
 import { type Arguments, argument, CommandError, databaseAt, wordAt } from './redis/arguments.js'
 import type { DataCommand } from './redis/data-command.js'
 import { DATA_COMMANDS } from './redis/data-commands.js'
@@ -56,25 +56,25 @@ export function prepareScripts(): void {
 }
 
 /** Executes a command that the script calls. */
-type Execute = (command: PlainCommand, place: Place) => KvResult | Work
+type Execute = (command: PlainCommand, context: ExecutionContext) => KvResult | Work
 
-export function* runScript(command: ScriptCommand, place: Place, execute: Execute): Work {
-  if (place.steps.luaSteps > ENTRY_STEPS)
+export function* runScript(command: ScriptCommand, context: ExecutionContext, execute: Execute): Work {
+  if (context.steps.luaSteps > ENTRY_STEPS)
     return { error: `ERR not run: the scripts before it in this transaction took more than ${ENTRY_STEPS} steps` }
-  const program = luaProgram(command.text, editionOf(place.version))
+  const program = luaProgram(command.text, editionOf(context.version))
   if (typeof program === 'string') return { error: program }
-  place.scripts.learn(program.sha, command.text)
-  const calls = new ScriptCommands(program.isReadOnly ? { ...command, mayWrite: false } : command, place, execute)
+  context.scripts.add(program.sha, command.text)
+  const calls = new ScriptCommands(program.isReadOnly ? { ...command, mayWrite: false } : command, context, execute)
   const run = (): ScriptOutcome =>
     luaMachine().run(program, {
       keys: command.keys,
       values: command.values,
-      seed: place.present?.wallTime ?? place.index,
-      maxAnswerBytes: ANSWER_BYTES,
+      seed: context.present?.wallTime ?? context.index,
+      maxAnswerBytes: MAX_RESULT_BYTES,
       call: (args) => calls.call(args),
     })
-  const { answer, steps } = place.state.attempt(run, ({ isStopped }) => !isStopped)
-  place.steps.luaSteps += SCRIPT_STEPS + steps
+  const { answer, steps } = context.state.attempt(run, ({ isStopped }) => !isStopped)
+  context.steps.luaSteps += SCRIPT_STEPS + steps
   if (steps > LONG_STEPS) yield
   return resultOf(answer)
 }
@@ -82,18 +82,18 @@ export function* runScript(command: ScriptCommand, place: Place, execute: Execut
 class ScriptCommands {
   readonly #command: ScriptCommand
   readonly #execute: Execute
-  #place: Place
+  #context: ExecutionContext
   #writtenBytes = 0
   /** Command steps that have already been charged to the script. */
-  #paidSteps = 0
+  #chargedSteps = 0
 
-  constructor(command: ScriptCommand, place: Place, execute: Execute) {
+  constructor(command: ScriptCommand, context: ExecutionContext, execute: Execute) {
     this.#command = command
     this.#execute = execute
-    this.#place = { ...place, steps: new Steps() }
+    this.#context = { ...context, steps: new Steps() }
   }
 
-  call(args: Arguments): ScriptAnswer {
+  call(args: Arguments): ScriptReply {
     const bytes = args.reduce((sum, { length }) => sum + length, 0)
     luaMachine().spend(WORD_STEPS * args.length + bytes / COPIED_BYTES)
     const name = wordAt(args, 0).toLowerCase()
@@ -102,7 +102,7 @@ class ScriptCommands {
     const refusal = isWrongCount(args, command.arity) ? WRONG_COUNT : this.#refusal(command, bytes)
     if (refusal !== null) return { error: refusal }
     if (command.flags.includes('write')) this.#writtenBytes += bytes
-    if (this.#writtenBytes > WRITTEN_BYTES) throw new BeyondLimit(`it writes more than ${WRITTEN_BYTES} bytes`)
+    if (this.#writtenBytes > WRITTEN_BYTES) throw new ScriptLimitError(`it writes more than ${WRITTEN_BYTES} bytes`)
     try {
       return this.#run(command, args)
     } catch (error) {
@@ -111,24 +111,24 @@ class ScriptCommands {
     }
   }
 
-  #run({ name, parse }: DataCommand, args: Arguments): ScriptAnswer {
+  #run({ name, parse }: DataCommand, args: Arguments): ScriptReply {
     const { maxValueBytes } = this.#command
-    const { state, number } = this.#place
+    const { state, number } = this.#context
     const parsed = parse(args, { database: number, version: VERSION, maxValueBytes })
     // Look up the database again, because FLUSHDB replaces the object.
-    const place = { ...this.#place, database: state.database(number) }
-    const result = this.#finish(this.#execute(parsed.type === 'answered' ? parsed.command : parsed, place))
+    const context = { ...this.#context, database: state.database(number) }
+    const result = this.#finish(this.#execute(parsed.type === 'answered' ? parsed.command : parsed, context))
     if (parsed.type === 'append' && typeof result === 'number') luaMachine().spend(result / COPIED_BYTES)
     return answerOf(parsed.type === 'answered' ? parsed.answer(result) : result, name)
   }
 
   /** Runs a command to completion synchronously, charging its cost to the script's steps. */
   #finish(result: KvResult | Work): KvResult {
-    const { steps } = this.#place
+    const { steps } = this.#context
     for (;;) {
       const step = isWork(result) ? result.next() : { done: true as const, value: result }
-      luaMachine().spend(KEY_STEPS * (steps.taken - this.#paidSteps))
-      this.#paidSteps = steps.taken
+      luaMachine().spend(KEY_STEPS * (steps.taken - this.#chargedSteps))
+      this.#chargedSteps = steps.taken
       if (step.done === true) return step.value
     }
   }
@@ -139,7 +139,7 @@ class ScriptCommands {
    */
   get #isFull(): boolean {
     const { mayGrow, maxDataBytes } = this.#command
-    return !mayGrow || (maxDataBytes > 0 && this.#place.state.bytes >= maxDataBytes)
+    return !mayGrow || (maxDataBytes > 0 && this.#context.state.bytes >= maxDataBytes)
   }
 
   #refusal({ flags, isForAdmins = false }: DataCommand, bytes: number): string | null {
@@ -153,11 +153,11 @@ class ScriptCommands {
   }
 
   /** Runs one of the few non-data commands that scripts may call. */
-  #other(name: string, args: Arguments): ScriptAnswer {
+  #other(name: string, args: Arguments): ScriptReply {
     const arity = OTHERS.get(name)
     if (arity === undefined) return { error: NOT_FOR_SCRIPTS.has(name) ? NOT_ALLOWED : UNKNOWN }
     if (isWrongCount(args, arity)) return { error: WRONG_COUNT }
-    const { state, present } = this.#place
+    const { state, present } = this.#context
     if (name === 'echo') return argument(args, 1)
     if (name === 'ping') return args.length > 1 ? argument(args, 1) : { status: 'PONG' }
     if (name === 'time') {
@@ -165,7 +165,7 @@ class ScriptCommands {
       return [Math.floor(time / 1000), (time % 1000) * 1000].map((part) => Buffer.from(String(part)))
     }
     try {
-      this.#place = { ...this.#place, number: databaseAt(args, 1) }
+      this.#context = { ...this.#context, number: databaseAt(args, 1) }
       return { status: 'OK' }
     } catch (error) {
       if (error instanceof CommandError) return { error: error.message }
@@ -192,7 +192,7 @@ function isWrongCount({ length }: Arguments, arity: number): boolean {
  * Converts a command's result to the reply that the script receives.
  * @param name - the command name, for error messages
  */
-function answerOf(result: KvResult, name: string): ScriptAnswer {
+function answerOf(result: KvResult, name: string): ScriptReply {
   if (result === 'OK') return { status: 'OK' }
   if (typeof result === 'bigint') return Number(result)
   if (result === null || typeof result === 'number' || result instanceof Uint8Array) return result
@@ -201,9 +201,9 @@ function answerOf(result: KvResult, name: string): ScriptAnswer {
   return isOnceResult(result) || isTyped(result) ? null : result.map((item) => answerOf(item, name))
 }
 
-function resultOf(answer: ScriptAnswer): KvResult {
+function resultOf(answer: ScriptReply): KvResult {
   if (typeof answer === 'number') return Number.isSafeInteger(answer) ? answer : BigInt(answer)
   if (Array.isArray(answer)) return answer.map(resultOf)
-  const other = answer as Exclude<ScriptAnswer, number | readonly ScriptAnswer[]>
+  const other = answer as Exclude<ScriptReply, number | readonly ScriptReply[]>
   return other !== null && 'form' in other ? { form: other.form, parts: other.parts.map(resultOf) } : other
 }

@@ -19,7 +19,7 @@ export interface KvEntry {
 }
 
 /** An entry with its checksum cached, so that the old value needn't be read again when it is replaced. */
-export interface MarkedEntry extends KvEntry {
+export interface ChecksummedEntry extends KvEntry {
   /** Checksum of the key and this entry. */
   readonly mark: number
 }

@@ -1,6 +1,6 @@
 // Totals for a group of keys, so that the whole group can be dropped at once.
 import type { ByteString } from './byte-string.js'
-import { markOf } from './entry-mark.js'
+import { checksumOf } from './entry-mark.js'
 import type { KvEntry, StoredValue } from './stored-value.js'
 
 // These constants determine when a script's writes are rejected, which must be the same on all nodes. Changing one
@@ -19,7 +19,7 @@ export class Totals {
   /** The part of `bytes` that is on the JavaScript heap. */
   heapBytes = 0
 
-  static of(key: ByteString, entry: KvEntry, mark: number = markOf(key, entry)): Totals {
+  static of(key: ByteString, entry: KvEntry, mark: number = checksumOf(key, entry)): Totals {
     const totals = new Totals()
     totals.count(1, key, entry.value, mark)
     return totals

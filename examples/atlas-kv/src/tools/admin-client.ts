@@ -8,19 +8,19 @@ import { PASSWORD_FILE_FLAG } from '../config/password-options.js'
 import { StartError } from '../config/usage-error.js'
 import type { Address } from '../config/values.js'
 import { formatAddress } from '../config/values.js'
-import { jsonIn, NodeClient, UnprovenAnswer } from '../doors/node-client.js'
+import { jsonIn, NodeClient, UnsignedResponseError } from '../doors/node-client.js'
 import { isPlainServer, isTlsOnly, type Target, tlsReason, type Trust } from '../doors/outbound.js'
 import { reasonOf } from '../node/start-error.js'
-import { askOverResp, NODES_QUESTION, type Question, STATUS_QUESTION } from '../resp/signed-requests.js'
+import { requestOverResp, NODES_REQUEST, type RaftRequest, STATUS_REQUEST } from '../resp/signed-requests.js'
 import { credentialsOf } from './credentials.js'
 
 /** Timeout for status requests. A node responds immediately, or after querying its leader for up to a second. */
-export const LOOK_MS = 5_000
+export const STATUS_TIMEOUT_MS = 5_000
 /** Timeout for all other requests. Long, because adding a member waits for it to catch up. */
-const CHANGE_MS = 150_000
+const CHANGE_TIMEOUT_MS = 150_000
 
 /** The fields of `GET /admin/nodes` that are used here. */
-export interface NodesAnswer {
+export interface NodesResponse {
   readonly leader: string | null
   readonly term: number
   readonly commitIndex: number
@@ -46,7 +46,7 @@ export interface MemberRow {
 }
 
 /** Problem text for a node that doesn't respond at all. */
-export const SILENT = 'does not answer'
+export const NO_RESPONSE = 'does not answer'
 
 /** The node to contact, and the credentials to use. */
 interface Asked {
@@ -55,9 +55,9 @@ interface Asked {
 }
 
 /** A member's response, or a description of the failure, such as 'does not answer'. */
-type Glance = { readonly answer: unknown } | { readonly problem: string }
+type ProbeResult = { readonly answer: unknown } | { readonly problem: string }
 
-type RespGlance = { readonly text: string } | { readonly problem: string }
+type RespProbeResult = { readonly text: string } | { readonly problem: string }
 
 export interface AdminRequest {
   readonly method: string
@@ -99,7 +99,7 @@ export class AdminClient {
     const { signal, method, path } = request
     // Key reads get the long timeout: a value may be large, and the node may wait for a leader before it reports an
     // error.
-    const limitMs = method === 'GET' && path.startsWith('/admin/') ? LOOK_MS : CHANGE_MS
+    const limitMs = method === 'GET' && path.startsWith('/admin/') ? STATUS_TIMEOUT_MS : CHANGE_TIMEOUT_MS
     const timeout = AbortSignal.timeout(limitMs)
     const own = { ...request, signal: signal === undefined ? timeout : AbortSignal.any([signal, timeout]) }
     const { status, text } = await this.#client
@@ -110,7 +110,7 @@ export class AdminClient {
   }
 
   /** Queries another member directly. Returns its response, or a problem phrased to follow the member's name. */
-  async glance(member: Target, path: string, timeoutMs: number): Promise<Glance> {
+  async glance(member: Target, path: string, timeoutMs: number): Promise<ProbeResult> {
     const request = { method: 'GET', path, signal: AbortSignal.timeout(timeoutMs) }
     try {
       const { status, text } = await this.#client.ask(member, request)
@@ -119,29 +119,29 @@ export class AdminClient {
       if (status === 401) return { problem: 'refuses the password: give all nodes the same ones' }
       return { problem: isTlsOnly(text) ? 'takes TLS only' : `answers with HTTP ${status}` }
     } catch (error) {
-      return { problem: silenceOf(error) }
+      return { problem: describeFailure(error) }
     }
   }
 
   /** Like `glance`, but over RESP for a member without HTTP. Returns the fields of RAFT STATUS. */
   async glanceOverResp(member: Target, timeoutMs: number): Promise<ReadonlyMap<string, string> | string> {
-    const told = await this.#overResp(member, STATUS_QUESTION, timeoutMs)
-    if ('problem' in told) return told.problem
-    const lines = told.text.split('\r\n')
+    const reply = await this.#overResp(member, STATUS_REQUEST, timeoutMs)
+    if ('problem' in reply) return reply.problem
+    const lines = reply.text.split('\r\n')
     return new Map(lines.map((line) => [line.slice(0, line.indexOf(':')), line.slice(line.indexOf(':') + 1)]))
   }
 
   /** Returns the output of RAFT NODES. */
-  membersOverResp(member: Target, timeoutMs: number): Promise<RespGlance> {
-    return this.#overResp(member, NODES_QUESTION, timeoutMs)
+  membersOverResp(member: Target, timeoutMs: number): Promise<RespProbeResult> {
+    return this.#overResp(member, NODES_REQUEST, timeoutMs)
   }
 
-  async #overResp(member: Target, question: Question, timeoutMs: number): Promise<RespGlance> {
+  async #overResp(member: Target, question: RaftRequest, timeoutMs: number): Promise<RespProbeResult> {
     const key = this.#key
     // The RESP port may be plaintext even if HTTP has TLS. Signed requests are safe to send there too.
     const trust = this.#trust === null || key === null ? this.#trust : { ...this.#trust, takesPlain: true }
     try {
-      return { text: await askOverResp(member, question, { trust, key, signal: AbortSignal.timeout(timeoutMs) }) }
+      return { text: await requestOverResp(member, question, { trust, key, signal: AbortSignal.timeout(timeoutMs) }) }
     } catch (error) {
       return { problem: this.#respProblem(error) }
     }
@@ -152,7 +152,7 @@ export class AdminClient {
     if (isTlsOnly(refusal)) return 'takes TLS only'
     if (/^(NOAUTH|WRONGPASS) /.test(refusal)) return 'refuses the password: give all nodes the same ones'
     // Older releases don't support signed requests over RESP.
-    return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : silenceOf(error)
+    return /^[A-Z]+ /.test(refusal) ? `has no HTTP, and says over RESP: ${refusal}` : describeFailure(error)
   }
 
   /** Streams a response that is too large to buffer. Rejects like `ask`, or with the error from `use`. */
@@ -190,15 +190,16 @@ export class AdminClient {
 
   #fail(error: unknown, signal: AbortSignal | undefined): never {
     signal?.throwIfAborted()
-    if (error instanceof UnprovenAnswer) throw new StartError(`${this.address} is not believed: ${error.message}`)
+    if (error instanceof UnsignedResponseError)
+      throw new StartError(`${this.address} is not believed: ${error.message}`)
     const reason = tlsReason(error) ?? reasonOf(error)
     throw new StartError(`no answer from ${this.address}: ${reason}; name another node with --addr`, { cause: error })
   }
 }
 
 /** Describes why a member gave no usable response. */
-function silenceOf(error: unknown): string {
+function describeFailure(error: unknown): string {
   if (isPlainServer(error)) return 'speaks no TLS'
-  const reason = error instanceof UnprovenAnswer ? error.message : tlsReason(error)
-  return reason === null ? SILENT : `is not believed: ${reason}`
+  const reason = error instanceof UnsignedResponseError ? error.message : tlsReason(error)
+  return reason === null ? NO_RESPONSE : `is not believed: ${reason}`
 }

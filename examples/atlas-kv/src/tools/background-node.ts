@@ -12,9 +12,9 @@ import { type LocalNode, nodeFlags, QUICK_START } from './local-cluster.js'
 const PROGRAM = fileURLToPath(new URL('../main.js', import.meta.url))
 const POLL_MS = 100
 /** Timeout for an INFO reply on loopback. */
-const ANSWER_MS = 2_000
+const RESPONSE_TIMEOUT_MS = 2_000
 /** Timeout for a node to exit. It shuts down within five seconds, or forces its own exit. */
-const END_MS = 10_000
+const EXIT_TIMEOUT_MS = 10_000
 const TAIL_LINES = 5
 
 export class BackgroundNode {
@@ -60,7 +60,7 @@ export class BackgroundNode {
     const pid = await this.runningPid()
     if (pid === null) return false
     process.kill(pid, 'SIGTERM')
-    const deadline = performance.now() + END_MS
+    const deadline = performance.now() + EXIT_TIMEOUT_MS
     while (isAlive(pid)) {
       if (performance.now() > deadline)
         throw new StartError(`${this.#node.id}, process ${pid}, doesn't end: see ${this.log}`)
@@ -88,7 +88,7 @@ export class BackgroundNode {
 
   async #isReady(): Promise<boolean> {
     const url = `http://127.0.0.1:${this.#node.http}/readyz`
-    const answer = await fetch(url, { signal: AbortSignal.timeout(ANSWER_MS) }).catch(() => null)
+    const answer = await fetch(url, { signal: AbortSignal.timeout(RESPONSE_TIMEOUT_MS) }).catch(() => null)
     await answer?.body?.cancel()
     return answer?.ok === true && (await this.runningPid()) !== null
   }
@@ -96,7 +96,7 @@ export class BackgroundNode {
   async #servingPid(): Promise<number | null> {
     const client = await RespClient.connect(this.#node.resp).catch(() => null)
     if (client === null) return null
-    const timer = setTimeout(() => client.close(), ANSWER_MS)
+    const timer = setTimeout(() => client.close(), RESPONSE_TIMEOUT_MS)
     const info = await client.call('INFO', 'server').catch(() => null)
     clearTimeout(timer)
     client.close()

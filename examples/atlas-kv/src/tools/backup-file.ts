@@ -43,7 +43,7 @@ export async function fetchBackup(
   let isAnswered = false
   const take = async (response: IncomingMessage): Promise<BackupSummary> => {
     isAnswered = true
-    if (response.statusCode === 200) return file === null ? passOn(response, stdout) : saveAs(response, { file, force })
+    if (response.statusCode === 200) return file === null ? pipeTo(response, stdout) : saveAs(response, { file, force })
     throw client.refusal(response.statusCode ?? 0, (await text(response)).slice(0, REFUSAL_CHARACTERS))
   }
   return client.stream('/admin/backup', signal, take).catch((error: unknown) => {
@@ -63,7 +63,10 @@ export async function fetchBackup(
 export async function verifyBackup(file: string): Promise<BackupSummary> {
   const handle = await openToRead(file)
   try {
-    return await checked(handle.createReadStream({ autoClose: false, highWaterMark: READ_BYTES }), async () => {})
+    return await verifyWhileWriting(
+      handle.createReadStream({ autoClose: false, highWaterMark: READ_BYTES }),
+      async () => {},
+    )
   } catch (error) {
     throw new StartError(`${JSON.stringify(file)} can't be restored: ${errorText(error)}`, { cause: error })
   } finally {
@@ -72,7 +75,7 @@ export async function verifyBackup(file: string): Promise<BackupSummary> {
 }
 
 /** Verifies a backup while piping it to a stream, with backpressure. */
-async function passOn(body: AsyncIterable<Uint8Array>, to: Writable): Promise<BackupSummary> {
+async function pipeTo(body: AsyncIterable<Uint8Array>, to: Writable): Promise<BackupSummary> {
   let fail: (error: Error) => void = () => {}
   const failed = new Promise<never>((_resolve, reject) => {
     fail = reject
@@ -81,7 +84,7 @@ async function passOn(body: AsyncIterable<Uint8Array>, to: Writable): Promise<Ba
   to.on('error', fail)
   const write = (piece: Uint8Array): Promise<void> =>
     new Promise((resolve, reject) => void to.write(piece, (error) => (error ? reject(error) : resolve())))
-  return await Promise.race([checked(body, write), failed]).finally(() => to.off('error', fail))
+  return await Promise.race([verifyWhileWriting(body, write), failed]).finally(() => to.off('error', fail))
 }
 
 /** Saves a backup atomically through a temporary file, which is removed on failure. */
@@ -135,7 +138,7 @@ function interrupted({ reason }: AbortSignal, file: string | null): StartError {
 }
 
 async function save(body: AsyncIterable<Uint8Array>, handle: FileHandle): Promise<BackupSummary> {
-  const summary = await checked(body, async (piece) => {
+  const summary = await verifyWhileWriting(body, async (piece) => {
     for (let at = 0; at < piece.byteLength; ) at += (await handle.write(piece, at)).bytesWritten
   })
   await handle.sync()
@@ -143,7 +146,7 @@ async function save(body: AsyncIterable<Uint8Array>, handle: FileHandle): Promis
 }
 
 /** Passes each chunk to `write` while the library verifies the backup. Rejects if either fails. */
-async function checked(
+async function verifyWhileWriting(
   body: AsyncIterable<Uint8Array>,
   write: (piece: Uint8Array) => Promise<void>,
 ): Promise<BackupSummary> {
@@ -156,12 +159,12 @@ async function checked(
     }
   }
   const member = { id: 'nobody', address: 'nowhere' }
-  const { lastIncludedIndex, lastIncludedTerm } = await restoreBackup({ ...nowhere(), member, backup: written() })
+  const { lastIncludedIndex, lastIncludedTerm } = await restoreBackup({ ...noopStores(), member, backup: written() })
   return { index: lastIncludedIndex, term: lastIncludedTerm, sizeBytes }
 }
 
 /** Returns no-op stores. Restoring into them only verifies the backup. */
-function nowhere(): { readonly logStore: LogStore; readonly snapshotStore: SnapshotStore } {
+function noopStores(): { readonly logStore: LogStore; readonly snapshotStore: SnapshotStore } {
   const nothing = async (): Promise<void> => {}
   const hardState = { currentTerm: 0, votedFor: null }
   const log = {

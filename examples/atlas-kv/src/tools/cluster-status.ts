@@ -4,18 +4,18 @@ import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
 import { type FaultToleranceFields, faultToleranceOf } from './deprecated.js'
-import type { AdminClient, MemberRow, NodesAnswer } from './admin-client.js'
+import type { AdminClient, MemberRow, NodesResponse } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
-import { askForNodesAnyhow } from './nodes-over-resp.js'
+import { askForNodesWithFallback } from './nodes-over-resp.js'
 
 /** Timeout after which a member counts as unresponsive. */
-export const ANSWER_MS = 2_000
+export const RESPONSE_TIMEOUT_MS = 2_000
 
 /** The default heartbeat interval of Atlas KV. */
 const HEARTBEAT_MS = 100
-const MOST_LOOKS = 4
+const MAX_POLLS = 4
 
-type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> &
+type ReportedStatus = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 'ready' | 'quorumOk'> &
   FaultToleranceFields & {
     readonly role: string
     /** Whether the member has detected state divergence. */
@@ -26,7 +26,7 @@ type Told = Pick<RaftStatus, 'currentTerm' | 'commitIndex' | 'lastApplied' | 're
 
 /** A member and its self-reported status; `told` is null if it reported none. */
 export interface MemberState extends MemberRow {
-  readonly told: Told | null
+  readonly told: ReportedStatus | null
 }
 
 export interface ClusterState {
@@ -49,11 +49,11 @@ export interface ClusterState {
  * A member's status, or a problem phrased to follow its name. Null for an embedded node, which has no client port, as
  * long as the leader is in contact with it.
  */
-type Answer = Told | string | null
+type Answer = ReportedStatus | string | null
 
 /** The members and their responses, in the same order. */
-export interface Inquiry {
-  readonly cluster: NodesAnswer
+export interface ClusterResponses {
+  readonly cluster: NodesResponse
   readonly told: readonly Answer[]
 }
 
@@ -61,11 +61,11 @@ export interface Inquiry {
  * Queries the member list and each member's status. Rejects with StartError if the first node doesn't respond.
  * @param client - a client for any member
  */
-export async function askMembers(client: AdminClient): Promise<Inquiry> {
-  return await inquire(client, await askForNodes(client))
+export async function askMembers(client: AdminClient): Promise<ClusterResponses> {
+  return await queryMembers(client, await askForNodes(client))
 }
 
-async function inquire(client: AdminClient, cluster: NodesAnswer): Promise<Inquiry> {
+async function queryMembers(client: AdminClient, cluster: NodesResponse): Promise<ClusterResponses> {
   return { cluster, told: await Promise.all(cluster.nodes.map((member) => statusOf(client, member))) }
 }
 
@@ -76,14 +76,14 @@ async function inquire(client: AdminClient, cluster: NodesAnswer): Promise<Inqui
  * @param resp - the same member's RESP address, in case it has no HTTP port
  */
 export async function clusterState(client: AdminClient, resp?: Address): Promise<ClusterState> {
-  for (let looks = 1; ; looks++) {
-    const state = stateOf(await inquire(client, await askForNodesAnyhow(client, resp)))
-    if (state.isConsistent || state.problems.length > 0 || looks === MOST_LOOKS) return state
+  for (let polls = 1; ; polls++) {
+    const state = stateOf(await queryMembers(client, await askForNodesWithFallback(client, resp)))
+    if (state.isConsistent || state.problems.length > 0 || polls === MAX_POLLS) return state
     await wait(HEARTBEAT_MS)
   }
 }
 
-function stateOf({ cluster, told }: Inquiry): ClusterState {
+function stateOf({ cluster, told }: ClusterResponses): ClusterState {
   const { leader, term, isJoint, nodes } = cluster
   const members = nodes.map((member, i): MemberState => {
     const answer = told[i] ?? null
@@ -104,16 +104,16 @@ async function statusOf(client: AdminClient, member: MemberRow): Promise<Answer>
   const { id, http, resp, lastContactMs } = member
   const text = http ?? resp
   if (text === null) {
-    const isHeard = lastContactMs !== null && lastContactMs < ANSWER_MS
+    const isHeard = lastContactMs !== null && lastContactMs < RESPONSE_TIMEOUT_MS
     return isHeard ? null : 'is not heard of and has told no address for clients'
   }
   const address = addressIn(text)
   if (address === null) return `has announced an invalid address: ${text}`
   const asked = { id, address }
   if (http === null) return await overResp(client, asked)
-  const glance = await client.glance(asked, '/admin/status', ANSWER_MS)
-  if ('problem' in glance) return glance.problem
-  const answer = glance.answer as RaftStatus
+  const result = await client.glance(asked, '/admin/status', RESPONSE_TIMEOUT_MS)
+  if ('problem' in result) return result.problem
+  const answer = result.answer as RaftStatus
   // An older release doesn't report divergence.
   return { ...answer, isDiverged: (answer.divergence ?? null) !== null, status: answer }
 }
@@ -130,8 +130,8 @@ function addressIn(text: string): Address | null {
 async function overResp(
   client: AdminClient,
   member: Parameters<AdminClient['glanceOverResp']>[0],
-): Promise<Told | string> {
-  const lines = await client.glanceOverResp(member, ANSWER_MS)
+): Promise<ReportedStatus | string> {
+  const lines = await client.glanceOverResp(member, RESPONSE_TIMEOUT_MS)
   if (typeof lines === 'string') return lines
   const number = (name: string): number => Number(lines.get(name) ?? Number.NaN)
   return {
@@ -146,7 +146,7 @@ async function overResp(
   }
 }
 
-function problemsOf({ leader, nodes, seenBy }: NodesAnswer, told: readonly Answer[]): readonly string[] {
+function problemsOf({ leader, nodes, seenBy }: NodesResponse, told: readonly Answer[]): readonly string[] {
   const problems: string[] = []
   if (nodes.length === 0) problems.push('the node that was asked is in no cluster')
   else if (!nodes.some(({ id }) => id === seenBy))

@@ -15,7 +15,7 @@ interface Credentials {
 }
 
 /** Reads the password and CA files. Rejects with StartError. */
-export async function credentialsOf({ user, password, ca }: Login = NOBODY): Promise<Credentials> {
+export async function credentialsOf({ user, password, ca }: Login = NO_LOGIN): Promise<Credentials> {
   return {
     user,
     password: password === null ? null : await passwordIn(password),
@@ -23,7 +23,7 @@ export async function credentialsOf({ user, password, ca }: Login = NOBODY): Pro
   }
 }
 
-const NOBODY: Login = { user: 'default', password: null, ca: null }
+const NO_LOGIN: Login = { user: 'default', password: null, ca: null }
 
 async function passwordIn(password: string | { readonly file: string }): Promise<string> {
   if (typeof password === 'string') return password

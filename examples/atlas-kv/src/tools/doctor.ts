@@ -4,30 +4,30 @@ import { diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
 import type { Refusals } from '../doors/client-descriptors.js'
-import { atlasWords } from '../log/raft-words.js'
-import type { DiskRoom } from '../node/disk-room.js'
-import { type AdminClient, SILENT } from './admin-client.js'
-import { ANSWER_MS, askMembers, type Inquiry } from './cluster-status.js'
+import { toAtlasTerms } from '../log/raft-words.js'
+import type { DiskSpace } from '../node/disk-room.js'
+import { type AdminClient, NO_RESPONSE } from './admin-client.js'
+import { RESPONSE_TIMEOUT_MS, askMembers, type ClusterResponses } from './cluster-status.js'
 
-/** A disk is nearly full if its free space is below both this size and `WORRYING_SHARE` of its capacity. */
-const MOST_WORRYING_BYTES = 5_000_000_000
-const MOST_WORRYING_INODES = 10_000
-const WORRYING_SHARE = 0.05
+/** A disk is nearly full if its free space is below both this size and `LOW_DISK_SHARE` of its capacity. */
+const LOW_DISK_BYTES = 5_000_000_000
+const LOW_DISK_INODES = 10_000
+const LOW_DISK_SHARE = 0.05
 /** How long the warning about a refused client is still shown. */
-const CROWDED_MS = 60_000
+const REFUSAL_WARNING_MS = 60_000
 const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice']
 
 /**
  * A finding, with two extra kinds. `unanswered`: the cluster can reach the node but atlasctl can't. `crowded`: the node
  * has refused clients.
  */
-export type Complaint = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
+export type DoctorFinding = Pick<Required<Finding>, 'severity' | 'cause' | 'fix' | 'members'> & {
   readonly kind: Finding['kind'] | 'unanswered' | 'crowded'
 }
 
 interface Examination {
   /** Sorted by severity, worst first. */
-  readonly findings: readonly Complaint[]
+  readonly findings: readonly DoctorFinding[]
   readonly isHealthy: boolean
 }
 
@@ -45,18 +45,18 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     const own = await client.ask({ method: 'GET', path: '/admin/status' })
     if (isStatus(own)) statuses.push(own)
   }
-  const unanswered: Complaint[] = []
-  for (const [place, glance] of await glances(client, others)) {
-    if ('problem' in glance) {
+  const unanswered: DoctorFinding[] = []
+  for (const [place, result] of await probeAll(client, others)) {
+    if ('problem' in result) {
       // Members are queried separately, and their problems are reported by id.
-      if (!cluster.nodes.some(({ http }) => http === place)) unanswered.push(silenceAt(place, glance.problem))
-    } else if (isStatus(glance.answer)) {
-      const { answer } = glance
+      if (!cluster.nodes.some(({ http }) => http === place)) unanswered.push(unreachableFinding(place, result.problem))
+    } else if (isStatus(result.answer)) {
+      const { answer } = result
       if (!statuses.some(({ id }) => id === answer.id)) statuses.push(answer)
     }
   }
   const found = [...diagnose(statuses).map((each) => withHint(each, cluster)), ...statuses.flatMap(disk)]
-  const silent = cluster.nodes.flatMap(({ id, http, resp }, i): Complaint[] => {
+  const silent = cluster.nodes.flatMap(({ id, http, resp }, i): DoctorFinding[] => {
     const problem = problemOf(told[i])
     if (problem === null || found.some(({ members }) => members.includes(id))) return []
     const where = http ?? resp
@@ -64,46 +64,46 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
     const fix = `See whether '${id}' runs, and whether this machine reaches that address.`
     return [{ kind: 'unanswered', severity: 'warning', cause, fix, members: [id] }]
   })
-  const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(crowding)]
-    .map((each) => ({ ...each, cause: atlasWords(each.cause), fix: atlasWords(each.fix) }))
+  const findings = [...unanswered, ...silent, ...found, ...statuses.flatMap(refusalFindings)]
+    .map((each) => ({ ...each, cause: toAtlasTerms(each.cause), fix: toAtlasTerms(each.fix) }))
     .sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
-  return { findings, isHealthy: !findings.some(isWrong) }
+  return { findings, isHealthy: !findings.some(isProblem) }
 }
 
 /**
  * Returns the first node that responds, because the first address an operator lists may be down. Failing that, returns
  * one that refuses the request, because its error explains why. Throws StartError if none responds at all.
  */
-export async function entranceAmong(client: AdminClient, nodes: readonly [Address, ...Address[]]): Promise<Address> {
+export async function firstReachable(client: AdminClient, nodes: readonly [Address, ...Address[]]): Promise<Address> {
   if (nodes.length === 1) return nodes[0]
-  const answers = await glances(client, nodes)
-  const glanceAt = (at: number): Partial<{ answer: unknown; problem: string }> => answers[at]?.[1] ?? {}
-  const answering = nodes.find((_, at) => 'answer' in glanceAt(at))
-  const entrance = answering ?? nodes.find((_, at) => glanceAt(at).problem !== SILENT)
-  if (entrance !== undefined) return entrance
+  const answers = await probeAll(client, nodes)
+  const resultAt = (at: number): Partial<{ answer: unknown; problem: string }> => answers[at]?.[1] ?? {}
+  const answering = nodes.find((_, at) => 'answer' in resultAt(at))
+  const reachable = answering ?? nodes.find((_, at) => resultAt(at).problem !== NO_RESPONSE)
+  if (reachable !== undefined) return reachable
   const places = answers.map(([place]) => place).join(', ')
   throw new StartError(`no answer from ${places}: is a node up there, and does it have HTTP (--http)?`)
 }
 
-type Glances = readonly (readonly [place: string, glance: Awaited<ReturnType<AdminClient['glance']>>])[]
+type ProbeResults = readonly (readonly [place: string, glance: Awaited<ReturnType<AdminClient['glance']>>])[]
 
 /** Queries each address for its status, and returns the results in the same order. */
-function glances(client: AdminClient, addresses: readonly Address[]): Promise<Glances> {
+function probeAll(client: AdminClient, addresses: readonly Address[]): Promise<ProbeResults> {
   return Promise.all(
     addresses.map(async (address) => {
-      const glance = await client.glance({ address, id: null }, '/admin/status', ANSWER_MS)
-      return [formatAddress(address), glance] as const
+      const result = await client.glance({ address, id: null }, '/admin/status', RESPONSE_TIMEOUT_MS)
+      return [formatAddress(address), result] as const
     }),
   )
 }
 
-function silenceAt(place: string, problem: string): Complaint {
+function unreachableFinding(place: string, problem: string): DoctorFinding {
   const fix = 'See whether a node runs there, and whether this machine reaches that address.'
   return { kind: 'unanswered', severity: 'warning', cause: `${place} ${problem}.`, fix, members: [] }
 }
 
 /** Adds a hint to pass the member's address with --addr, if it never reached the others and so never announced one. */
-function withHint(found: Complaint, { nodes }: Inquiry['cluster']): Complaint {
+function withHint(found: DoctorFinding, { nodes }: ClusterResponses['cluster']): DoctorFinding {
   const isUnknown = nodes.some(({ id, http, resp }) => found.members.includes(id) && http === null && resp === null)
   if (found.kind !== 'down' || !isUnknown) return found
   const hint = 'Add its HTTP address to --addr, after a comma, to hear what it says itself.'
@@ -111,9 +111,9 @@ function withHint(found: Complaint, { nodes }: Inquiry['cluster']): Complaint {
 }
 
 /** Warns if the node recently refused clients. Older releases don't report refusals. */
-function crowding(status: RaftStatus): readonly Complaint[] {
+function refusalFindings(status: RaftStatus): readonly DoctorFinding[] {
   const { count, sinceLastMs } = ((status as { readonly refusals?: unknown }).refusals ?? {}) as Partial<Refusals>
-  if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= CROWDED_MS) return []
+  if (typeof count !== 'number' || typeof sinceLastMs !== 'number' || sinceLastMs >= REFUSAL_WARNING_MS) return []
   const seconds = Math.floor(sinceLastMs / 1000)
   const cause = `'${status.id}' had no place for a client ${seconds} s ago, and has turned away ${count} since its start.`
   const fix =
@@ -122,26 +122,26 @@ function crowding(status: RaftStatus): readonly Complaint[] {
 }
 
 /** Warns about a nearly full disk in advance, because a node with a full disk stops and can't report it. */
-function disk(status: RaftStatus): readonly Complaint[] {
-  const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskRoom>
+function disk(status: RaftStatus): readonly DoctorFinding[] {
+  const room = ((status as { readonly disk?: unknown }).disk ?? {}) as Partial<DiskSpace>
   const space = fewBytes(status.id, room)
   // Report inodes only if space is fine, because a file system that allocates inodes dynamically runs low on both
   // together.
   return space.length > 0 ? space : fewInodes(status.id, room)
 }
 
-function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskRoom>): readonly Complaint[] {
+function fewInodes(id: string, { freeInodes, inodes }: Partial<DiskSpace>): readonly DoctorFinding[] {
   if (typeof freeInodes !== 'number' || typeof inodes !== 'number') return []
-  if (freeInodes >= MOST_WORRYING_INODES || freeInodes >= WORRYING_SHARE * inodes) return []
+  if (freeInodes >= LOW_DISK_INODES || freeInodes >= LOW_DISK_SHARE * inodes) return []
   const cause = `The disk of '${id}' takes few more files: ${freeInodes} of ${inodes} inodes are free (df -i).`
   const fix =
     'Remove files there, however small: a node that cannot create files stops, and the others continue without it.'
   return [{ kind: 'fullDisk', severity: 'warning', cause, fix, members: [id] }]
 }
 
-function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskRoom>): readonly Complaint[] {
+function fewBytes(id: string, { freeBytes, sizeBytes }: Partial<DiskSpace>): readonly DoctorFinding[] {
   if (typeof freeBytes !== 'number' || typeof sizeBytes !== 'number') return []
-  if (freeBytes >= MOST_WORRYING_BYTES || freeBytes >= WORRYING_SHARE * sizeBytes) return []
+  if (freeBytes >= LOW_DISK_BYTES || freeBytes >= LOW_DISK_SHARE * sizeBytes) return []
   const cause = `The disk of '${id}' is nearly full: ${megabytes(freeBytes)} of ${megabytes(sizeBytes)} MB are free.`
   const fix =
     'Make room, or give it a larger disk: a node that can no longer write stops, and the others continue without it.'
@@ -155,14 +155,14 @@ function megabytes(bytes: number): number {
 /**
  * Returns why a member gave no usable status. Returns null if it gave one, or has no HTTP port and is otherwise fine.
  */
-function problemOf(told: Inquiry['told'][number] | undefined): string | null {
+function problemOf(told: ClusterResponses['told'][number] | undefined): string | null {
   if (typeof told === 'string') return told
   const isStrange = told?.status !== undefined && !isStatus(told.status)
   return isStrange ? 'does not answer like a node of Atlas KV' : null
 }
 
 /** Returns whether the finding makes the cluster unhealthy. Advice doesn't. */
-export function isWrong({ severity }: Pick<Complaint, 'severity'>): boolean {
+export function isProblem({ severity }: Pick<DoctorFinding, 'severity'>): boolean {
   return severity !== 'advice'
 }
 

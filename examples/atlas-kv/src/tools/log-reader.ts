@@ -5,7 +5,7 @@ import { isRaftError } from 'helios-raft'
 import { logKindIn } from 'helios-raft/files'
 import { raftDirectoryIn } from '../config/store.js'
 import { StartError } from '../config/usage-error.js'
-import { type NodeStorage, storageIn } from '../node/storage.js'
+import { type NodeStorage, existingStorage } from '../node/storage.js'
 
 const PAGE_BYTES = 1024 * 1024
 /** Interval between progress reports. */
@@ -22,14 +22,14 @@ export interface OpenLog {
  * if the directory is locked or the log is too corrupt to open.
  */
 export async function withLog<T>(directory: string, use: (open: OpenLog) => Promise<T>): Promise<T> {
-  const place = await placeOfLog(directory)
-  const storage = await storageIn(place, 'DIR')
+  const logDirectory = await findLogDirectory(directory)
+  const storage = await existingStorage(logDirectory, 'DIR')
   const log = await storage.logStore.open().catch((error: unknown) => {
     if (!isRaftError(error)) throw error
-    throw new StartError(`cannot open the log in ${JSON.stringify(place)}: ${error.message}`, { cause: error })
+    throw new StartError(`cannot open the log in ${JSON.stringify(logDirectory)}: ${error.message}`, { cause: error })
   })
   try {
-    return await use({ directory: place, storage, log })
+    return await use({ directory: logDirectory, storage, log })
   } finally {
     await storage.logStore.close()
     await storage.snapshotStore.close()
@@ -39,7 +39,7 @@ export async function withLog<T>(directory: string, use: (open: OpenLog) => Prom
 /**
  * Locates the log. A server keeps it in a subdirectory of its data directory; other programs keep it at the top level.
  */
-async function placeOfLog(directory: string): Promise<string> {
+async function findLogDirectory(directory: string): Promise<string> {
   const folder = raftDirectoryIn(directory)
   return (await logKindIn(directory)) === null && (await logKindIn(folder)) !== null ? folder : directory
 }
@@ -63,24 +63,24 @@ export async function* entriesOf(
 export class Progress {
   readonly #count: number
   readonly #now: () => number
-  readonly #say: (line: string) => void
-  #toldAt: number
+  readonly #print: (line: string) => void
+  #reportedAt: number
 
   constructor(
     count: number,
     now: () => number = () => performance.now(),
-    say: (line: string) => void = (line) => process.stderr.write(line),
+    print: (line: string) => void = (line) => process.stderr.write(line),
   ) {
     this.#count = count
     this.#now = now
-    this.#say = say
-    this.#toldAt = now()
+    this.#print = print
+    this.#reportedAt = now()
   }
 
   reached(count: number): void {
     const now = this.#now()
-    if (now - this.#toldAt < PROGRESS_MS) return
-    this.#toldAt = now
-    this.#say(`${count} of ${this.#count} entries\n`)
+    if (now - this.#reportedAt < PROGRESS_MS) return
+    this.#reportedAt = now
+    this.#print(`${count} of ${this.#count} entries\n`)
   }
 }

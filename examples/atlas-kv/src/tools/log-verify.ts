@@ -91,7 +91,7 @@ async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
   try {
     const snapshot = await storage.snapshotStore.latest()
     if (snapshot === null) {
-      const gap = `the log begins at entry ${firstIndex}, and there is no snapshot of what came before. ${LEAVE_OFF}`
+      const gap = `the log begins at entry ${firstIndex}, and there is no snapshot of what came before. ${REPLACE_NODE_ADVICE}`
       return { lines: ['snapshot: none'], problems: firstIndex === 1 ? [] : [gap] }
     }
     // Reading to the end checks the digest.
@@ -99,7 +99,7 @@ async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
     for await (const chunk of snapshot.read()) sizeBytes += chunk.byteLength
     const { lastIncludedIndex: index, lastIncludedTerm: term, configuration } = snapshot.meta
     const line = `snapshot: up to entry ${index} of term ${term}, ${sizeBytes} bytes, members ${namesOf(configuration)}`
-    const gap = `the log begins at entry ${firstIndex}, but the snapshot ends at ${index}. ${LEAVE_OFF}`
+    const gap = `the log begins at entry ${firstIndex}, but the snapshot ends at ${index}. ${REPLACE_NODE_ADVICE}`
     return { lines: [line], problems: index >= firstIndex - 1 ? [] : [gap] }
   } catch (error) {
     const rescue = firstIndex === 1 ? ' The log holds everything that was in it: a start replays that instead.' : ''
@@ -107,4 +107,4 @@ async function verifySnapshot({ storage, log }: OpenLog): Promise<Findings> {
   }
 }
 
-const LEAVE_OFF = 'Leave this node off, remove the member, wipe it, and add it again'
+const REPLACE_NODE_ADVICE = 'Leave this node off, remove the member, wipe it, and add it again'

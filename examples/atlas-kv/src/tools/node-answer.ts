@@ -1,6 +1,6 @@
 // Distinguishes an Atlas KV node's responses from those of another server, which may return 200 for everything.
 import { StartError } from '../config/usage-error.js'
-import type { AdminClient, AdminRequest, NodesAnswer } from './admin-client.js'
+import type { AdminClient, AdminRequest, NodesResponse } from './admin-client.js'
 
 type AskOptions = Pick<AdminRequest, 'body' | 'signal'>
 type Fields = Readonly<Record<string, unknown>>
@@ -24,10 +24,10 @@ export async function askFor(
 }
 
 /** Returns the node's view of the members. Throws StartError. */
-export async function askForNodes(client: AdminClient, options: AskOptions = {}): Promise<NodesAnswer> {
+export async function askForNodes(client: AdminClient, options: AskOptions = {}): Promise<NodesResponse> {
   const answer = await askFor(client, { method: 'GET', path: '/admin/nodes', field: 'nodes' }, options)
   const { nodes } = answer
-  if (Array.isArray(nodes) && nodes.every(isMember)) return answer as unknown as NodesAnswer
+  if (Array.isArray(nodes) && nodes.every(isMember)) return answer as unknown as NodesResponse
   throw stranger(client, 'nodes')
 }
 

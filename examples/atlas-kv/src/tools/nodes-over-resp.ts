@@ -1,7 +1,7 @@
 // Builds the member list for a cluster without HTTP ports, from one node's RAFT STATUS and RAFT NODES.
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
-import { type AdminClient, LOOK_MS, type MemberRow, type NodesAnswer, SILENT } from './admin-client.js'
+import { type AdminClient, STATUS_TIMEOUT_MS, type MemberRow, type NodesResponse, NO_RESPONSE } from './admin-client.js'
 import { askForNodes } from './node-answer.js'
 
 /**
@@ -9,7 +9,7 @@ import { askForNodes } from './node-answer.js'
  * connection is refused and `resp` is given. Throws StartError.
  * @param resp - the same node's RESP address
  */
-export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Promise<NodesAnswer> {
+export async function askForNodesWithFallback(client: AdminClient, resp?: Address): Promise<NodesResponse> {
   try {
     return await askForNodes(client)
   } catch (error) {
@@ -20,16 +20,16 @@ export async function askForNodesAnyhow(client: AdminClient, resp?: Address): Pr
     if (address === undefined) throw error
     const answer = await nodesOverResp(client, address)
     if (typeof answer !== 'string') return answer
-    throw answer === SILENT ? error : new StartError(`${formatAddress(address)} ${answer}`)
+    throw answer === NO_RESPONSE ? error : new StartError(`${formatAddress(address)} ${answer}`)
   }
 }
 
 /** Returns the member list, or a description of why the node didn't provide it. */
-async function nodesOverResp(client: AdminClient, address: Address): Promise<NodesAnswer | string> {
+async function nodesOverResp(client: AdminClient, address: Address): Promise<NodesResponse | string> {
   const target = { id: null, address }
-  const status = await client.glanceOverResp(target, LOOK_MS)
+  const status = await client.glanceOverResp(target, STATUS_TIMEOUT_MS)
   if (typeof status === 'string') return status
-  const listed = await client.membersOverResp(target, LOOK_MS)
+  const listed = await client.membersOverResp(target, STATUS_TIMEOUT_MS)
   if ('problem' in listed) return listed.problem
   return {
     leader: status.get('raft_leader') || null,

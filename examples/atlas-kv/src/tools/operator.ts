@@ -5,7 +5,7 @@ import { formatAddress } from '../config/values.js'
 import { oneLine } from '../log/one-line.js'
 import { AdminClient } from './admin-client.js'
 import { clusterState } from './cluster-status.js'
-import { entranceAmong, examine } from './doctor.js'
+import { firstReachable, examine } from './doctor.js'
 import { askFor, askForNodes } from './node-answer.js'
 import { findingsText, membersText, statusText } from './status-text.js'
 
@@ -19,11 +19,11 @@ export async function runOperatorCommand(
   signal?: AbortSignal,
 ): Promise<{ text: string; isHealthy: boolean }> {
   try {
-    return await answerTo(command, signal)
+    return await execute(command, signal)
   } catch (error) {
     if (signal?.aborted !== true) throw error
     const reason = signal.reason instanceof Error ? signal.reason.message : 'interrupted'
-    throw new StartError(`${reason}: ${whatGoesOn(command)}`, { cause: error })
+    throw new StartError(`${reason}: ${interruptNotice(command)}`, { cause: error })
   }
 }
 
@@ -31,7 +31,7 @@ export async function runOperatorCommand(
  * Describes what may still happen after an interrupt, because the cluster finishes a change even if the client
  * disconnects.
  */
-function whatGoesOn(command: OperatorCommand): string {
+function interruptNotice(command: OperatorCommand): string {
   const addr = `--addr ${formatAddress(command.node)}`
   switch (command.command) {
     case 'status':
@@ -48,7 +48,7 @@ function whatGoesOn(command: OperatorCommand): string {
   }
 }
 
-async function answerTo(
+async function execute(
   command: OperatorCommand,
   signal: AbortSignal | undefined,
 ): Promise<{ text: string; isHealthy: boolean }> {
@@ -111,7 +111,7 @@ async function doctor(
   command: Extract<OperatorCommand, { readonly command: 'doctor' }>,
 ): Promise<{ text: string; isHealthy: boolean }> {
   const named = [command.node, ...(command.others ?? [])] as const
-  const node = await entranceAmong(client, named)
+  const node = await firstReachable(client, named)
   const others = named.filter((each) => each !== node)
   const { findings, isHealthy } = await examine(await AdminClient.open({ ...command, node }), others)
   return { text: findingsText(findings, command.output), isHealthy }

@@ -5,7 +5,7 @@ import type { RecoverCommand } from '../config/recover-options.js'
 import { StartError } from '../config/usage-error.js'
 import { errorText } from '../log/error-text.js'
 import { oneLine } from '../log/one-line.js'
-import { storageIn } from '../node/storage.js'
+import { existingStorage } from '../node/storage.js'
 import { startLine } from './start-line.js'
 
 /**
@@ -15,7 +15,7 @@ import { startLine } from './start-line.js'
 export async function recoverDirectory(command: RecoverCommand): Promise<string> {
   const { raftDirectory, nodeId, raft, dryRun } = command
   const name = JSON.stringify(raftDirectory)
-  const { logStore, snapshotStore } = await storageIn(raftDirectory, '--data-dir')
+  const { logStore, snapshotStore } = await existingStorage(raftDirectory, '--data-dir')
   const member = { id: nodeId, address: raft }
   const found = await recoverCluster({ logStore, snapshotStore, member, dryRun }).catch((error: unknown) => {
     throw new StartError(`cannot recover ${name}: ${errorText(error)}`, { cause: error })

@@ -1,43 +1,47 @@
 // Formats the state of a cluster and its members as a table, as a few lines per node, or as JSON. Pure.
-import type { OutputForm } from '../config/output-form.js'
+import type { OutputFormat } from '../config/output-form.js'
 import { oneLine, visibleJson } from '../log/one-line.js'
 import { findingWithDeprecatedNames, statusWithDeprecatedNames } from './deprecated.js'
-import type { NodesAnswer } from './admin-client.js'
+import type { NodesResponse } from './admin-client.js'
 import type { ClusterState, MemberState } from './cluster-status.js'
-import { type Complaint, isWrong } from './doctor.js'
+import { type DoctorFinding, isProblem } from './doctor.js'
 import { formatTable } from './table.js'
 
 const CONSISTENT = 'All commit indices match - cluster is consistent!'
 const TITLES = ['node', 'address', 'state', 'voter', 'term', 'commit', 'applied', 'lag', 'last contact', 'round trip']
 
-export function statusText(state: ClusterState, form: OutputForm): string {
+export function statusText(state: ClusterState, form: OutputFormat): string {
   if (form === 'json') return jsonText(statusJson(state))
   const { members, isJoint, isConsistent } = state
   const shown =
     form === 'table' ? formatTable(TITLES, members.map(row)) : members.map((each) => lines(each, state)).join('\n')
   const change = isJoint ? ['changing: old and new voters must agree until the change is committed'] : []
-  return [shown, ...change, ...marginOf(state), oneLine(verdictOf(state)), ...(isConsistent ? [CONSISTENT] : [])].join(
-    '\n',
-  )
+  return [
+    shown,
+    ...change,
+    ...faultToleranceLines(state),
+    oneLine(verdictOf(state)),
+    ...(isConsistent ? [CONSISTENT] : []),
+  ].join('\n')
 }
 
-export function membersText({ nodes }: NodesAnswer, form: OutputForm): string {
+export function membersText({ nodes }: NodesResponse, form: OutputFormat): string {
   if (form === 'json') return jsonText({ members: nodes })
   const rows = nodes.map(({ id, address, suffrage, change, isLeader, http, resp, replication, lag }) => {
     const vote = change ? `${suffrage}, ${change}` : suffrage
-    const behind = lag === null ? '-' : `${lag}${replication === 'snapshot' ? ' (snapshot)' : ''}`
-    return [id, address, vote, isLeader ? 'leader' : '', behind, resp ?? '-', http ?? '-']
+    const lagText = lag === null ? '-' : `${lag}${replication === 'snapshot' ? ' (snapshot)' : ''}`
+    return [id, address, vote, isLeader ? 'leader' : '', lagText, resp ?? '-', http ?? '-']
   })
   if (form === 'simple') return rows.map(([id = '', address = '']) => oneLine(`${id} ${address}`)).join('\n')
   return formatTable(['node', 'address', 'suffrage', 'role', 'lag', 'resp', 'http'], rows)
 }
 
 /** Formats each finding as two lines, the cause and the fix. The `simple` format shows only the cause. */
-export function findingsText(findings: readonly Complaint[], form: OutputForm): string {
+export function findingsText(findings: readonly DoctorFinding[], form: OutputFormat): string {
   if (form === 'json')
-    return jsonText({ healthy: !findings.some(isWrong), findings: findings.map(findingWithDeprecatedNames) })
+    return jsonText({ healthy: !findings.some(isProblem), findings: findings.map(findingWithDeprecatedNames) })
   if (findings.length === 0) return 'nothing is wrong'
-  const cause = ({ severity, cause: text }: Complaint): string => oneLine(`${severity}: ${text}`)
+  const cause = ({ severity, cause: text }: DoctorFinding): string => oneLine(`${severity}: ${text}`)
   if (form === 'simple') return findings.map(cause).join('\n')
   return findings.map((each) => `${cause(each)}\n  ${oneLine(each.fix)}`).join('\n')
 }
@@ -47,7 +51,7 @@ export function jsonText(value: object): string {
 }
 
 /** Describes how many more voters may fail. Omitted without a majority, because the verdict reports that. */
-function marginOf({ faultTolerance: more }: ClusterState): readonly string[] {
+function faultToleranceLines({ faultTolerance: more }: ClusterState): readonly string[] {
   if (more === null || more < 0) return []
   return [`${['no voter', 'one more voter'][more] ?? `${more} more voters`} may fail`]
 }
@@ -97,14 +101,14 @@ function lines(member: MemberState, { members, leader }: ClusterState): string {
   const { id, told } = member
   const state = stateOf(member)
   const others = members.filter((other) => other.id !== id).map((other) => other.id)
-  const company = state === 'leader' ? `Peers: ${others.join(', ')}` : `Leader: ${leader ?? '-'}`
+  const peersOrLeader = state === 'leader' ? `Peers: ${others.join(', ')}` : `Leader: ${leader ?? '-'}`
   return [
     id,
     `  State: ${state[0]?.toUpperCase()}${state.slice(1)}`,
     `  Term: ${shown(told?.currentTerm)}`,
     `  Commit Index: ${shown(told?.commitIndex)}`,
     `  Last Applied: ${shown(told?.lastApplied)}`,
-    `  ${company}`,
+    `  ${peersOrLeader}`,
   ]
     .map(oneLine)
     .join('\n')

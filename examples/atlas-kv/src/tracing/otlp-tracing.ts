@@ -26,9 +26,9 @@ export interface TracingOptions {
 }
 
 /** Timeout for flushing the last spans at shutdown, in ms. */
-const FAREWELL_MS = 800
+const FLUSH_TIMEOUT_MS = 800
 /** Minimum interval between log lines about export failures, in ms. */
-const COMPLAINT_MS = 60_000
+const LOG_INTERVAL_MS = 60_000
 
 export class OtlpTracing implements Tracing {
   readonly instrumentation: Instrumentation
@@ -41,7 +41,7 @@ export class OtlpTracing implements Tracing {
     const own = { 'service.name': 'atlas-kv', 'service.version': version, 'service.instance.id': nodeId }
     // Merged last, so that OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES take precedence.
     const given = detectResources({ detectors: [envDetector] })
-    complainTo(logger)
+    forwardSdkWarnings(logger)
     this.#provider = new NodeTracerProvider({
       resource: defaultResource().merge(resourceFromAttributes(own)).merge(given),
       spanProcessors: [new BatchSpanProcessor(new OTLPTraceExporter())],
@@ -61,7 +61,7 @@ export class OtlpTracing implements Tracing {
   async close(): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const late = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, FAREWELL_MS)
+      timer = setTimeout(resolve, FLUSH_TIMEOUT_MS)
     })
     await Promise.race([this.#provider.shutdown().catch(() => undefined), late])
     clearTimeout(timer)
@@ -69,15 +69,15 @@ export class OtlpTracing implements Tracing {
 }
 
 /** Routes SDK warnings to the logger, rate-limited so that an unreachable collector can't flood the log. */
-function complainTo(logger: Logger): void {
-  let saidAt = Number.NEGATIVE_INFINITY
-  const complain = (text: string): void => {
-    if (performance.now() - saidAt < COMPLAINT_MS) return
-    saidAt = performance.now()
+function forwardSdkWarnings(logger: Logger): void {
+  let loggedAt = Number.NEGATIVE_INFINITY
+  const logProblem = (text: string): void => {
+    if (performance.now() - loggedAt < LOG_INTERVAL_MS) return
+    loggedAt = performance.now()
     logger.warn({ reason: messageOf(text) }, 'OpenTelemetry has a problem')
   }
   const nothing = (): void => undefined
-  const own = { error: complain, warn: complain, info: nothing, debug: nothing, verbose: nothing }
+  const own = { error: logProblem, warn: logProblem, info: nothing, debug: nothing, verbose: nothing }
   diag.setLogger(own, { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true })
 }
 

@@ -3,14 +3,14 @@ import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { correctHistory } from '../../../../test/tools/src/linearizability/bench-history.js'
 import { type Decision, ourDecision } from './src/judges/both-judges.js'
-import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './src/judges/changes.js'
+import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './src/judges/changes.js'
 import { Comparison } from './src/judges/comparison.js'
 
-test.each(CHANGES.filter(({ isIllegal }) => isIllegal))('a single $name makes a valid history illegal', (change) => {
+test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))('a single $name makes a valid history illegal', (change) => {
   for (let seed = 1n; seed <= 10n; seed++) {
     const random = new SimulationRandom(seed)
     const good = correctHistory(random, { operationCount: 80, keyCount: 2, clientCount: 4, unknownRatio: 0.03 })
-    const bad = changed(good, change, random) ?? []
+    const bad = mutateHistory(good, change, random) ?? []
     expect(bad.filter((call, at) => call !== good[at])).toHaveLength(1)
     expect([ourDecision(good).verdict, ourDecision(bad).verdict], `seed ${seed}`).toEqual(['ok', 'illegal'])
   }
@@ -32,7 +32,7 @@ test('a single lost script makes a valid history illegal', () => {
     outcome: 'ok',
     output: [n],
   }))
-  const bad = changed(good, SCRIPT_CHANGE, new SimulationRandom(1n)) ?? good
+  const bad = mutateHistory(good, SCRIPT_MUTATION, new SimulationRandom(1n)) ?? good
   expect([ourDecision(good).verdict, ourDecision(bad).verdict]).toEqual(['ok', 'illegal'])
 })
 
@@ -48,7 +48,7 @@ test.each([
     const decision = (verdict: Decision['verdict']): Decision => ({ verdict, ms: 1 })
     const decisions = { ours: decision(ours), porcupine: decision(porcupine) }
     expect(comparison.add({ origin: '', kind: '', history: [], expected }, decisions)).toBe(holds)
-    expect(comparison.holds).toBe(holds)
+    expect(comparison.hasPassed).toBe(holds)
     expect(comparison.report).toContain(counts)
   },
 )

@@ -1,6 +1,6 @@
 // Tests the history checker of `npm run chaos` on histories with known verdicts.
 import { expect, test } from 'vitest'
-import { type FinalData, judge } from './src/judge/judge.js'
+import { type FinalData, checkHistory } from './src/judge/judge.js'
 import type { ChaosInput, ChaosOperation, ChaosOutput } from './src/judge/operations.js'
 
 const NONE = { illegal: 0, lost: 0, undecided: 0 }
@@ -37,24 +37,24 @@ const swap = {
 
 test("the checker accepts a linearizable history that matches the nodes' final state", () => {
   const history = [done(set, 'OK'), done(get, 'v'), unknown(add), done(add, 1), done(swap, ['OK', null])]
-  for (const n of ['1', '2']) expect(judge(history, [inTheEnd({ k: 'v', n, a: 'x' })])).toMatchObject(NONE)
+  for (const n of ['1', '2']) expect(checkHistory(history, [inTheEnd({ k: 'v', n, a: 'x' })])).toMatchObject(NONE)
 })
 
 test('the checker detects a stale read', () => {
-  const verdict = judge([done(set, 'OK'), done(get, null)], [])
+  const verdict = checkHistory([done(set, 'OK'), done(get, null)], [])
   expect(verdict).toMatchObject({ ...NONE, illegal: 1 })
   expect(verdict.failures[0]).toContain('get k')
 })
 
 test('the checker detects acknowledged writes missing from the final state, and a write applied twice', () => {
   const history = [done(set, 'OK'), unknown(add), done(add, 1), done(swap, ['OK', null])]
-  expect(judge(history, [inTheEnd({ n: '3' })])).toMatchObject({ ...NONE, lost: 3 })
+  expect(checkHistory(history, [inTheEnd({ n: '3' })])).toMatchObject({ ...NONE, lost: 3 })
 })
 
 test('the checker detects a transaction that ignored its precondition, and one that was not atomic', () => {
-  expect(judge([done(swap, ['OK', null]), done(swap, ['OK', null])], [])).toMatchObject({ ...NONE, illegal: 1 })
-  expect(judge([done(swap, null)], [])).toMatchObject({ ...NONE, illegal: 1 })
+  expect(checkHistory([done(swap, ['OK', null]), done(swap, ['OK', null])], [])).toMatchObject({ ...NONE, illegal: 1 })
+  expect(checkHistory([done(swap, null)], [])).toMatchObject({ ...NONE, illegal: 1 })
   const look = { ...swap, expects: {}, steps: [{ op: 'get', key: 'a' }] } as const
-  expect(judge([done(swap, ['OK', null]), done(look, [null])], [])).toMatchObject({ ...NONE, illegal: 1 })
-  expect(judge([unknown(swap), done(look, [null]), done(look, ['x'])], [])).toMatchObject(NONE)
+  expect(checkHistory([done(swap, ['OK', null]), done(look, [null])], [])).toMatchObject({ ...NONE, illegal: 1 })
+  expect(checkHistory([unknown(swap), done(look, [null]), done(look, ['x'])], [])).toMatchObject(NONE)
 })

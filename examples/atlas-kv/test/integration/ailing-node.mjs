@@ -4,35 +4,35 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
 
-let ailment = { clockMs: 0, writeMs: 0, isFull: false, mutePorts: [] }
+let faults = { clockMs: 0, writeMs: 0, isFull: false, mutePorts: [] }
 process.on('message', (changes) => {
-  ailment = { ...ailment, ...changes }
+  faults = { ...faults, ...changes }
 })
 // The IPC channel must not keep the process alive.
 process.channel?.unref()
 
 const { now } = Date
-Date.now = () => now() + ailment.clockMs
+Date.now = () => now() + faults.clockMs
 
 const { write } = fs
 fs.write = (...args) => {
   const done = args.at(-1)
   // Only log files use positional writes.
   const isLog = typeof args[4] === 'number' && typeof done === 'function'
-  if (!isLog || ailment.writeMs === 0) return write(...args)
-  return write(...args.slice(0, -1), (...results) => setTimeout(done, ailment.writeMs, ...results))
+  if (!isLog || faults.writeMs === 0) return write(...args)
+  return write(...args.slice(0, -1), (...results) => setTimeout(done, faults.writeMs, ...results))
 }
 const { statfs } = fs.promises
 fs.promises.statfs = async (...args) => {
-  const room = await statfs(...args)
-  return ailment.isFull ? { ...room, bavail: 1 } : room
+  const stats = await statfs(...args)
+  return faults.isFull ? { ...stats, bavail: 1 } : stats
 }
 syncBuiltinESMExports()
 
 const send = Socket.prototype.write
 Socket.prototype.write = function (...args) {
   const { localPort, remotePort } = this
-  if (!ailment.mutePorts.some((port) => port === localPort || port === remotePort)) return send.apply(this, args)
+  if (!faults.mutePorts.some((port) => port === localPort || port === remotePort)) return send.apply(this, args)
   const done = args.at(-1)
   if (typeof done === 'function') setImmediate(done)
   return true

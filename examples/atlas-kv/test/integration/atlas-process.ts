@@ -98,7 +98,7 @@ export async function cleanUp(): Promise<void> {
 export { freePorts }
 
 /** Security settings for up to nine nodes: TLS on every port and a password. */
-export interface Protection {
+export interface SecuritySettings {
   /** Certificate directory. Each node's files are NODE.crt and NODE.key. */
   readonly directory: string
   readonly password: string
@@ -107,7 +107,7 @@ export interface Protection {
   readonly takesPlain?: boolean
 }
 
-export async function protection(): Promise<Protection> {
+export async function createSecuritySettings(): Promise<SecuritySettings> {
   const directory = tempDirectory()
   const nodes = Array.from({ length: 9 }, (_, i) => `node-${i + 1}`)
   await fillDirectory({ directory, nodes, days: 1, newKeys: false })
@@ -116,7 +116,7 @@ export async function protection(): Promise<Protection> {
   return { directory, password, ca: readFileSync(join(directory, 'ca.crt'), 'utf8') }
 }
 
-function flagsOf({ directory }: Protection, id: string): readonly string[] {
+function flagsOf({ directory }: SecuritySettings, id: string): readonly string[] {
   const files = { 'tls-cert': `${id}.crt`, 'tls-key': `${id}.key`, 'tls-ca': 'ca.crt', 'requirepass-file': 'password' }
   return Object.entries(files).map(([flag, name]) => `--${flag}=${join(directory, name)}`)
 }
@@ -124,7 +124,7 @@ function flagsOf({ directory }: Protection, id: string): readonly string[] {
 /** Timings for fast elections. On a busy machine, they can cause a leader change at any time. */
 const TIMINGS: readonly string[] = ['--election-timeout=300ms', '--heartbeat-interval=50ms']
 /** Timings for tests that need a stable leader, which changes only through a leadership transfer. */
-export const CALM: readonly string[] = ['--election-timeout=4s', '--heartbeat-interval=100ms']
+export const STABLE_LEADER_TIMINGS: readonly string[] = ['--election-timeout=4s', '--heartbeat-interval=100ms']
 
 interface AtlasNode {
   readonly id: string
@@ -153,25 +153,25 @@ export class AtlasCluster {
   environment: NodeJS.ProcessEnv = {}
   readonly #directory = tempDirectory()
   #extra: readonly string[]
-  #protection: Protection | null
+  #security: SecuritySettings | null
   #client: Promise<NodeClient>
 
-  private constructor(nodes: readonly AtlasNode[], extra: readonly string[], by: Protection | null) {
+  private constructor(nodes: readonly AtlasNode[], extra: readonly string[], security: SecuritySettings | null) {
     this.#nodes = [...nodes]
     this.#extra = extra
-    this.#protection = by
-    this.#client = clientFor(by)
+    this.#security = security
+    this.#client = clientFor(security)
   }
 
-  static async start(extra: readonly string[] = [], by: Protection | null = null): Promise<AtlasCluster> {
-    const cluster = await AtlasCluster.listed(extra, by)
+  static async start(extra: readonly string[] = [], security: SecuritySettings | null = null): Promise<AtlasCluster> {
+    const cluster = await AtlasCluster.create(extra, security)
     cluster.startAll()
     await cluster.ready()
     return cluster
   }
 
   /** Creates a cluster of three nodes configured as each other's peers, without starting them. */
-  static async listed(extra: readonly string[] = [], by: Protection | null = null): Promise<AtlasCluster> {
+  static async create(extra: readonly string[] = [], security: SecuritySettings | null = null): Promise<AtlasCluster> {
     const ports = await freePorts(9)
     const port = (i: number): number => ports[i] ?? 0
     const nodes = [0, 1, 2].map((i) => ({
@@ -180,7 +180,7 @@ export class AtlasCluster {
       raft: port(3 * i + 1),
       http: port(3 * i + 2),
     }))
-    return new AtlasCluster(nodes, extra, by)
+    return new AtlasCluster(nodes, extra, security)
   }
 
   /** All of the cluster's nodes, whether or not they are running. */
@@ -196,14 +196,14 @@ export class AtlasCluster {
    * Applies the security settings to each node from its next start. If `extra` includes `--insecure`, clients use
    * either TLS or plaintext.
    */
-  protect(by: Protection, extra: readonly string[]): void {
+  protect(security: SecuritySettings, extra: readonly string[]): void {
     this.#extra = extra
-    this.#protection = { ...by, takesPlain: extra.includes('--insecure') }
-    this.#client = clientFor(this.#protection)
+    this.#security = { ...security, takesPlain: extra.includes('--insecure') }
+    this.#client = clientFor(this.#security)
   }
 
   /** Assigns every node a new Raft port, effective at its next start. */
-  async move(): Promise<void> {
+  async reassignRaftPorts(): Promise<void> {
     const ports = await freePorts(this.#nodes.length)
     this.#nodes.splice(0, ports.length, ...this.#nodes.map((node, at) => ({ ...node, raft: ports[at] ?? 0 })))
   }
@@ -233,18 +233,18 @@ export class AtlasCluster {
     return this.#start(id, `--raft-peers=${peers.join(',')}`)
   }
 
-  #start(id: string, company: string): AtlasProcess {
+  #start(id: string, clusterFlag: string): AtlasProcess {
     const node = this.node(id)
     const flags = [
       `--raft-node-id=${id}`,
       `--listen=127.0.0.1:${node.resp}`,
       `--raft-addr=127.0.0.1:${node.raft}`,
       `--http=127.0.0.1:${node.http}`,
-      company,
+      clusterFlag,
       `--data-dir=${this.directory(id)}`,
       ...(this.#extra.some((flag) => flag.startsWith('--election-timeout')) ? [] : TIMINGS),
       ...this.#extra,
-      ...(this.#protection === null ? [] : flagsOf(this.#protection, id)),
+      ...(this.#security === null ? [] : flagsOf(this.#security, id)),
     ]
     const process = new AtlasProcess('helios-atlasd.js', flags, { env: this.environment })
     this.processes.set(id, process)
@@ -275,7 +275,7 @@ export class AtlasCluster {
   /** Waits until each running node would serve a linearizable read. */
   async ready(): Promise<void> {
     for (const id of this.processes.keys()) {
-      await poll(async () => (await this.ask(this.node(id).http, 'GET', '/readyz')).status === 200)
+      await poll(async () => (await this.request(this.node(id).http, 'GET', '/readyz')).status === 200)
     }
   }
 
@@ -289,14 +289,18 @@ export class AtlasCluster {
   }
 
   async status(id: string): Promise<AtlasStatus> {
-    return (await this.ask(this.node(id).http, 'GET', '/admin/status')).body as never
+    return (await this.request(this.node(id).http, 'GET', '/admin/status')).body as never
   }
 
   /**
    * Sends an HTTP request, signed and over TLS if the cluster is secured.
    * @param http - HTTP port of the target node
    */
-  async ask(http: number, method: string, path: string): Promise<{ readonly status: number; readonly body: unknown }> {
+  async request(
+    http: number,
+    method: string,
+    path: string,
+  ): Promise<{ readonly status: number; readonly body: unknown }> {
     const client = await this.#client
     const target = {
       address: { host: '127.0.0.1', port: http },
@@ -311,19 +315,19 @@ export class AtlasCluster {
   async connect(resp: number): Promise<RespClient> {
     const id = this.#nodes.find((node) => node.resp === resp)?.id ?? null
     const client = await RespClient.over(
-      dial(trustIn(this.#protection), { address: { host: '127.0.0.1', port: resp }, id }),
+      dial(trustIn(this.#security), { address: { host: '127.0.0.1', port: resp }, id }),
     )
-    if (this.#protection !== null) await client.call('AUTH', this.#protection.password)
+    if (this.#security !== null) await client.call('AUTH', this.#security.password)
     return client
   }
 }
 
-function trustIn(by: Protection | null): Trust | null {
-  return by === null ? null : { ca: by.ca, namesNodes: true, takesPlain: by.takesPlain === true }
+function trustIn(security: SecuritySettings | null): Trust | null {
+  return security === null ? null : { ca: security.ca, namesNodes: true, takesPlain: security.takesPlain === true }
 }
 
-async function clientFor(by: Protection | null): Promise<NodeClient> {
+async function clientFor(security: SecuritySettings | null): Promise<NodeClient> {
   const identity = { name: 'default', right: 'admin' } as const
-  const key = by === null ? null : { identity, key: await signingKeyOf(by.password) }
-  return new NodeClient({ trust: () => trustIn(by), key: async () => key })
+  const key = security === null ? null : { identity, key: await signingKeyOf(security.password) }
+  return new NodeClient({ trust: () => trustIn(security), key: async () => key })
 }

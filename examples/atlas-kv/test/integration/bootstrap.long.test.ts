@@ -38,7 +38,7 @@ describe.each(['node-1', 'node-3'])('H112: %s is wiped in a cluster of three ini
   it('bootstrap waits for all members, and a wiped member cannot vote until it is removed and added again', {
     timeout: 180_000,
   }, async () => {
-    const cluster = await AtlasCluster.listed()
+    const cluster = await AtlasCluster.create()
     const [survivor, third] = ['node-1', 'node-2', 'node-3'].filter((id) => id !== wiped) as [string, string]
     const [first, second] = [cluster.startNode('node-1'), cluster.startNode('node-2')]
     for (const process of [first, second]) {

@@ -4,7 +4,7 @@ import { Cluster } from 'ioredis'
 import { createClient, createCluster } from 'redis'
 import { afterEach, describe, expect, it } from 'vitest'
 import { RespClient } from '../../src/resp/resp-client.js'
-import { AtlasCluster, CALM, cleanUp, poll } from './atlas-process.js'
+import { AtlasCluster, STABLE_LEADER_TIMINGS, cleanUp, poll } from './atlas-process.js'
 import { connect, disconnect } from './redis-clients.js'
 
 const hasRedisTools = spawnSync('redis-cli', ['--version']).status === 0
@@ -141,7 +141,7 @@ describe('a cluster of three processes', () => {
   })
 
   it('Redis Cluster clients follow MOVED to the new leader', async () => {
-    const cluster = await AtlasCluster.start(['--follower-writes=moved', ...CALM])
+    const cluster = await AtlasCluster.start(['--follower-writes=moved', ...STABLE_LEADER_TIMINGS])
     const ports = cluster.nodes.map(({ resp }) => resp)
     const one = new Cluster(ports.map((port) => ({ host: '127.0.0.1', port })))
     const rootNodes = ports.map((port) => ({ url: `redis://127.0.0.1:${port}` }))

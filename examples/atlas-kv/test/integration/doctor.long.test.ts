@@ -1,7 +1,7 @@
 // Breaks clusters of real processes in nine ways, and checks what `atlasctl doctor` reports for each.
 import { fileURLToPath } from 'node:url'
 import { afterAll, beforeAll, describe, it, onTestFinished } from 'vitest'
-import type { Complaint } from '../../src/tools/doctor.js'
+import type { DoctorFinding } from '../../src/tools/doctor.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { AtlasCluster, AtlasProcess, cleanUp, freePorts, poll } from './atlas-process.js'
 
@@ -18,18 +18,18 @@ interface Fault {
 const injectFault = (id: string, ailment: Fault): void => void cluster.processes.get(id)!.child.send(ailment)
 const httpOf = (id: string): string => `127.0.0.1:${cluster.node(id).http}`
 
-async function doctor(...addresses: readonly string[]): Promise<readonly Complaint[]> {
+async function doctor(...addresses: readonly string[]): Promise<readonly DoctorFinding[]> {
   const words = ['doctor', '-o', 'json', '--addr', addresses.join(',')]
   const asked = new AtlasProcess('atlasctl.js', words)
   await asked.exited
-  return (JSON.parse(asked.stdout) as { readonly findings: readonly Complaint[] }).findings
+  return (JSON.parse(asked.stdout) as { readonly findings: readonly DoctorFinding[] }).findings
 }
 
 /**
  * Polls until doctor reports this finding, and prints it. Other findings are ignored, because the test machine may
  * cause some.
  */
-async function waitForFinding(kind: Complaint['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
+async function waitForFinding(kind: DoctorFinding['kind'], cause: RegExp, ...more: readonly string[]): Promise<void> {
   const leader = await cluster.leader()
   await poll(async () => {
     const found = (await doctor(httpOf(leader), ...more)).find((each) => each.kind === kind && cause.test(each.cause))
@@ -114,7 +114,7 @@ describe('atlasctl doctor', () => {
       `127.0.0.1:${http}`,
     )
     await lost.kill()
-    await cluster.ask(member, 'DELETE', '/admin/nodes/node-4')
+    await cluster.request(member, 'DELETE', '/admin/nodes/node-4')
   }, 360_000)
 
   it('doctor reports a member that is down, and then a different cluster at its address', async () => {
@@ -130,7 +130,7 @@ describe('atlasctl doctor', () => {
 
   it('doctor reports a slow disk, the lagging learner that it causes, and an even number of voters', async () => {
     const id = await follower()
-    await cluster.ask(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
+    await cluster.request(cluster.node(id).http, 'POST', `/admin/nodes/${id}/demote`)
     injectFault(id, { writeMs: 40_000 })
     await write(cluster.node(await cluster.leader()).resp)
     await waitForFinding('slowDisk', new RegExp(`^The disk of '${id}' is slow: a write of the log took`))

@@ -1,7 +1,7 @@
 // Writes through a non-leader while the leader is repeatedly killed and leadership transferred. The node retries
 // interrupted writes, so its clients see only a delay and nothing is applied twice.
 import { afterEach, describe, expect, it } from 'vitest'
-import { MOST_VALUE_BYTES } from '../../src/config/data-limits.js'
+import { VALUE_LIMIT_MAX_BYTES } from '../../src/config/data-limits.js'
 import { commandSize } from '../../src/state-machine/command-codec.js'
 import { type Reply, RespClient } from '../../src/resp/resp-client.js'
 import { AtlasCluster, cleanUp, poll } from './atlas-process.js'
@@ -77,9 +77,9 @@ describe('writes through a follower', () => {
   }, async () => {
     const cluster = await AtlasCluster.start()
     const command = { type: 'set', key: 'large', condition: 'always', expiry: null, returnPrevious: true } as const
-    const room = MOST_VALUE_BYTES - commandSize({ ...command, value: new Uint8Array(0) })
+    const room = VALUE_LIMIT_MAX_BYTES - commandSize({ ...command, value: new Uint8Array(0) })
     const large = 'x'.repeat(room - 8)
-    expect(commandSize({ ...command, value: Buffer.from(large) })).toBeGreaterThan(MOST_VALUE_BYTES - 16)
+    expect(commandSize({ ...command, value: Buffer.from(large) })).toBeGreaterThan(VALUE_LIMIT_MAX_BYTES - 16)
     for (const { id, resp, http } of cluster.nodes) {
       const client = await RespClient.connect(resp)
       const lines = ['SET n 9223372036854775806', 'INCR n', 'INCR n', 'SET n 1 GET', 'SET n 2 GET', 'INCR n']

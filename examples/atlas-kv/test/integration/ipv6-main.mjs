@@ -7,11 +7,17 @@ import { fileURLToPath } from 'node:url'
 import { RespClient } from '../../dist/resp/resp-client.js'
 
 const SERVER = fileURLToPath(new URL('../../bin/helios-atlasd.js', import.meta.url))
-const ENTRANCES = ['--raft-peers=n2:[::1]:7002', '--raft-peers=n1:[::1]:7001', '--raft-join=[::1]:6001']
+const CLUSTER_FLAGS = ['--raft-peers=n2:[::1]:7002', '--raft-peers=n1:[::1]:7001', '--raft-join=[::1]:6001']
 
-for (const [at, entrance] of ENTRANCES.entries()) {
+for (const [at, clusterFlag] of CLUSTER_FLAGS.entries()) {
   const n = at + 1
-  const raft = [`--raft-node-id=n${n}`, `--raft-addr=[::1]:700${n}`, `--raft-listen=:700${n}`, entrance, '--insecure']
+  const raft = [
+    `--raft-node-id=n${n}`,
+    `--raft-addr=[::1]:700${n}`,
+    `--raft-listen=:700${n}`,
+    clusterFlag,
+    '--insecure',
+  ]
   const rest = [`--data-dir=${join(process.argv[2], `n${n}`)}`, `--listen=:600${n}`, '--follower-writes=moved']
   spawn(process.execPath, [SERVER, ...raft, ...rest], { stdio: ['ignore', 2, 2] })
 }

@@ -18,11 +18,11 @@ export class AtlasLoad {
   /** Keys whose SET was acknowledged, with their values. */
   readonly values = new Map<string, string>()
   /** Unexpected errors that no client should ever receive. */
-  readonly surprises: string[] = []
+  readonly unexpectedErrors: string[] = []
   /** The longest time without an acknowledged INCR, ms. */
   longestGapMs = 0
   #lastAt = performance.now()
-  #isOver = false
+  #isStopped = false
   readonly #connect: (port: number) => Promise<RespClient>
   readonly #waiting = new Set<() => void>()
   readonly #running: Promise<unknown>
@@ -33,18 +33,18 @@ export class AtlasLoad {
   }
 
   /** Resolves after `count` more INCRs are acknowledged. */
-  async more(count: number): Promise<void> {
+  async waitForMore(count: number): Promise<void> {
     const target = this.acknowledged + count
     while (this.acknowledged < target) await new Promise<void>((resolve) => this.#waiting.add(resolve))
   }
 
   async end(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     await this.#running
   }
 
   async #client(number: number, ports: () => readonly number[]): Promise<void> {
-    for (let turn = number; !this.#isOver; turn++) {
+    for (let turn = number; !this.#isStopped; turn++) {
       const open = ports()
       const client = await this.#connect(open[turn % open.length] ?? 0).catch(() => null)
       if (client === null) continue
@@ -55,7 +55,7 @@ export class AtlasLoad {
 
   /** Writes until the node stops serving or the load is stopped. */
   async #write(client: RespClient, prefix: string): Promise<void> {
-    for (let i = 0; !this.#isOver; i++) {
+    for (let i = 0; !this.#isStopped; i++) {
       const key = `${prefix}-${i}`
       const [counted, set] = await Promise.all([
         client.call('INCR', 'n').catch(() => new Error('UNKNOWN connection lost')),
@@ -79,7 +79,7 @@ export class AtlasLoad {
   /** Records an error and returns whether the client should switch nodes. */
   #refused(message: string): boolean {
     if (/^(UNKNOWN|TIMEOUT) /.test(message)) this.unknown += 1
-    else if (!/^(CLUSTERDOWN|BUSY|LOADING) /.test(message)) this.surprises.push(message)
+    else if (!/^(CLUSTERDOWN|BUSY|LOADING) /.test(message)) this.unexpectedErrors.push(message)
     return !message.startsWith('BUSY')
   }
 }

@@ -69,14 +69,14 @@ class Drill {
   async step(name: string, work: () => Promise<unknown>): Promise<void> {
     const { load, benchmarks } = this
     const { acknowledged, unknown } = load
-    const [completed, brokenOff] = [benchmarks.completed.length, benchmarks.brokenOff.length]
+    const [completed, brokenOff] = [benchmarks.completed.length, benchmarks.aborted.length]
     const { term } = await admin(this.any, 'GET', '/nodes')
     load.longestGapMs = 0
     await work()
-    await Promise.all([load.more(2 * CLIENTS), benchmarks.more(2)])
+    await Promise.all([load.waitForMore(2 * CLIENTS), benchmarks.waitForMore(2)])
     const gapMs = Math.round(load.longestGapMs)
     const terms = (await admin(this.any, 'GET', '/nodes')).term - term
-    const runs = `${benchmarks.completed.length - completed} (${benchmarks.brokenOff.length - brokenOff} broken off)`
+    const runs = `${benchmarks.completed.length - completed} (${benchmarks.aborted.length - brokenOff} broken off)`
     this.lines.push(
       `${name}: longest gap ${gapMs} ms = ${(gapMs / ELECTION_TIMEOUT_MS).toFixed(1)} election timeouts, ` +
         `new terms ${terms}, acknowledged ${load.acknowledged - acknowledged}, unknown ${load.unknown - unknown}, ` +
@@ -124,7 +124,7 @@ async function count({ load, benchmarks }: Drill, resp: number): Promise<void> {
   expect(total).toBeGreaterThanOrEqual(load.acknowledged)
   expect(total).toBeLessThanOrEqual(load.acknowledged + load.unknown)
   for (const { key } of benchmarks.completed) expect(await numberOf(key), key).toBe(RUN_COUNT)
-  for (const { key, error } of benchmarks.brokenOff) {
+  for (const { key, error } of benchmarks.aborted) {
     expect(await numberOf(key), key).toBeLessThanOrEqual(RUN_COUNT)
     expect(error).toMatch(/^Error from server: (UNKNOWN|TIMEOUT|CLUSTERDOWN) /)
   }
@@ -141,10 +141,10 @@ async function count({ load, benchmarks }: Drill, resp: number): Promise<void> {
 }
 
 function verdict({ load, benchmarks }: Drill): string {
-  const { completed, brokenOff } = benchmarks
+  const { completed, aborted } = benchmarks
   return (
     `${completed.length} runs of redis-benchmark, ${completed.length * RUN_COUNT} INCRs: each counted exactly; ` +
-    `${brokenOff.length} ended by an error that says what is unknown. Beside them ${load.acknowledged} INCRs acknowledged, ` +
+    `${aborted.length} ended by an error that says what is unknown. Beside them ${load.acknowledged} INCRs acknowledged, ` +
     `${load.unknown} unknown, ${load.values.size} SETs: none lost, none doubled`
   )
 }
@@ -163,7 +163,7 @@ describe('membership changes under redis-benchmark', () => {
         const { nodes } = await admin(drill.any, 'GET', '/nodes')
         const expected = [...staying, 'node-6'].map((id) => `${id} voter`)
         expect(nodes.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual(expected)
-        expect(drill.load.surprises).toEqual([])
+        expect(drill.load.unexpectedErrors).toEqual([])
         for (const { resp } of drill.members()) await count(drill, resp)
         drill.lines.push(verdict(drill))
       } finally {

@@ -2,7 +2,7 @@
 // clients write. No acknowledged write is lost or duplicated, and writes are never unavailable for long.
 import { afterEach, describe, expect, it } from 'vitest'
 import { AtlasLoad } from './load.js'
-import { AtlasCluster, cleanUp, poll, protection } from './atlas-process.js'
+import { AtlasCluster, cleanUp, poll, createSecuritySettings } from './atlas-process.js'
 
 const ELECTION_TIMEOUT_MS = 300
 /**
@@ -22,7 +22,7 @@ interface Listed {
 /** Sends an admin request to one node, retrying on 409 and 503. */
 async function admin(cluster: AtlasCluster, port: number, method: string, path: string): Promise<{ nodes: Listed[] }> {
   for (;;) {
-    const { status, body } = await cluster.ask(port, method, `/admin${path}`)
+    const { status, body } = await cluster.request(port, method, `/admin${path}`)
     if (status < 300) return body as { nodes: Listed[] }
     if (![409, 503].includes(status)) throw new Error(`${method} ${path}: ${JSON.stringify(body)}`)
   }
@@ -52,7 +52,7 @@ describe('moving every node to a new address', () => {
     const cluster = await AtlasCluster.start()
     await cluster.join('node-4', cluster.node('node-1').http)
     await Promise.all(cluster.nodes.map(({ id }) => cluster.kill(id, 'SIGTERM')))
-    await cluster.move()
+    await cluster.reassignRaftPorts()
     cluster.startAll()
     await cluster.ready()
     // A leader doesn't update its own address; any later leader's has already been updated.
@@ -68,7 +68,7 @@ describe('moving every node to a new address', () => {
 describe('membership changes under load', () => {
   it.each([
     ['without protection', async () => null],
-    ['with TLS on every port and a password', protection],
+    ['with TLS on every port and a password', createSecuritySettings],
   ])(
     'a cluster under load grows from 3 to 5, replaces a dead node, removes its leader and shrinks to 3, %s',
     { timeout: 360_000 },
@@ -84,10 +84,10 @@ describe('membership changes under load', () => {
       const gaps: string[] = []
       /** One step, with writes acknowledged before and after it. */
       const step = async (name: string, work: () => Promise<unknown>): Promise<void> => {
-        await load.more(50)
+        await load.waitForMore(50)
         load.longestGapMs = 0
         await work()
-        await load.more(50)
+        await load.waitForMore(50)
         gaps.push(`${name} ${Math.round(load.longestGapMs)} ms`)
         expect(load.longestGapMs, name).toBeLessThan(MAX_GAP_MS)
       }
@@ -114,7 +114,7 @@ describe('membership changes under load', () => {
       const { nodes } = await admin(cluster, any(), 'GET', '/nodes')
       expect(nodes.map(({ id, suffrage }) => `${id} ${suffrage}`)).toEqual(members().map(({ id }) => `${id} voter`))
       expect(nodes).toHaveLength(3)
-      expect(load.surprises).toEqual([])
+      expect(load.unexpectedErrors).toEqual([])
       const keys = [...load.values.keys()]
       for (const { resp } of members()) {
         const client = await cluster.connect(resp)

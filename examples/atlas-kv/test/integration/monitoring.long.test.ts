@@ -7,7 +7,7 @@ import { afterEach, expect, it, onTestFailed } from 'vitest'
 import { hasPrometheus, promtool } from '../support/prometheus-tools.js'
 import { dashboards, MONITORING } from '../unit/monitoring/files.js'
 import { AtlasLoad } from './load.js'
-import { AtlasCluster, cleanUp, poll, protection } from './atlas-process.js'
+import { AtlasCluster, cleanUp, poll, createSecuritySettings } from './atlas-process.js'
 import { Prometheus } from './prometheus-process.js'
 
 const ends: (() => Promise<void>)[] = []
@@ -18,7 +18,7 @@ afterEach(async () => {
 })
 
 async function underLoad() {
-  const by = await protection()
+  const by = await createSecuritySettings()
   const cluster = await AtlasCluster.start([], by)
   const load = new AtlasLoad({
     clients: 4,
@@ -26,7 +26,7 @@ async function underLoad() {
     connect: (port) => cluster.connect(port),
   })
   ends.push(() => load.end())
-  await load.more(100)
+  await load.waitForMore(100)
   return { by, cluster, load }
 }
 
@@ -48,11 +48,11 @@ it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
     const ports = cluster.nodes.map(({ http }) => http)
     const prometheus = await Prometheus.start(ports, by, join(MONITORING, 'alerts.yml'))
     ends.push(() => prometheus.stop())
-    const leaders = async () => (await prometheus.ask('raft_state == 2')).map(({ metric }) => metric['node'])
+    const leaders = async () => (await prometheus.query('raft_state == 2')).map(({ metric }) => metric['node'])
     const old = await cluster.leader()
     await poll(async () => (await leaders()).includes(old))
     await cluster.kill(old)
-    await load.more(100)
+    await load.waitForMore(100)
     const leader = await cluster.leader()
     await poll(async () => (await leaders()).join() === leader)
 
@@ -61,7 +61,7 @@ it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
     let without = expressions
     onTestFailed(() => console.error('without data:', without))
     await poll(async () => {
-      const answers = await Promise.all(without.map(async (each) => [each, await prometheus.ask(each)] as const))
+      const answers = await Promise.all(without.map(async (each) => [each, await prometheus.query(each)] as const))
       without = answers
         .filter(([, series]) => !series.some(({ value }) => Number.isFinite(Number(value[1]))))
         .map(([each]) => each)
@@ -70,7 +70,7 @@ it.skipIf(!hasPrometheus('the dashboards of Atlas KV in a real Prometheus'))(
     expect(expressions.length).toBeGreaterThan(50)
 
     // The certificates of the nodes last a day here.
-    const firing = await prometheus.ask('ALERTS{alertstate="firing",alertname="AtlasCertificateEnds"}')
+    const firing = await prometheus.query('ALERTS{alertstate="firing",alertname="AtlasCertificateEnds"}')
     expect(new Set(firing.map(({ metric }) => metric['file']))).toEqual(new Set(['tls-cert']))
   },
 )

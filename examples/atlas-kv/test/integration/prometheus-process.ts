@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { stringify } from 'yaml'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
-import { freePorts, poll, type Protection } from './atlas-process.js'
+import { freePorts, poll, type SecuritySettings } from './atlas-process.js'
 
 interface Series {
   readonly metric: Readonly<Record<string, string>>
@@ -25,7 +25,7 @@ export class Prometheus {
    * Starts Prometheus with a scrape interval of one second.
    * @param ports - the nodes' HTTP ports
    */
-  static async start(ports: readonly number[], by: Protection, rules: string): Promise<Prometheus> {
+  static async start(ports: readonly number[], security: SecuritySettings, rules: string): Promise<Prometheus> {
     const directory = tempDirectory()
     const config = {
       global: { scrape_interval: '1s', evaluation_interval: '1s' },
@@ -35,8 +35,8 @@ export class Prometheus {
           job_name: 'atlas',
           static_configs: [{ targets: ports.map((port) => `127.0.0.1:${port}`) }],
           scheme: 'https',
-          tls_config: { ca_file: join(by.directory, 'ca.crt') },
-          basic_auth: { username: 'default', password: by.password },
+          tls_config: { ca_file: join(security.directory, 'ca.crt') },
+          basic_auth: { username: 'default', password: security.password },
         },
       ],
     }
@@ -55,7 +55,7 @@ export class Prometheus {
   }
 
   /** Evaluates a PromQL expression as an instant query. */
-  async ask(expression: string): Promise<readonly Series[]> {
+  async query(expression: string): Promise<readonly Series[]> {
     const answer = await fetch(`${this.#url}/api/v1/query`, {
       method: 'POST',
       body: new URLSearchParams({ query: expression }),

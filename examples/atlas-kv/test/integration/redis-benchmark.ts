@@ -32,7 +32,7 @@ export async function endBenchmarks(): Promise<void> {
 /** Runs redis-benchmark in a loop against each port until `end` is called. */
 export class RedisBenchmarks {
   readonly runs: BenchmarkRun[] = []
-  #isOver = false
+  #isStopped = false
   readonly #waiting = new Set<() => void>()
   readonly #loops: Promise<unknown>
 
@@ -47,25 +47,25 @@ export class RedisBenchmarks {
     return this.runs.filter(({ error }) => error === null)
   }
 
-  get brokenOff(): readonly BenchmarkRun[] {
+  get aborted(): readonly BenchmarkRun[] {
     return this.runs.filter(({ error }) => error !== null)
   }
 
   /** Resolves after `count` more runs have succeeded. */
-  async more(count: number): Promise<void> {
+  async waitForMore(count: number): Promise<void> {
     const target = this.completed.length + count
     while (this.completed.length < target) await new Promise<void>((resolve) => this.#waiting.add(resolve))
   }
 
   /** Stops starting runs and waits for the current ones to finish. */
   async end(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     open.delete(this)
     await this.#loops
   }
 
   async #loop(port: number): Promise<void> {
-    for (let run = 1; !this.#isOver; run++) {
+    for (let run = 1; !this.#isStopped; run++) {
       this.runs.push(await runOnce(port, `benchmark:${port}:${run}`))
       for (const resolve of this.#waiting) resolve()
       this.#waiting.clear()

@@ -9,7 +9,7 @@ import { Redis } from 'ioredis'
 import { createClient } from 'redis'
 import { afterEach, describe, expect, it } from 'vitest'
 import { fillDirectory } from '../../../certificates/src/directory.js'
-import { AtlasCluster, cleanUp, type Protection, protection } from './atlas-process.js'
+import { AtlasCluster, cleanUp, type SecuritySettings, createSecuritySettings } from './atlas-process.js'
 
 const hasTools = ['redis-cli', 'curl'].every((program) => spawnSync(program, ['--version']).status === 0)
 if (!hasTools) console.log('skipped in part: redis-cli or curl is not installed (Debian: apt install redis-tools curl)')
@@ -22,14 +22,14 @@ afterEach(async () => {
 })
 
 /** Returns a client that never reconnects, so that a lost connection is noticed. */
-function ioredis(port: number, { ca, password }: Protection): Redis {
+function ioredis(port: number, { ca, password }: SecuritySettings): Redis {
   const client = new Redis({ host: '127.0.0.1', port, password, tls: { ca }, retryStrategy: () => null })
   clients.push(client)
   return client
 }
 
 /** Returns the serial number of the certificate that new clients see. */
-async function serialAt(port: number, { ca }: Protection): Promise<string> {
+async function serialAt(port: number, { ca }: SecuritySettings): Promise<string> {
   const socket = connectTls({ host: '127.0.0.1', port, ca })
   await new Promise((resolve, reject) => socket.once('secureConnect', resolve).once('error', reject))
   const { serialNumber } = socket.getPeerCertificate()
@@ -39,7 +39,7 @@ async function serialAt(port: number, { ca }: Protection): Promise<string> {
 
 describe('a cluster with TLS on every port and a password', () => {
   it('ioredis, node-redis, redis-cli and curl work with TLS and a password', { timeout: 180_000 }, async () => {
-    const by = await protection()
+    const by = await createSecuritySettings()
     const cluster = await AtlasCluster.start([], by)
     const [one, two, three] = cluster.nodes.map(({ resp }) => resp)
     expect(await ioredis(one ?? 0, by).set('k', 'v')).toBe('OK')
@@ -63,7 +63,7 @@ describe('a cluster with TLS on every port and a password', () => {
   })
 
   it('a plaintext connection to the Raft port is refused, and the reason is logged', async () => {
-    const cluster = await AtlasCluster.start([], await protection())
+    const cluster = await AtlasCluster.start([], await createSecuritySettings())
     const { id, raft } = cluster.node('node-1')
     const stranger = connectPlain(raft, '127.0.0.1', () => void stranger.write('HELR'))
     await cluster.processes.get(id)?.waitForOutput('it does not use TLS')
@@ -74,7 +74,7 @@ describe('a cluster with TLS on every port and a password', () => {
     timeout: 360_000,
   }, async () => {
     const cluster = await AtlasCluster.start()
-    const by = await protection()
+    const by = await createSecuritySettings()
     let count = 0
     for (const extra of [['--insecure'], []]) {
       cluster.protect(by, extra)
@@ -93,7 +93,7 @@ describe('a cluster with TLS on every port and a password', () => {
   })
 
   it('certificates are rotated during writes without losing a connection', { timeout: 180_000 }, async () => {
-    const by = await protection()
+    const by = await createSecuritySettings()
     const cluster = await AtlasCluster.start([], by)
     const ports = cluster.nodes.map(({ resp }) => resp)
     const { currentTerm } = await cluster.status('node-1')

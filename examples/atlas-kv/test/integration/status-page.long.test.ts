@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type { Page } from 'playwright-core'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
-import { AtlasCluster, CALM, cleanUp, poll, protection } from './atlas-process.js'
+import { AtlasCluster, STABLE_LEADER_TIMINGS, cleanUp, poll, createSecuritySettings } from './atlas-process.js'
 import { CHROMIUM, closeBrowser, closePages, open } from '../../../../test/integration/support/browser.js'
 import { connect, disconnect } from './redis-clients.js'
 
@@ -104,7 +104,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
   })
 
   it('the status page shows a paused process as silent, not down', async () => {
-    const cluster = await AtlasCluster.start(CALM)
+    const cluster = await AtlasCluster.start(STABLE_LEADER_TIMINGS)
     const leader = await cluster.leader()
     const [frozen = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
     const { page } = await open(urlOf(cluster, leader))
@@ -119,7 +119,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
   })
 
   it('the status page shows a node with a wiped disk as refused', async () => {
-    const cluster = await AtlasCluster.start(CALM)
+    const cluster = await AtlasCluster.start(STABLE_LEADER_TIMINGS)
     const leader = await cluster.leader()
     const [wiped = ''] = cluster.nodes.map(({ id }) => id).filter((id) => id !== leader)
     const { page, complaints } = await open(urlOf(cluster, leader))
@@ -134,7 +134,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
 
   it('the status page shows how far a node with a slow disk is behind', async () => {
     // A follower doesn't respond while it writes, so with short timeouts it would count as silent.
-    const cluster = await AtlasCluster.listed(CALM)
+    const cluster = await AtlasCluster.create(STABLE_LEADER_TIMINGS)
     const slowDisk = fileURLToPath(new URL('slow-disk.mjs', import.meta.url))
     cluster.environment = { NODE_OPTIONS: `--import=${slowDisk}` }
     cluster.startAll()
@@ -154,7 +154,7 @@ describe.skipIf(CHROMIUM === null)('the status page in Chromium', { timeout: 600
   })
 
   it('the status page works behind a password, without JavaScript and in dark mode', async () => {
-    const by = await protection()
+    const by = await createSecuritySettings()
     const cluster = await AtlasCluster.start([], by)
     const url = urlOf(cluster, 'node-1').replace('http:', 'https:')
     const httpCredentials = { username: 'default', password: by.password }

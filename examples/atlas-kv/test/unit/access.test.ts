@@ -3,7 +3,7 @@ import { chmodSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
 import type { Access } from '../../src/access/access.js'
-import { Guesses } from '../../src/access/guesses.js'
+import { LoginThrottle } from '../../src/access/guesses.js'
 import { textLogger } from '../../src/log/text-logger.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
@@ -116,17 +116,17 @@ describe('wrong passwords', () => {
   const digest = (text: string) => Buffer.from(text)
 
   it('an address is throttled after 16 distinct wrong passwords, and repeats of one password count once', async () => {
-    const guesses = new Guesses(0)
+    const guesses = new LoginThrottle(0)
     const over: Promise<void>[] = []
     for (let i = 0; i < 16; i++) {
-      expect(guesses.isCrowded('10.0.0.1')).toBe(false)
-      for (let again = 0; again < 20; again++) over.push(guesses.note('10.0.0.1', digest(`${i}`)))
+      expect(guesses.isThrottled('10.0.0.1')).toBe(false)
+      for (let again = 0; again < 20; again++) over.push(guesses.recordFailure('10.0.0.1', digest(`${i}`)))
     }
-    expect(guesses.isCrowded('10.0.0.1')).toBe(true)
-    expect(guesses.isCrowded('::ffff:10.0.0.1')).toBe(true)
-    expect(guesses.isCrowded('10.0.0.2')).toBe(false)
+    expect(guesses.isThrottled('10.0.0.1')).toBe(true)
+    expect(guesses.isThrottled('::ffff:10.0.0.1')).toBe(true)
+    expect(guesses.isThrottled('10.0.0.2')).toBe(false)
     await Promise.all(over)
-    expect(guesses.isCrowded('10.0.0.1')).toBe(false)
+    expect(guesses.isThrottled('10.0.0.1')).toBe(false)
   })
 
   it('a throttled address can still log in with a password that it used successfully before', async () => {
@@ -142,11 +142,11 @@ describe('wrong passwords', () => {
   })
 
   it('wrong passwords from one IPv6 /64 network are counted together', () => {
-    const guesses = new Guesses(0)
-    for (let i = 0; i < 16; i++) void guesses.note(`2001:db8::${i}`, digest(`${i}`))
-    expect(guesses.isCrowded('2001:db8:0:0:ffff::1')).toBe(true)
-    expect(guesses.isCrowded('2001:db8:0:1::1')).toBe(false)
-    expect(guesses.isCrowded('::1')).toBe(false)
+    const guesses = new LoginThrottle(0)
+    for (let i = 0; i < 16; i++) void guesses.recordFailure(`2001:db8::${i}`, digest(`${i}`))
+    expect(guesses.isThrottled('2001:db8:0:0:ffff::1')).toBe(true)
+    expect(guesses.isThrottled('2001:db8:0:1::1')).toBe(false)
+    expect(guesses.isThrottled('::1')).toBe(false)
   })
 
   it('wrong passwords are logged once, without the user name or password', async () => {

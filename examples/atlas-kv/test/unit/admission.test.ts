@@ -2,8 +2,8 @@
 // sequentially, and fake timers.
 import { isRaftError } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { Admission, PATIENCE_MS } from '../../src/node/admission.js'
-import { Backlog, Lateness } from '../../src/resp/backlog.js'
+import { Admission, MAX_WAIT_MS } from '../../src/node/admission.js'
+import { Backlog, OverloadDetector } from '../../src/resp/backlog.js'
 
 const now = (): number => performance.now()
 
@@ -91,14 +91,14 @@ describe('Admission', () => {
       .run({ count: 1, sizeBytes: 0, ageMs: 0 }, () => cluster.commit(1))
       .then(() => now() - began)
     await vi.advanceTimersByTimeAsync(60_000)
-    expect(await modest).toBeLessThan(PATIENCE_MS)
+    expect(await modest).toBeLessThan(MAX_WAIT_MS)
     await Promise.all(all)
   })
 })
 
 describe('Backlog', () => {
   function backlogOf(clients: number): Backlog {
-    return new Backlog({ now, clients: () => clients, lateness: new Lateness() })
+    return new Backlog({ now, clients: () => clients, lateness: new OverloadDetector() })
   }
 
   /** Sends ten bytes every 100 ms, which nobody reads. */

@@ -6,7 +6,7 @@ import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options
 import { serverStorage } from '../../src/node/storage.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasService } from '../../src/server/atlas-service.js'
-import { NoticingTransport } from '../../src/server/noticing-transport.js'
+import { ObservedTransport } from '../../src/server/noticing-transport.js'
 import { freePorts, poll } from '../integration/atlas-process.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'
@@ -76,7 +76,7 @@ it('a server keeps waiting while initial members are connected, and returns to s
   // A unique duration identifies this timer, so that the test can fire it manually.
   const waitingMs = 3_600_001
   const timers = vi.spyOn(globalThis, 'setTimeout')
-  const ports = vi.spyOn(NoticingTransport.prototype, 'start')
+  const ports = vi.spyOn(ObservedTransport.prototype, 'start')
   const waits = () => timers.mock.calls.filter(([, ms]) => ms === waitingMs).map(([end]) => end as () => void)
   const given = { options, access: await accessOf({}), storage: await serverStorage(options), waitingMs }
   const service = new AtlasService({
@@ -99,7 +99,7 @@ it('a server keeps waiting while initial members are connected, and returns to s
     await said('it was started without the bootstrap list')
     await said('Waits to be taken in')
     // The accepting side is the last to learn that the connection is up.
-    await poll(async () => (ports.mock.contexts.at(-1) as NoticingTransport).hasPeers)
+    await poll(async () => (ports.mock.contexts.at(-1) as ObservedTransport).hasPeers)
     const isAlone = (): boolean => lines.some((line) => line.includes('runs alone again'))
     const timeIsUp = async (): Promise<void> => {
       const { length } = waits()

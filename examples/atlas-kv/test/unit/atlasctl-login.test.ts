@@ -10,7 +10,7 @@ import type { OperatorCommand } from '../../src/config/operator-options.js'
 import type { Access } from '../../src/access/access.js'
 import { Certificates } from '../../src/doors/certificates.js'
 import { ClientFaults } from '../../src/doors/client-faults.js'
-import { Door } from '../../src/doors/door.js'
+import { TlsTerminator } from '../../src/doors/door.js'
 import { NodeClient } from '../../src/doors/node-client.js'
 import { tlsReason } from '../../src/doors/outbound.js'
 import { identityProblem } from '../../src/doors/server-name.js'
@@ -55,7 +55,12 @@ async function atlas({ tls = false } = {}): Promise<string> {
   const files = { cert: file('node-1.crt'), key: file('node-1.key'), ca: file('ca.crt') }
   const refusal = 'HTTP/1.1 400 Bad Request\r\nConnection: close\r\n\r\nthis port takes TLS only\n'
   const faults = new ClientFaults({ logger, now: () => 0 })
-  const door = new Door({ certificates: new Certificates({ files, logger }), takesPlain: false, refusal, faults })
+  const door = new TlsTerminator({
+    certificates: new Certificates({ files, logger }),
+    takesPlain: false,
+    refusal,
+    faults,
+  })
   const address = { host: '127.0.0.1', port: 0 }
   const server = new HttpServer({ ...parts, ...rest, address }, tls ? door : null)
   await server.listen()

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { readFounding, writeFounding } from '../../src/server/founding-record.js'
+import { readBootstrapRecord, writeBootstrapRecord } from '../../src/server/founding-record.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 describe('the bootstrap record', () => {
@@ -13,13 +13,13 @@ describe('the bootstrap record', () => {
   })
 
   it('the bootstrap record stores the initial members or that the node joined, and is absent until written', async () => {
-    expect(readFounding(directory)).toBeUndefined()
-    expect(readFounding(join(directory, 'nowhere'))).toBeUndefined()
+    expect(readBootstrapRecord(directory)).toBeUndefined()
+    expect(readBootstrapRecord(join(directory, 'nowhere'))).toBeUndefined()
     const founders = [{ id: 'node-1', address: '127.0.0.1:7000' }]
-    await writeFounding(directory, founders)
-    expect(readFounding(directory)).toEqual(founders)
-    await writeFounding(directory, null)
-    expect(readFounding(directory)).toBeNull()
+    await writeBootstrapRecord(directory, founders)
+    expect(readBootstrapRecord(directory)).toEqual(founders)
+    await writeBootstrapRecord(directory, null)
+    expect(readBootstrapRecord(directory)).toBeNull()
   })
 
   it.each([
@@ -29,9 +29,9 @@ describe('the bootstrap record', () => {
     'a bootstrap record whose file %s, as after a power failure, counts as absent and can be rewritten',
     async (_, text) => {
       writeFileSync(join(directory, 'founding.json'), text)
-      expect(readFounding(directory)).toBeUndefined()
-      await writeFounding(directory, null)
-      expect(readFounding(directory)).toBeNull()
+      expect(readBootstrapRecord(directory)).toBeUndefined()
+      await writeBootstrapRecord(directory, null)
+      expect(readBootstrapRecord(directory)).toBeNull()
     },
   )
 
@@ -39,7 +39,7 @@ describe('the bootstrap record', () => {
     'reading the malformed bootstrap record %j throws instead of guessing',
     (text) => {
       writeFileSync(join(directory, 'founding.json'), text)
-      expect(() => readFounding(directory)).toThrow(
+      expect(() => readBootstrapRecord(directory)).toThrow(
         /founding\.json.*remove it, and start with the flags of the first start/,
       )
     },

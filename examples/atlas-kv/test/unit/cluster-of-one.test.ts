@@ -1,12 +1,12 @@
 // Users who intend one three-node cluster but start three single-node clusters get a warning.
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
-import { clusterOfOneWarning } from '../../src/server/cluster-of-one.js'
+import { singleNodeWarning } from '../../src/server/cluster-of-one.js'
 
 const warning = (line: string, address = '127.0.0.1:8080'): readonly string[] =>
-  clusterOfOneWarning(resolveAtlasOptions(line.split(' '), {}) as never, address)
+  singleNodeWarning(resolveAtlasOptions(line.split(' '), {}) as never, address)
 
-describe('clusterOfOneWarning', () => {
+describe('singleNodeWarning', () => {
   it('the single-node warning names the flags that suggest a cluster, and the flags that would create one', () => {
     const [what, way] = warning('--raft-node-id node-2 --raft-addr 127.0.0.1:7001')
     expect(what).toMatch(

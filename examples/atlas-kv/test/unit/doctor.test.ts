@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { clusterView } from '../../src/admin/node-view.js'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
-import { diskRoomOf } from '../../src/node/disk-room.js'
+import { diskSpaceOf } from '../../src/node/disk-room.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 
@@ -84,9 +84,9 @@ describe('atlasctl doctor', () => {
   })
 
   it('doctor warns when a node reports a nearly full disk', async () => {
-    const room = await diskRoomOf('.')()
+    const room = await diskSpaceOf('.')()
     expect(room!.freeBytes).toBeLessThanOrEqual(room!.sizeBytes)
-    expect(await diskRoomOf('no/such/directory')()).toBeNull()
+    expect(await diskSpaceOf('no/such/directory')()).toBeNull()
     const disk = { ...room, freeBytes: 0.04 * 1e10, sizeBytes: 1e10 }
     const doctor = await serve(['a', 'b', 'c'], (id, status) => ({ disk: id === 'b' ? disk : null, ...status }))
     const { text, isHealthy } = await doctor('simple')

@@ -10,9 +10,9 @@ import { connect as connectTls, type TLSSocket } from 'node:tls'
 import { afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { fillDirectory } from '../../../certificates/src/directory.js'
 import { Certificates } from '../../src/doors/certificates.js'
-import { certificateEnds } from '../../src/doors/certificate-ends.js'
+import { certificateExpiry } from '../../src/doors/certificate-ends.js'
 import { ClientFaults } from '../../src/doors/client-faults.js'
-import { Door } from '../../src/doors/door.js'
+import { TlsTerminator } from '../../src/doors/door.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 let directory = ''
@@ -37,7 +37,7 @@ interface Line {
   readonly fields: object
 }
 
-/** Starts an echo server behind a `Door`. */
+/** Starts an echo server behind a `TlsTerminator`. */
 async function open(options: {
   takesPlain?: boolean
   handshakeMs?: number
@@ -50,7 +50,7 @@ async function open(options: {
   const logger = { debug: log, info: log, warn: log, error: log }
   const certificates = new Certificates({ files: options.files ?? files, logger, lookMs: options.lookMs })
   const { takesPlain = false, handshakeMs, maxWaiting } = options
-  const door = new Door({
+  const door = new TlsTerminator({
     certificates,
     takesPlain,
     refusal: 'speak TLS\n',
@@ -178,7 +178,7 @@ describe('Door', () => {
 
   it('large HTTP bodies pass through the TLS listener intact, over TLS and plaintext', async () => {
     const certificates = new Certificates({ files, logger: { debug() {}, info() {}, warn() {}, error() {} } })
-    const door = new Door({
+    const door = new TlsTerminator({
       certificates,
       takesPlain: true,
       refusal: '',
@@ -245,8 +245,8 @@ describe('Certificates', () => {
     const [own, later] = [read(files.cert), read(join(soon, 'node-1.crt'))]
     const broken = '-----BEGIN CERTIFICATE-----\nMA==\n-----END CERTIFICATE-----\n'
     const pems = { cert: later + own, key: '', ca: own + later + broken }
-    expect(certificateEnds(pems)).toEqual({ cert: endOf(own), ca: endOf(later) })
-    expect(certificateEnds({ cert: own, key: '' })).toEqual({ cert: endOf(own), ca: null })
+    expect(certificateExpiry(pems)).toEqual({ cert: endOf(own), ca: endOf(later) })
+    expect(certificateExpiry({ cert: own, key: '' })).toEqual({ cert: endOf(own), ca: null })
   })
 
   it('Certificates rejects missing, mismatched or encrypted files at startup', () => {

@@ -130,7 +130,7 @@ describe('/admin', () => {
 
   it("POST /admin/nodes reports outcome 'unknown' if an unreachable node was added only as a learner", async () => {
     const refusal = new RaftError('RAFT_TIMEOUT', "'node-5' was not heard from for 5000 ms: it stays a learner")
-    node.refusals.push(refusal)
+    node.adminErrors.push(refusal)
     const body = '{"id":"node-5","address":"localhost:8085"}'
     const nothing = await send('POST', '/admin/nodes', body)
     expect(nothing).toMatchObject({ status: 503, body: { error: { outcome: 'rejected' } } })
@@ -186,12 +186,12 @@ describe('/admin', () => {
     ['RAFT_NOT_MEMBER', 'rejected', 503],
   ] as const)('a membership change that fails with %s (outcome %s) returns %d', async (code, outcome, status) => {
     // More failures than the route retries.
-    node.refusals.push(...Array.from({ length: 100 }, () => new RaftError(code, 'why', { outcome })))
+    node.adminErrors.push(...Array.from({ length: 100 }, () => new RaftError(code, 'why', { outcome })))
     expect(await send('DELETE', '/admin/nodes/node-2')).toMatchObject({ status, body: { error: { code, outcome } } })
   })
 
   it('a membership change is retried while another one is briefly pending', async () => {
-    node.refusals.push(new RaftError('RAFT_CONFIGURATION_PENDING', 'why'))
+    node.adminErrors.push(new RaftError('RAFT_CONFIGURATION_PENDING', 'why'))
     expect((await send('DELETE', '/admin/nodes/node-2')).status).toBe(200)
     expect(node.adminCalls).toHaveLength(2)
   })

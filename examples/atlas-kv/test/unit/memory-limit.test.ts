@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import type { Member } from 'helios-raft'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { DataRoom, limitsOfProcess, limitsText, NO_LIMITS } from '../../src/node/data-room.js'
+import { DataCapacity, limitsOfProcess, limitsText, NO_LIMITS } from '../../src/node/data-room.js'
 import { Writer } from '../../src/node/writer.js'
 import type { RespServer } from '../../src/resp/resp-server.js'
 import { Client, respServerOf } from './resp-socket.js'
@@ -12,7 +12,7 @@ import { httpAppOf, SingleNode } from './single-node.js'
 const OOM = "-OOM command not allowed when used memory > 'maxmemory'.\r\n"
 const MIB = 2 ** 20
 
-describe('DataRoom', () => {
+describe('DataCapacity', () => {
   const member = (id: string, maxmemory?: string): Member => {
     return { id, address: 'h:1', suffrage: 'voter', metadata: maxmemory === undefined ? {} : { maxmemory } }
   }
@@ -20,7 +20,7 @@ describe('DataRoom', () => {
   const own = { allBytes: 1000, heapBytes: 1000 }
 
   it('the memory limit is that of the smallest member, whether or not it is up', () => {
-    const room = new DataRoom(own, () => used)
+    const room = new DataCapacity(own, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([false, 1000])
     const small = limitsText({ allBytes: 400, heapBytes: Number.POSITIVE_INFINITY })
     room.observe({ members: [member('a'), member('b', small)], votersOutgoing: [] })
@@ -30,12 +30,12 @@ describe('DataRoom', () => {
   })
 
   it('the heap has its own limit, because only heap exhaustion crashes the process', () => {
-    const room = new DataRoom({ allBytes: 1000, heapBytes: 100 }, () => used)
+    const room = new DataCapacity({ allBytes: 1000, heapBytes: 100 }, () => used)
     expect([room.isFull, room.maxBytes]).toEqual([true, 500])
   })
 
   it('in-flight writes count towards the memory limit', async () => {
-    const room = new DataRoom(own, () => used)
+    const room = new DataCapacity(own, () => used)
     await room.during(500, async () => expect(room.isFull).toBe(true))
     await expect(room.during(500, () => Promise.reject(new Error('lost')))).rejects.toThrow('lost')
     expect(room.isFull).toBe(false)
@@ -43,7 +43,7 @@ describe('DataRoom', () => {
 
   it('a maxmemory of 0 means no limit, and the default is derived from the heap size', () => {
     expect(limitsOfProcess(0)).toBe(NO_LIMITS)
-    expect(new DataRoom(NO_LIMITS, () => used).maxBytes).toBe(0)
+    expect(new DataCapacity(NO_LIMITS, () => used).maxBytes).toBe(0)
     expect(limitsOfProcess(MIB).allBytes).toBe(MIB)
     const { allBytes, heapBytes } = limitsOfProcess(null)
     expect(heapBytes).toBeGreaterThan(MIB)
@@ -58,7 +58,7 @@ describe('a server whose memory is full', () => {
 
   beforeEach(async () => {
     node = new SingleNode()
-    const room = new DataRoom({ ...NO_LIMITS, allBytes: 2000 }, () => node.machine.state)
+    const room = new DataCapacity({ ...NO_LIMITS, allBytes: 2000 }, () => node.machine.state)
     const writer = new Writer({ node: node as never, now: () => 0, room })
     Object.assign(node, { writer })
     server = respServerOf(node, {})

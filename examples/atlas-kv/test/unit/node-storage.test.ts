@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { storageFor, storageIn } from '../../src/node/storage.js'
+import { storageFor, existingStorage } from '../../src/node/storage.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 let directory = ''
@@ -28,7 +28,10 @@ describe('the store of a node', () => {
     'an existing %s log keeps its store, and requesting the other one fails',
     async (store) => {
       await begin(store)
-      for (const storage of [await storageFor(directory, null, '--data-dir'), await storageIn(directory, 'DIR')]) {
+      for (const storage of [
+        await storageFor(directory, null, '--data-dir'),
+        await existingStorage(directory, 'DIR'),
+      ]) {
         expect(storage).toMatchObject({ store, isFound: true })
         expect((await storage.logStore.open()).hardState).toEqual({ currentTerm: 3, votedFor: 'node-1' })
         await storage.logStore.close()
@@ -47,8 +50,8 @@ describe('the store of a node', () => {
   })
 
   it('storageIn fails instead of creating a log where none exists', async () => {
-    await expect(storageIn(directory, 'DIR')).rejects.toThrow(/\(DIR\): no node has a log there/)
-    await expect(storageIn(join(directory, 'none'), 'DIR')).rejects.toThrow(/there is no such file or directory/)
+    await expect(existingStorage(directory, 'DIR')).rejects.toThrow(/\(DIR\): no node has a log there/)
+    await expect(existingStorage(join(directory, 'none'), 'DIR')).rejects.toThrow(/there is no such file or directory/)
     expect(readdirSync(directory)).toEqual([])
   })
 })

@@ -1,7 +1,7 @@
 // Which HTTP connection is closed when unread responses fill the memory, or all slots are taken.
 import { EventEmitter } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { Places } from '../../src/http/places.js'
+import { ConnectionSlots } from '../../src/http/places.js'
 
 const MIB = 1024 * 1024
 
@@ -18,18 +18,18 @@ describe('Places', () => {
   }
 
   it('the connections with the largest unsent responses are closed until a new response fits', () => {
-    const [server, places] = [new EventEmitter(), new Places(10)]
+    const [server, places] = [new EventEmitter(), new ConnectionSlots(10)]
     places.watch(server as never)
     for (const [name, held] of Object.entries({ small: 1, large: 80, middle: 40 }))
       connect(server, name, '10.0.0.1', held * MIB)
-    places.makeRoom(7 * MIB)
+    places.evictToFit(7 * MIB)
     expect(closed.splice(0)).toEqual([])
-    places.makeRoom(100 * MIB)
+    places.evictToFit(100 * MIB)
     expect(closed.splice(0)).toEqual(['large', 'middle'])
   })
 
   it('when all slots are taken, the oldest connection of the address with the most idle ones is closed', () => {
-    const [server, places] = [new EventEmitter(), new Places(3)]
+    const [server, places] = [new EventEmitter(), new ConnectionSlots(3)]
     places.watch(server as never)
     connect(server, 'alone', '10.0.0.1')
     connect(server, 'first of two', '10.0.0.2')

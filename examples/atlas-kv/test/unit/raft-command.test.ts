@@ -78,7 +78,7 @@ describe('RAFT', () => {
     ],
     [new Error('secret'), 'ERR internal error; see the log of this node'],
   ])('RAFT ADD maps %s to a RESP error', async (error, line) => {
-    node.refusals.push(...Array.from({ length: 100 }, () => error))
+    node.adminErrors.push(...Array.from({ length: 100 }, () => error))
     expect(await runner.ask('RAFT', 'ADD', 'node-4', 'localhost:7003')).toBe(`-${line}\r\n`)
   })
 

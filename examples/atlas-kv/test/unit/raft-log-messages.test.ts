@@ -1,12 +1,12 @@
 // The exact log lines of an Atlas KV node, because users search for them.
 import { expect, test } from 'vitest'
-import { raftWords } from '../../src/log/raft-words.js'
+import { raftLogAdapter } from '../../src/log/raft-words.js'
 import { textLogger } from '../../src/log/text-logger.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 
 test("library log messages are rewritten to use Atlas KV's flag and command names", () => {
   const lines: string[] = []
-  const logger = raftWords(textLogger({ write: (line) => void lines.push(line.slice(20, -1)) }))
+  const logger = raftLogAdapter(textLogger({ write: (line) => void lines.push(line.slice(20, -1)) }))
   logger.warn({ node: 'a', reason: 'check the addresses and the bootstrap lists of both' }, 'Peer refused')
   logger.warn({}, 'The bootstrap list (a, b) is ignored: change them with addMember and removeMember')
   logger.warn({}, 'If it is gone for good, accept the loss with recoverCluster.')
@@ -23,7 +23,7 @@ test('an election and the first replication produce the expected log lines', asy
   const lines: string[] = []
   const write = (line: string): void => void lines.push(line.slice(20, -1))
   const perNode = Object.fromEntries(
-    ['a', 'b', 'c'].map((id) => [id, { logger: raftWords(textLogger({ level: 'debug', write })) }]),
+    ['a', 'b', 'c'].map((id) => [id, { logger: raftLogAdapter(textLogger({ level: 'debug', write })) }]),
   )
   const cluster = await new TestCluster({ perNode }).start()
   await cluster.clock.run(200)

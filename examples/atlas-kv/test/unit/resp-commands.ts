@@ -1,14 +1,14 @@
 // Runs RESP commands without a network, for testing replies. Writes are applied immediately.
 import type { CallOptions } from 'helios-raft'
 import type { Access } from '../../src/access/access.js'
-import { Gatekeeper } from '../../src/doors/gatekeeper.js'
+import { SignatureVerifier } from '../../src/doors/gatekeeper.js'
 import { Administration } from '../../src/admin/administration.js'
 import { TOO_OLD } from '../../src/resp/data-version.js'
 import type { Arguments } from '../../src/resp/arguments.js'
 import { commandStep } from '../../src/resp/command-table.js'
 import { ReplyWriter } from '../../src/resp/reply-writer.js'
 import type { ClientPresence } from '../../src/resp/step.js'
-import { DataRoom, NO_LIMITS } from '../../src/node/data-room.js'
+import { DataCapacity, NO_LIMITS } from '../../src/node/data-room.js'
 import { Transaction } from '../../src/resp/transaction.js'
 import type { Session } from '../../src/resp/session.js'
 import { NEWEST_VERSION } from '../../src/state-machine/command.js'
@@ -109,10 +109,10 @@ export class CommandRunner {
         },
         isLoading: false,
         dataVersion: this.dataVersion,
-        room: new DataRoom(NO_LIMITS, () => this.machine.state),
+        room: new DataCapacity(NO_LIMITS, () => this.machine.state),
         machine: this.machine,
         access,
-        gatekeeper: new Gatekeeper(access, () => 'node-1'),
+        gatekeeper: new SignatureVerifier(access, () => 'node-1'),
         admin: admin ?? new Administration({ node: { status: () => status } as never }),
         now: () => 5_000,
         status: () => status as never,

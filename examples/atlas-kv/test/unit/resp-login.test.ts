@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import type { Access } from '../../src/access/access.js'
 import { SILENT_MS } from '../../src/resp/limits.js'
-import { RespParser, STRANGER_LIMITS } from '../../src/resp/parser.js'
+import { RespParser, UNAUTHENTICATED_LIMITS } from '../../src/resp/parser.js'
 import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf, accessOfUsers } from './access.js'
@@ -101,7 +101,7 @@ describe('a server with passwords', () => {
 
   it("an unauthenticated client's command is limited to 10 arguments of 16 KiB each", () => {
     const keeps = (count: number, bytes: number): boolean => {
-      const parser = new RespParser(() => STRANGER_LIMITS)
+      const parser = new RespParser(() => UNAUTHENTICATED_LIMITS)
       parser.push(Buffer.from(`*${count}\r\n${`$${bytes}\r\n${'x'.repeat(bytes)}\r\n`.repeat(count)}`))
       return Array.isArray(parser.next())
     }

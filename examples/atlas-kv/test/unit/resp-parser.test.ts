@@ -2,11 +2,11 @@
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { ARGUMENT_COST } from '../../src/resp/limits.js'
-import { type ParserLimits, ProtocolError, RefusedCommand, RespParser, USUAL_LIMITS } from '../../src/resp/parser.js'
+import { type ParserLimits, ProtocolError, RefusedCommand, RespParser, DEFAULT_LIMITS } from '../../src/resp/parser.js'
 
 /** A rejected command is represented by its error line. */
 function parseAll(chunks: readonly Buffer[], limits: Partial<ParserLimits> = {}): (string[] | string)[] {
-  const parser = new RespParser(() => ({ ...USUAL_LIMITS, ...limits }))
+  const parser = new RespParser(() => ({ ...DEFAULT_LIMITS, ...limits }))
   const commands: (string[] | string)[] = []
   for (const chunk of chunks) {
     parser.push(chunk)
@@ -51,7 +51,7 @@ describe('RespParser', () => {
     }
   })
 
-  it('skipAlike skips only rejected commands with the same name', () => {
+  it('skipSimilar skips only rejected commands with the same name', () => {
     const refusalOf = (name: Buffer): string | null => (name.toString('latin1') === 'SET' ? 'BUSY' : null)
     const arbArg = fc.constantFrom('SET', 'SET ', 'GET', '', 'x'.repeat(12), '\r\n', '$1')
     const arbArray = fc
@@ -71,13 +71,13 @@ describe('RespParser', () => {
     )
     let passedOver = 0
     const read = (stream: string, cut: number, bytes: number): unknown[] => {
-      const parser = new RespParser(() => ({ ...USUAL_LIMITS, refusalOf }))
+      const parser = new RespParser(() => ({ ...DEFAULT_LIMITS, refusalOf }))
       const found: unknown[] = []
       for (const part of [stream.slice(0, cut), stream.slice(cut)]) {
         parser.push(Buffer.from(part, 'latin1'))
         for (let command = parser.next(); command !== null; command = parser.next()) {
           found.push(command instanceof RefusedCommand ? command.line : command.map(String))
-          const more = command instanceof RefusedCommand && bytes > 0 ? parser.skipAlike(bytes) : 0
+          const more = command instanceof RefusedCommand && bytes > 0 ? parser.skipSimilar(bytes) : 0
           for (let i = 0; i < more; i++) found.push('BUSY')
           passedOver += more
         }
@@ -158,7 +158,7 @@ describe('RespParser', () => {
 
   it('RespParser re-reads its limits at the start of each command', () => {
     let bulkBytes = 1
-    const parser = new RespParser(() => ({ ...USUAL_LIMITS, bulkBytes }))
+    const parser = new RespParser(() => ({ ...DEFAULT_LIMITS, bulkBytes }))
     const command = encode([Buffer.from('PING')])
     parser.push(Buffer.concat([command, command]))
     expect(parser.next()).toBeInstanceOf(RefusedCommand)

@@ -18,7 +18,7 @@ function callsOf(call: (requests: readonly number[]) => Promise<readonly number[
 describe('SharedCalls', () => {
   it('SharedCalls runs a lone request immediately, and batches those that arrive in the meantime', async () => {
     const { shared, made } = callsOf(async (requests) => requests.map((request) => 10 * request))
-    expect(await Promise.all([1, 2, 3].map((request) => shared.ask(request)))).toEqual([10, 20, 30])
+    expect(await Promise.all([1, 2, 3].map((request) => shared.enqueue(request)))).toEqual([10, 20, 30])
     expect(made).toEqual([[1], [2, 3]])
   })
 
@@ -28,9 +28,9 @@ describe('SharedCalls', () => {
       if (requests.includes(2)) throw reason
       return requests
     })
-    const settled = await Promise.allSettled([1, 2, 3].map((request) => shared.ask(request)))
+    const settled = await Promise.allSettled([1, 2, 3].map((request) => shared.enqueue(request)))
     expect(settled.map(({ status }) => status)).toEqual(['fulfilled', 'rejected', 'rejected'])
-    expect(await shared.ask(4)).toBe(4)
+    expect(await shared.enqueue(4)).toBe(4)
     expect(made).toEqual([[1], [2, 3], [4]])
   })
 })

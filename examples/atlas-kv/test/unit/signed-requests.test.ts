@@ -6,7 +6,7 @@ import { Registry } from 'prom-client'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import type { Access } from '../../src/access/access.js'
 import { Challenges } from '../../src/doors/challenges.js'
-import { NodeClient, prove } from '../../src/doors/node-client.js'
+import { NodeClient, createProof } from '../../src/doors/node-client.js'
 import { formatProof } from '../../src/doors/signature.js'
 import { HttpServer } from '../../src/http/http-server.js'
 import { RespServer } from '../../src/resp/resp-server.js'
@@ -86,7 +86,7 @@ describe('a signed request', () => {
     if (key === null || challenge === null) throw new Error('no key or challenge')
     const body = '{"to":"node-2"}'
     const parts = { method: 'POST', path: '/admin/transfer', body: Buffer.from(body) }
-    const headers = { Authorization: `Signed ${formatProof(prove(key, null, challenge, parts))}` }
+    const headers = { Authorization: `Signed ${formatProof(createProof(key, null, challenge, parts))}` }
     const post = async (path: string, sent: string) =>
       (await fetch(`${origin}${path}`, { method: 'POST', body: sent, headers })).status
     expect(await post('/admin/transfer', '{"to":"node-3"}')).toBe(401)
@@ -178,14 +178,19 @@ describe('Challenges', () => {
     let now = 1_000
     const challenges = new Challenges(() => now)
     const [first, second] = [challenges.issue(), challenges.issue()]
-    expect([first, second, 'x', `${first}0`].map((each) => challenges.isGood(each))).toEqual([true, true, false, false])
-    expect(new Challenges(() => now).isGood(first)).toBe(false)
+    expect([first, second, 'x', `${first}0`].map((each) => challenges.isValid(each))).toEqual([
+      true,
+      true,
+      false,
+      false,
+    ])
+    expect(new Challenges(() => now).isValid(first)).toBe(false)
     challenges.use(first)
-    expect(challenges.isGood(first)).toBe(false)
+    expect(challenges.isValid(first)).toBe(false)
     now += 59_999
-    expect(challenges.isGood(second)).toBe(true)
+    expect(challenges.isValid(second)).toBe(true)
     now += 1
-    expect(challenges.isGood(second)).toBe(false)
+    expect(challenges.isValid(second)).toBe(false)
   })
 
   it('Challenges tracks a bounded number of used challenges, until they expire', () => {

@@ -40,7 +40,7 @@ export class SingleNode {
   /** Recorded admin calls, in order. */
   readonly adminCalls: (readonly unknown[])[] = []
   /** Errors to throw from successive admin calls. */
-  readonly refusals: unknown[] = []
+  readonly adminErrors: unknown[] = []
   /** The cluster's current state machine version. */
   version = 2
   /** Awaited before anything is applied. */
@@ -86,15 +86,15 @@ export class SingleNode {
 
   addMember(spec: MemberSpec): Promise<Configuration> {
     const member: Member = { ...spec, suffrage: spec.suffrage ?? 'voter' }
-    return this.#wish(['add', spec], [...this.members.filter(({ id }) => id !== spec.id), member])
+    return this.#adminCall(['add', spec], [...this.members.filter(({ id }) => id !== spec.id), member])
   }
 
   promote(id: string): Promise<Configuration> {
-    return this.#wish(['promote', id], this.#with(id, 'voter'))
+    return this.#adminCall(['promote', id], this.#with(id, 'voter'))
   }
 
   demote(id: string): Promise<Configuration> {
-    return this.#wish(['demote', id], this.#with(id, 'learner'))
+    return this.#adminCall(['demote', id], this.#with(id, 'learner'))
   }
 
   updateMember(id: string, changes: MemberUpdate): Promise<Configuration> {
@@ -102,29 +102,29 @@ export class SingleNode {
     const members = this.members.map((member) =>
       member.id === id && address !== undefined ? { ...member, address } : member,
     )
-    return this.#wish(['update', id, changes], members)
+    return this.#adminCall(['update', id, changes], members)
   }
 
   removeMember(id: string, { force = false }: MembershipOptions = {}): Promise<Configuration> {
-    return this.#wish(
+    return this.#adminCall(
       force ? ['remove', id, 'force'] : ['remove', id],
       this.members.filter((member) => member.id !== id),
     )
   }
 
   async transferLeadership(to?: string): Promise<void> {
-    await this.#wish(['transfer', to], this.members)
+    await this.#adminCall(['transfer', to], this.members)
   }
 
   async takeSnapshot(): Promise<{ lastIncludedIndex: number; lastIncludedTerm: number }> {
-    await this.#wish(['snapshot'], this.members)
+    await this.#adminCall(['snapshot'], this.members)
     return { lastIncludedIndex: 7, lastIncludedTerm: 3 }
   }
 
-  async #wish(wish: readonly unknown[], members: readonly Member[]): Promise<Configuration> {
-    this.adminCalls.push(wish)
+  async #adminCall(call: readonly unknown[], members: readonly Member[]): Promise<Configuration> {
+    this.adminCalls.push(call)
     await this.gate
-    const refusal = this.refusals.shift()
+    const refusal = this.adminErrors.shift()
     if (refusal !== undefined) throw refusal
     this.members = members
     return { members, votersOutgoing: [] }

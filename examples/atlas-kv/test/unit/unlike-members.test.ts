@@ -1,7 +1,7 @@
 // Members with conflicting settings get one warning.
 import type { Member } from 'helios-raft'
 import { expect, it } from 'vitest'
-import { unlikeMembers } from '../../src/server/unlike-members.js'
+import { memberMismatchWarner } from '../../src/server/unlike-members.js'
 
 const member = (id: string, metadata: Record<string, string>): Member => ({
   ...{ id, address: `${id}:1`, suffrage: 'voter' },
@@ -10,7 +10,7 @@ const member = (id: string, metadata: Record<string, string>): Member => ({
 
 function observed(followerWrites: 'forward' | 'moved') {
   const lines: string[] = []
-  const observe = unlikeMembers({ logger: { warn: (_, message) => void lines.push(message) }, followerWrites })
+  const observe = memberMismatchWarner({ logger: { warn: (_, message) => void lines.push(message) }, followerWrites })
   return { lines, see: (...members: readonly Member[]) => observe({ members, votersOutgoing: [] }) }
 }
 

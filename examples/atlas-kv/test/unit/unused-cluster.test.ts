@@ -6,7 +6,7 @@ import { MemoryNetwork, memoryStorage, RaftNode } from 'helios-raft'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
 import { storageFor } from '../../src/node/storage.js'
-import { readFounding, writeFounding } from '../../src/server/founding-record.js'
+import { readBootstrapRecord, writeBootstrapRecord } from '../../src/server/founding-record.js'
 import { leaveUnusedCluster } from '../../src/server/unused-cluster.js'
 import { kvCommandCodec } from '../../src/state-machine/command-codec.js'
 import type { KvCommand, KvResult } from '../../src/state-machine/command.js'
@@ -40,7 +40,7 @@ async function runStandalone(use: (node: Node) => Promise<unknown> = async () =>
   })
   await node.start()
   await node.ready()
-  await writeFounding(directory, [self])
+  await writeBootstrapRecord(directory, [self])
   try {
     await use(node)
   } finally {
@@ -64,7 +64,7 @@ const leave = (flags = '--raft-join=127.0.0.1:8080') =>
 const left = () => [
   existsSync(join(directory, 'raft')),
   readdirSync(directory).filter((name) => name.startsWith('raft.unused-')).length,
-  readFounding(directory),
+  readBootstrapRecord(directory),
 ]
 const set: KvCommand = {
   type: 'set',
@@ -163,7 +163,7 @@ describe('leaveUnusedCluster', () => {
   it('the log is kept if the node bootstrapped with peers or joined a cluster', async () => {
     await runStandalone()
     for (const founders of [null, [self, { id: 'node-2', address: 'h:1' }]]) {
-      await writeFounding(directory, founders)
+      await writeBootstrapRecord(directory, founders)
       await leave()
       expect(left()).toEqual([true, 0, founders])
     }

@@ -279,13 +279,13 @@ describe('ChangeHistory', () => {
       history.changed(change)
       history.applied(index)
     }
-    expect([history.goneIndex, history.behind(0)?.index, history.behind(19_999)?.index]).toEqual([
+    expect([history.evictedIndex, history.behind(0)?.index, history.behind(19_999)?.index]).toEqual([
       19_990, 19_991, 20_000,
     ])
     expect(history.behind(20_000)).toBe(null)
     for (let i = 0; i < 11; i++) history.changed(change)
     history.applied(20_001)
-    expect([history.goneIndex, history.behind(0)]).toEqual([20_001, null])
+    expect([history.evictedIndex, history.behind(0)]).toEqual([20_001, null])
     history.changed(change)
     history.applied(20_002)
     expect(history.behind(20_001)).toMatchObject({ index: 20_002, changes: [change] })

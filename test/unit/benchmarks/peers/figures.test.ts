@@ -17,12 +17,12 @@ import { compare, verdicts } from '../../../../benchmarks/src/peers/figures.js'
 import { peersReport } from '../../../../benchmarks/src/peers/report.js'
 import { targetLine } from '../../../../benchmarks/src/report/targets.js'
 import { markdown } from '../../../../benchmarks/src/report/report.js'
-import type { Taken } from '../../../../benchmarks/src/peers/one-system.js'
+import type { WorkloadResults } from '../../../../benchmarks/src/peers/one-system.js'
 
 const workload: Workload = { operation: 'set', callers: 64, pipeline: 1 }
 const comparison: Comparison = { ours: 'atlas', theirs: 'etcd', workload, costBounds: [1.5, 1.2] }
 
-function taken(system: SystemName, ...rates: readonly number[]): Taken {
+function taken(system: SystemName, ...rates: readonly number[]): WorkloadResults {
   const rounds = rates.map((perSecond) => ({
     operations: perSecond,
     perSecond,
@@ -35,7 +35,7 @@ function taken(system: SystemName, ...rates: readonly number[]): Taken {
   return { system, workload, rounds, systemCalls: 0.5, why: system === 'atlas' ? 'its leader hashes' : null }
 }
 
-function costing(cpuUs: number, of: Taken): Taken {
+function costing(cpuUs: number, of: WorkloadResults): WorkloadResults {
   return { ...of, rounds: of.rounds.map((round) => ({ ...round, used: { ...round.used, cpuUs } })) }
 }
 

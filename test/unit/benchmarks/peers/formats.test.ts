@@ -1,7 +1,7 @@
 // Parsers for the output of external programs.
 import { describe, expect, it } from 'vitest'
 import { directModules } from '../../../../benchmarks/src/peers/go-programs.js'
-import { parseIo, parseStat, usedBy, usedFor } from '../../../../benchmarks/src/measure/processes.js'
+import { parseIo, parseStat, readUsage, usagePerOperation } from '../../../../benchmarks/src/measure/processes.js'
 import { parseCount } from '../../../../benchmarks/src/measure/system-calls.js'
 import { parseCsv } from '../../../../benchmarks/src/peers/redis-benchmark.js'
 
@@ -28,14 +28,17 @@ describe('per-process kernel counters', () => {
     expect(parseIo('rchar: 9\nwchar: 8\nsyscr: 20\nsyscw: 3\nread_bytes: 0\n')).toBe(23)
   })
 
-  it('usedFor computes the cost per operation, or null if a counter is unavailable', () => {
+  it('usagePerOperation computes the cost per operation, or null if a counter is unavailable', () => {
     const before = { cpuUs: 100, readsAndWrites: 5 }
-    expect(usedFor(10, before, { cpuUs: 300, readsAndWrites: 25 })).toEqual({ cpuUs: 20, readsAndWrites: 2 })
-    expect(usedFor(10, before, { cpuUs: null, readsAndWrites: null })).toEqual({ cpuUs: null, readsAndWrites: null })
+    expect(usagePerOperation(10, before, { cpuUs: 300, readsAndWrites: 25 })).toEqual({ cpuUs: 20, readsAndWrites: 2 })
+    expect(usagePerOperation(10, before, { cpuUs: null, readsAndWrites: null })).toEqual({
+      cpuUs: null,
+      readsAndWrites: null,
+    })
   })
 
-  it('usedBy returns null counters if one of the processes no longer exists', () => {
-    expect(usedBy([process.pid, 2 ** 30])).toEqual({ cpuUs: null, readsAndWrites: null })
+  it('readUsage returns null counters if one of the processes no longer exists', () => {
+    expect(readUsage([process.pid, 2 ** 30])).toEqual({ cpuUs: null, readsAndWrites: null })
   })
 })
 

@@ -8,19 +8,19 @@ describe('TimeLeft', () => {
   it('TimeLeft begins with the planned time, and a slow startup does not change the estimate for the rounds', () => {
     const left = new TimeLeft(plan, 0)
     expect(left.text()).toBe('6 minutes left')
-    left.pass('start', 40_000)
+    left.completeStep('start', 40_000)
     // Two more starts of 40 s, and the rest as planned: 400 s.
     expect(left.text()).toBe('7 minutes left')
   })
 
   it('TimeLeft estimates the remaining steps from the durations of completed steps of the same kind', () => {
     const left = new TimeLeft(plan, 0)
-    for (const now of [10_000, 20_000, 30_000]) left.pass('start', now)
-    left.pass('round', 130_000)
-    left.pass('round', 150_000)
+    for (const now of [10_000, 20_000, 30_000]) left.completeStep('start', now)
+    left.completeStep('round', 130_000)
+    left.completeStep('round', 150_000)
     // A round took 100 s and the next one 20 s, so the other three take 60 s each.
     expect(left.text()).toBe('4 minutes left')
-    for (const now of [160_000, 170_000, 180_000]) left.pass('round', now)
+    for (const now of [160_000, 170_000, 180_000]) left.completeStep('round', now)
     expect(left.text()).toBe('20 s left')
   })
 })

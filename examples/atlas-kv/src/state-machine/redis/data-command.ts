@@ -14,11 +14,11 @@ export interface DataCommand {
   /** Whether the command requires admin permission, rather than just write permission. */
   readonly isForAdmins?: boolean
   /** Parses the arguments into a command. Throws CommandError. */
-  parse(args: Arguments, place: DataPlace): PlainCommand | AnsweredCommand
+  parse(args: Arguments, context: ParseContext): PlainCommand | MappedCommand
 }
 
 /** The context that parsing a command may depend on, besides its arguments. */
-export interface DataPlace {
+export interface ParseContext {
   /** The selected database. */
   readonly database: number
   /** The state machine version in force. */
@@ -28,7 +28,7 @@ export interface DataPlace {
 }
 
 /** A command with a function that maps its raw result to Redis's reply, for commands where the two differ. */
-export interface AnsweredCommand {
+export interface MappedCommand {
   readonly type: 'answered'
   readonly command: PlainCommand
   answer(result: KvResult | QueryValue): KvResult
@@ -41,7 +41,7 @@ export function read(
   arity: number,
   keys: DataCommand['keys'],
   flags: readonly string[],
-  parse: (args: Arguments) => KvQuery | AnsweredCommand,
+  parse: (args: Arguments) => KvQuery | MappedCommand,
 ): DataCommand {
   return { ...shape(name, arity, keys, ['readonly', ...flags]), parse }
 }

@@ -1,5 +1,5 @@
 // Redis's error texts for failures that are only detected when a command is applied.
-import { ANSWER_BYTES } from '../answers.js'
+import { MAX_RESULT_BYTES } from '../answers.js'
 import type { KvFailed } from '../command.js'
 
 /**
@@ -18,5 +18,5 @@ const FAILURES: Readonly<Record<KvFailed['failure'], (name: string) => string>> 
   notFinite: () => 'ERR increment would produce NaN or Infinity',
   noSuchKey: () => 'ERR no such key',
   tooLong: () => 'ERR string exceeds maximum allowed size (proto-max-bulk-len)',
-  answersTooLong: () => `ERR not run: the answers of a transaction may hold ${ANSWER_BYTES} bytes of values`,
+  answersTooLong: () => `ERR not run: the answers of a transaction may hold ${MAX_RESULT_BYTES} bytes of values`,
 }

@@ -13,7 +13,7 @@ import {
   SYNTAX_ERROR,
   wordAt,
 } from './arguments.js'
-import { type DataCommand, type DataPlace, read, write } from './data-command.js'
+import { type DataCommand, type ParseContext, read, write } from './data-command.js'
 
 /** Maximum keys in one SCAN reply, to keep the turn short; COUNT is only a hint. */
 const MAX_SCAN = 10_000
@@ -101,8 +101,8 @@ function parseScan(args: Arguments): KvQuery {
   return { type: 'scan', cursor: Math.min(Number(cursor), HASHES - 1), count, pattern: isOther ? NO_KEY : pattern }
 }
 
-function parseCopy(args: Arguments, place: DataPlace): PlainCommand {
-  let { database } = place
+function parseCopy(args: Arguments, context: ParseContext): PlainCommand {
+  let { database } = context
   let replace = false
   for (let at = 3; at < args.length; at++) {
     const word = wordAt(args, at)
@@ -111,7 +111,7 @@ function parseCopy(args: Arguments, place: DataPlace): PlainCommand {
     else throw new CommandError(SYNTAX_ERROR)
   }
   const [key, to] = [keyAt(args, 1), keyAt(args, 2)]
-  if (key === to && database === place.database) {
+  if (key === to && database === context.database) {
     throw new CommandError('ERR source and destination objects are the same')
   }
   return { type: 'copy', key, to, database, replace }

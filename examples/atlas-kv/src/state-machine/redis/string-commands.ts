@@ -13,7 +13,7 @@ import {
   valueAt,
   wordAt,
 } from './arguments.js'
-import { type AnsweredCommand, type DataCommand, read, write } from './data-command.js'
+import { type MappedCommand, type DataCommand, read, write } from './data-command.js'
 
 export const STRING_COMMANDS: readonly DataCommand[] = [
   write('setnx', 3, [1, 1, 1], ['denyoom', 'fast'], (args) => ({
@@ -64,7 +64,7 @@ function timedSet(args: Arguments, name: string, unitMs: 1 | 1000): PlainCommand
  * Parses GETEX, which is a plain read without an option. As in Redis, an option may be repeated and the last occurrence
  * wins, and an invalid expiry is not an error if the key doesn't exist.
  */
-function getex(args: Arguments): PlainCommand | AnsweredCommand {
+function getex(args: Arguments): PlainCommand | MappedCommand {
   const key = keyAt(args, 1)
   const option = wordAt(args, 2)
   const isTime = ['EX', 'PX', 'EXAT', 'PXAT'].includes(option)
@@ -78,14 +78,14 @@ function getex(args: Arguments): PlainCommand | AnsweredCommand {
   try {
     return { type: 'renew', key, expiry: isTime ? timeOf(args, option) : null }
   } catch (error) {
-    if (!(error instanceof WrongTime)) throw error
-    const answer: AnsweredCommand['answer'] = (value) => (value === null ? null : { error: error.message })
+    if (!(error instanceof InvalidExpiryError)) throw error
+    const answer: MappedCommand['answer'] = (value) => (value === null ? null : { error: error.message })
     return { type: 'answered', command: { type: 'get', key }, answer }
   }
 }
 
 /** An invalid expiry, which is only reported if the key exists. */
-class WrongTime extends CommandError {}
+class InvalidExpiryError extends CommandError {}
 
 function timeOf(args: Arguments, option: string): ReturnType<typeof expiryTime> {
   try {
@@ -93,6 +93,6 @@ function timeOf(args: Arguments, option: string): ReturnType<typeof expiryTime> 
     if (amount <= 0n) throw invalidExpiry('getex')
     return expiryTime(amount, option.startsWith('P') ? 1 : 1000, option.endsWith('AT'), 'getex')
   } catch (error) {
-    throw error instanceof CommandError ? new WrongTime(error.message) : error
+    throw error instanceof CommandError ? new InvalidExpiryError(error.message) : error
   }
 }

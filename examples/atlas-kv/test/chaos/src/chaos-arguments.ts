@@ -1,6 +1,6 @@
 // The command line of `npm run chaos`.
 import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../test/tools/dist/base/command-line.js'
-import { BREAKAGES, type Breakage } from './chaos-run.js'
+import { SEEDED_BUGS, type SeededBug } from './chaos-run.js'
 import { FAULT_KINDS, type FaultKind } from './faults/plan.js'
 
 interface ChaosArguments {
@@ -8,7 +8,7 @@ interface ChaosArguments {
   /** Null to use a random seed for each run. */
   readonly seed: bigint | null
   readonly kinds: readonly FaultKind[]
-  readonly breakage: Breakage | null
+  readonly breakage: SeededBug | null
   readonly keeps: boolean
   /** Directory for a copy of each history; null for none. */
   readonly historiesTo: string | null
@@ -25,7 +25,7 @@ export const CHAOS_USAGE: string = `usage: npm run chaos -- [--minutes M | --sec
   --seed S         seeds the faults and the clients, 0 to 2^64-1 (default: random); with an odd seed the nodes have passwords
   --fault KIND     only this kind; may be repeated (default: all)
   --without KIND   leave this kind out; may be repeated
-  --break NAME     plant a bug that the run must find: ${BREAKAGES.join(', ')}
+  --break NAME     plant a bug that the run must find: ${SEEDED_BUGS.join(', ')}
   --keep           keep histories, logs and data even if the run passes
   --proxies        cut links with proxies even where network namespaces are available
   --histories DIR  write the history of each round there, for npm run judges
@@ -52,7 +52,7 @@ export function parseChaosArguments(argv: readonly string[]): ChaosArguments {
     forMs: durationOf(given.minutes, given.seconds),
     seed: given.seed === undefined ? null : parseSeed(given.seed),
     kinds: kindsOf(given.fault ?? FAULT_KINDS, given.without ?? []),
-    breakage: given.break === undefined ? null : oneOf(BREAKAGES, '--break', given.break),
+    breakage: given.break === undefined ? null : oneOf(SEEDED_BUGS, '--break', given.break),
     keeps: given.keep ?? false,
     historiesTo: given.histories ?? null,
     wantsProxies: given.proxies ?? false,

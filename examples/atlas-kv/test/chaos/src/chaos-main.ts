@@ -6,7 +6,7 @@ import { constants } from 'node:os'
 import { UsageError } from '../../../../../test/tools/dist/base/command-line.js'
 import { prepareHistories } from '../../../../../test/tools/dist/sim/history-file.js'
 import { CHAOS_USAGE, parseChaosArguments } from './chaos-arguments.js'
-import { isFaultless, reportOf } from './chaos-report.js'
+import { hasPassed, reportOf } from './chaos-report.js'
 import { runChaos } from './chaos-run.js'
 import { buildEarlierServer, EARLIER_RELEASE } from './cluster/earlier-release.js'
 import { openRunResources } from './cluster/run-resources.js'
@@ -31,21 +31,21 @@ async function main(argv: readonly string[]): Promise<number> {
   const kinds = earlierProgram === null ? withoutUpgrade(run.kinds) : run.kinds
   const hasTls = kinds.includes('certificate')
   const seed = given ?? BigInt(randomBytes(4).readUInt32BE())
-  const stage = await openRunResources({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
-  endOnSignal(() => stage.close(keeps))
-  const setup = `passwords=${stage.logins.length > 0 ? 'yes' : 'no'} tls=${hasTls ? 'yes' : 'no'}`
+  const resources = await openRunResources({ hasPasswords: seed % 2n === 1n, hasTls, isIsolated: isIsolated() })
+  exitOnSignal(() => resources.close(keeps))
+  const setup = `passwords=${resources.logins.length > 0 ? 'yes' : 'no'} tls=${hasTls ? 'yes' : 'no'}`
   const from = earlierProgram === null ? 'none' : EARLIER_RELEASE
   console.log(`seed=${seed} minutes=${Number((forMs / 60_000).toFixed(2))} ${setup} upgradeFrom=${from}`)
-  let holds = false
+  let isSuccess = false
   try {
-    const result = await runChaos({ ...run, kinds, seed, forMs, stage, earlierProgram, onLine: console.log })
-    holds = isFaultless(result)
+    const result = await runChaos({ ...run, kinds, seed, forMs, stage: resources, earlierProgram, onLine: console.log })
+    isSuccess = hasPassed(result)
     console.log(reportOf(result))
   } finally {
-    await stage.close(keeps || !holds)
-    if (keeps || !holds) console.log(`seed=${seed}; histories, logs and data are in ${stage.directory}`)
+    await resources.close(keeps || !isSuccess)
+    if (keeps || !isSuccess) console.log(`seed=${seed}; histories, logs and data are in ${resources.directory}`)
   }
-  return holds ? 0 : 1
+  return isSuccess ? 0 : 1
 }
 
 /** @throws UsageError if no kind is left */
@@ -59,7 +59,7 @@ function withoutUpgrade(kinds: readonly FaultKind[]): readonly FaultKind[] {
 }
 
 /** Cleans up and exits on Ctrl+C, on a signal forwarded by the parent process, or when the parent exits. */
-function endOnSignal(close: () => Promise<void>): void {
+function exitOnSignal(close: () => Promise<void>): void {
   let isEnding = false
   const end = (signal: 'SIGINT' | 'SIGTERM' | 'SIGHUP'): void => {
     if (isEnding) return

@@ -1,7 +1,7 @@
 // Formats the summary of a run as key=value lines.
 import type { ChaosResult } from './chaos-run.js'
 
-export function isFaultless({ illegal, undecided, lost, problems }: ChaosResult): boolean {
+export function hasPassed({ illegal, undecided, lost, problems }: ChaosResult): boolean {
   return illegal + undecided + lost + problems.length === 0
 }
 

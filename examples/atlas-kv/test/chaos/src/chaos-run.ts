@@ -13,22 +13,22 @@ import { type FaultKind, planRound } from './faults/plan.js'
 import { dataOf, differences, finalDataOf } from './judge/final-data.js'
 import { readHistory } from './judge/history.js'
 import { type FinalData, type Verdict, withFinalReads } from './judge/judge.js'
-import { judgeOnThread } from './judge/judge-thread.js'
+import { checkOnThread } from './judge/judge-thread.js'
 import { Load } from './load/load.js'
 import { RespCaller } from './load/resp-caller.js'
 import type { Round } from './load/round.js'
 import { type LoadSummary, Tally } from './load/tally.js'
 
 /** Seeded bugs, used to verify that a run detects them. */
-export const BREAKAGES = ['local-reads', 'repeated-writes', 'forgetful-disks'] as const
-export type Breakage = (typeof BREAKAGES)[number]
+export const SEEDED_BUGS = ['local-reads', 'repeated-writes', 'forgetful-disks'] as const
+export type SeededBug = (typeof SEEDED_BUGS)[number]
 
 export interface ChaosOptions {
   readonly seed: bigint
   readonly forMs: number
   readonly kinds: readonly FaultKind[]
   /** Seeded bug to enable, or null for none. */
-  readonly breakage: Breakage | null
+  readonly breakage: SeededBug | null
   readonly stage: RunResources
   /** Path of the server program to upgrade from, or null for no upgrade. */
   readonly earlierProgram: string | null
@@ -55,8 +55,8 @@ export interface ChaosResult {
 /** Time allowed for all nodes to become ready again after the last fault is healed. */
 const RECOVERY_MS = 60_000
 /** Window of acknowledged writes that a crash loses with the `forgetful-disks` seeded bug. */
-const FORGETS_MS = 500
-const MOST_PROBLEMS = 20
+const LOST_WRITES_MS = 500
+const MAX_PROBLEMS = 20
 /** A run at least this long spends its first fifth as a mixed-version cluster. */
 const LONG_RUN_MS = 5 * 60_000
 
@@ -85,8 +85,8 @@ class ChaosRun {
       flags,
       earlierProgram,
       login: stage.logins[0] ?? null,
-      forgetsMs: breakage === 'forgetful-disks' ? FORGETS_MS : 0,
-      onProblem: (text) => this.#problem(text),
+      forgetsMs: breakage === 'forgetful-disks' ? LOST_WRITES_MS : 0,
+      onProblem: (text) => this.#reportProblem(text),
     })
     stage.onClose(() => this.#cluster.close())
   }
@@ -95,7 +95,7 @@ class ChaosRun {
     const { stage, breakage } = this.#options
     for (const member of this.#cluster.members) this.#cluster.start(member)
     await this.#recover()
-    await Promise.all(this.#cluster.members.map((member) => this.#canTransact(member)))
+    await Promise.all(this.#cluster.members.map((member) => this.#waitForTransactions(member)))
     if (this.#problems.length > 0) throw new Error('the cluster does not start: read the logs of the nodes')
     const firstVersion = await this.#stateVersion()
     const load = new Load({
@@ -105,20 +105,20 @@ class ChaosRun {
       directory: stage.histories,
       repeatsUnknown: breakage === 'repeated-writes',
     })
-    const inflictor = await this.#inflictor(load)
-    const { endMs } = inflictor
+    const injector = await this.#createInjector(load)
+    const { endMs } = injector
     for (let number = 1; performance.now() < endMs && this.#problems.length === 0; number++) {
-      await this.#round(number, load, inflictor)
+      await this.#round(number, load, injector)
     }
     const summary = load.tally.summary()
-    this.#close(await load.end())
+    this.#checkRound(await load.end())
     await Promise.all(this.#verdicts)
     if (this.#totals.illegal === 0 && !this.#cluster.hasLostNode) {
-      await this.#compareData().catch((error: unknown) => this.#problem(String(error)))
+      await this.#compareData().catch((error: unknown) => this.#reportProblem(String(error)))
     }
     await this.#copyHistories()
-    for (const text of load.tally.surprises) this.#problem(text)
-    const { faults, steps } = inflictor
+    for (const text of load.tally.unexpected) this.#reportProblem(text)
+    const { faults, steps } = injector
     const stateVersions = [...new Set([firstVersion, await this.#stateVersion()])].filter((version) => version > 0)
     return { load: summary, faults, steps, stateVersions, ...this.#totals, problems: this.#problems }
   }
@@ -127,21 +127,21 @@ class ChaosRun {
    * Creates the fault injector. A short run upgrades before its timer starts; otherwise the upgrade could take the
    * whole run, and the current code would see no faults.
    */
-  async #inflictor(load: Load): Promise<FaultInjector> {
+  async #createInjector(load: Load): Promise<FaultInjector> {
     const { kinds, forMs } = this.#options
     const isLong = forMs >= LONG_RUN_MS
-    const inflictor = new FaultInjector({
+    const injector = new FaultInjector({
       cluster: this.#cluster,
       kinds,
       pauses: load.tally.pauses,
       mixedUntilMs: isLong ? performance.now() + forMs / 5 : 0,
-      onLine: (text) => this.#line(text),
-      onProblem: (text) => this.#problem(text),
+      onLine: (text) => this.#log(text),
+      onProblem: (text) => this.#reportProblem(text),
     })
     const first = isLong ? [] : kinds.filter((kind) => kind === 'upgrade')
-    for (const fault of planRound(this.#random.fork('upgrade'), first)) await inflictor.inflict(fault)
-    inflictor.endMs = performance.now() + forMs
-    return inflictor
+    for (const fault of planRound(this.#random.fork('upgrade'), first)) await injector.inject(fault)
+    injector.endMs = performance.now() + forMs
+    return injector
   }
 
   /** Returns the highest state machine version that any node reports, or 0 if no node responds. */
@@ -154,52 +154,52 @@ class ChaosRun {
    * Waits until the member accepts MULTI. A new cluster rejects transactions until every member has reported support
    * for them.
    */
-  async #canTransact(member: Member): Promise<void> {
+  async #waitForTransactions(member: Member): Promise<void> {
     const endMs = performance.now() + RECOVERY_MS
     while (performance.now() < endMs && !this.#cluster.hasLostNode) {
       const caller = await RespCaller.connect(member, this.#options.stage.logins[0] ?? null, new Tally())
-      const answer = await caller?.ask('MULTI')
+      const answer = await caller?.send('MULTI')
       caller?.close()
       if (answer?.outcome === 'ok') return
     }
     if (!this.#cluster.hasLostNode)
-      this.#problem(`${member.id} takes no transactions ${RECOVERY_MS / 1_000} s after the start`)
+      this.#reportProblem(`${member.id} takes no transactions ${RECOVERY_MS / 1_000} s after the start`)
   }
 
   /** Injects each kind of fault once, then waits for recovery so that the history can be split at a quiet point. */
-  async #round(number: number, load: Load, inflictor: FaultInjector): Promise<void> {
-    const { endMs } = inflictor
+  async #round(number: number, load: Load, injector: FaultInjector): Promise<void> {
+    const { endMs } = injector
     const { kinds } = this.#options
     const random = this.#random.fork(`round ${number}`)
-    const underWay: Promise<void>[] = []
+    const inProgress: Promise<void>[] = []
     for (const fault of planRound(random, kinds)) {
       await sleepUntil(Math.min(performance.now() + fault.afterMs, endMs))
       if (performance.now() >= endMs) break
-      underWay.push(inflictor.inflict(fault))
+      inProgress.push(injector.inject(fault))
     }
-    await Promise.all(underWay)
+    await Promise.all(inProgress)
     await this.#recover()
-    if (performance.now() < endMs) this.#close(await load.nextRound())
+    if (performance.now() < endMs) this.#checkRound(await load.nextRound())
     const { operations, acknowledgedWrites } = load.tally
-    this.#line(`round ${number} is over: ${operations} operations, ${acknowledgedWrites} acknowledged writes so far`)
+    this.#log(`round ${number} is over: ${operations} operations, ${acknowledgedWrites} acknowledged writes so far`)
   }
 
   async #recover(): Promise<void> {
     if ((await this.#cluster.isReadyWithin(RECOVERY_MS)) || this.#cluster.hasLostNode) return
-    this.#problem(`not every node serves again ${RECOVERY_MS / 1_000} s after the last fault`)
+    this.#reportProblem(`not every node serves again ${RECOVERY_MS / 1_000} s after the last fault`)
   }
 
   /** Checks a finished round's history in the background while the next round runs. */
-  #close(round: Round): void {
+  #checkRound(round: Round): void {
     this.#rounds.push(round)
-    this.#verdicts.push(judgeOnThread(round.history.path).then((verdict) => this.#note(verdict)))
+    this.#verdicts.push(checkOnThread(round.history.path).then((verdict) => this.#recordVerdict(verdict)))
   }
 
-  #note({ illegal, undecided, lost, failures }: Verdict): void {
+  #recordVerdict({ illegal, undecided, lost, failures }: Verdict): void {
     this.#totals.illegal += illegal
     this.#totals.undecided += undecided
     this.#totals.lost += lost
-    for (const text of failures) this.#problem(text)
+    for (const text of failures) this.#reportProblem(text)
   }
 
   /** Checks that all nodes hold the same data and that it is consistent with each history. */
@@ -213,13 +213,13 @@ class ChaosRun {
     for (const { member, data } of others) {
       const found = first === undefined ? [] : differences(first.data, data)
       if (found.length > 0)
-        this.#problem(`${first?.member.id} and ${member.id} differ: ${found.slice(0, 3).join('; ')}`)
+        this.#reportProblem(`${first?.member.id} and ${member.id} differ: ${found.slice(0, 3).join('; ')}`)
     }
     const atMs = performance.now()
     for (const { keys, history } of this.#rounds) {
       const finals = all.map(({ member, data }) => finalDataOf(member.id, data, { prefix: keys.prefix, atMs }))
       this.#finals.set(history.path, finals)
-      this.#note(await judgeOnThread(history.path, finals))
+      this.#recordVerdict(await checkOnThread(history.path, finals))
     }
   }
 
@@ -233,13 +233,13 @@ class ChaosRun {
     }
   }
 
-  #problem(text: string): void {
-    this.#line(`FAULT: ${text}`)
-    if (this.#problems.length < MOST_PROBLEMS) this.#problems.push(text)
+  #reportProblem(text: string): void {
+    this.#log(`FAULT: ${text}`)
+    if (this.#problems.length < MAX_PROBLEMS) this.#problems.push(text)
   }
 
   /** Logs a line prefixed with the time of day, to match the nodes' logs. */
-  #line(text: string): void {
+  #log(text: string): void {
     const line = `${new Date().toLocaleTimeString('en-GB')} ${text}`
     appendFileSync(join(this.#options.stage.directory, 'run.log'), `${line}\n`)
     this.#options.onLine(line)

@@ -8,7 +8,7 @@ import { textOf } from '../../../../../dist/errors.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../test/tools/dist/base/command-line.js'
 import { writeHistory } from '../../../../../test/tools/dist/sim/history-file.js'
 import { buildPorcupine, ourDecision } from './judges/both-judges.js'
-import { type Case, drawnCases, recordedCases } from './judges/cases.js'
+import { type Case, generatedCases, recordedCases } from './judges/cases.js'
 import { Comparison } from './judges/comparison.js'
 
 const USAGE = `usage: npm run judges -- [--count N] [--seed S] [--histories DIR]
@@ -30,9 +30,12 @@ async function main(argv: readonly string[]): Promise<number> {
   const seed = parseSeed(given.seed ?? '1')
   const usual = histories === undefined ? 1_000 : MAX_COUNT
   const count = parseCount('--count', given.count ?? String(usual), { most: MAX_COUNT })
-  const comparison = await compare(histories === undefined ? drawnCases(seed) : recordedCases(histories, seed), count)
+  const comparison = await compare(
+    histories === undefined ? generatedCases(seed) : recordedCases(histories, seed),
+    count,
+  )
   console.log(comparison.report)
-  return comparison.holds ? 0 : 1
+  return comparison.hasPassed ? 0 : 1
 }
 
 /** Runs both checkers on up to `count` cases, one checker at a time so that neither skews the other's timing. */
@@ -54,7 +57,7 @@ async function compare(cases: AsyncIterable<Case>, count: number): Promise<Compa
     if (comparison.historyCount % 100 === 0) console.error(`${comparison.historyCount} histories`)
     if (comparison.historyCount === count) break
   }
-  if (comparison.holds) rmSync(directory, { recursive: true })
+  if (comparison.hasPassed) rmSync(directory, { recursive: true })
   return comparison
 }
 

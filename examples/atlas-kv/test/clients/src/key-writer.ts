@@ -1,12 +1,12 @@
 // Writes keys with an in-process client until stopped.
 import { setTimeout as wait } from 'node:timers/promises'
-import type { Writing } from './trial-cluster.js'
+import type { KeyWriter } from './trial-cluster.js'
 
 /** Delay before the next write after an error. */
 const PAUSE_MS = 20
 
 /** @param set - writes a key and resolves when the write is acknowledged */
-export function writeKeys(prefix: string, set: (key: string, value: string) => Promise<unknown>): Writing {
+export function writeKeys(prefix: string, set: (key: string, value: string) => Promise<unknown>): KeyWriter {
   const acknowledged: string[] = []
   const errors = new Map<string, number>()
   let isEnding = false

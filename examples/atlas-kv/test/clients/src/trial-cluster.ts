@@ -16,7 +16,7 @@ const WRITES = 50
 const LEADER_KILLS = 3
 
 /** A client that writes keys sequentially, using each key's name as its value. */
-export interface Writing {
+export interface KeyWriter {
   /** Keys whose writes were acknowledged, in order. */
   readonly acknowledged: readonly string[]
   /** Error counts by message. */
@@ -24,7 +24,7 @@ export interface Writing {
   end(): Promise<void>
 }
 
-type Progress = Pick<Writing, 'acknowledged' | 'errors'>
+type Progress = Pick<KeyWriter, 'acknowledged' | 'errors'>
 
 export class TrialCluster {
   readonly #cluster: DemoCluster
@@ -87,19 +87,19 @@ export class TrialCluster {
   /** Kills the leader a few times while a client writes. Rejects if the client doesn't resume. */
   async killLeaders(writing: Progress): Promise<void> {
     for (let kills = 0; kills < LEADER_KILLS; kills++) {
-      await moreWrites(writing, 'a leader')
-      await this.withoutLeader(() => moreWrites(writing, 'the leader'))
+      await waitForWrites(writing, 'a leader')
+      await this.withoutLeader(() => waitForWrites(writing, 'the leader'))
     }
   }
 
   /** Kills each node in turn while a client writes. Rejects if the client doesn't resume, or if an acknowledged write is lost. */
-  async killEach(writing: Writing): Promise<string> {
+  async killEach(writing: KeyWriter): Promise<string> {
     const pauses: number[] = []
     for (const { id } of this.#cluster.nodes) {
       await this.#cluster.agreedLeader()
-      await moreWrites(writing, id)
+      await waitForWrites(writing, id)
       await this.#cluster.kill(id)
-      pauses.push(await moreWrites(writing, id))
+      pauses.push(await waitForWrites(writing, id))
       this.#cluster.start(id)
     }
     await this.#cluster.agreedLeader()
@@ -115,7 +115,7 @@ export class TrialCluster {
 }
 
 /** Waits for the next `WRITES` acknowledged writes. Resolves with the time until the first one, in ms. */
-async function moreWrites({ acknowledged, errors }: Progress, id: string): Promise<number> {
+async function waitForWrites({ acknowledged, errors }: Progress, id: string): Promise<number> {
   const [before, start] = [acknowledged.length, performance.now()]
   let first = 0
   while (acknowledged.length < before + WRITES) {

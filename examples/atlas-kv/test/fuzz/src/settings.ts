@@ -7,7 +7,7 @@ import { resolveAtlasctlOptions } from '../../../dist/config/atlasctl-options.js
 import { parseConfigFile } from '../../../dist/config/config-file.js'
 import { resolveAtlasOptions } from '../../../dist/config/options.js'
 import { StartError, UsageError } from '../../../dist/config/usage-error.js'
-import { readFounding } from '../../../dist/server/founding-record.js'
+import { readBootstrapRecord } from '../../../dist/server/founding-record.js'
 import { expect, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
 
 const SERVER = [
@@ -61,7 +61,7 @@ const founding: FuzzTarget = {
   words: ['null', '[]', '{}', '"id":', '"address":'],
   feed: (input) =>
     withFile('founding.json', input, async (folder) => {
-      const found = readFounding(folder) ?? []
+      const found = readBootstrapRecord(folder) ?? []
       expect(
         found.every(({ id, address }) => typeof id === 'string' && typeof address === 'string'),
         'a founder has no name or no address',

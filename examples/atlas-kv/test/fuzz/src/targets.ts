@@ -6,13 +6,13 @@ import { RESP_TARGETS } from './resp.js'
 import { SCRIPT_TARGETS } from './scripts.js'
 import { SETTING_TARGETS } from './settings.js'
 import { STATE_TARGETS } from './state.js'
-import { WORD_TARGETS } from './words.js'
+import { ARGUMENT_TARGETS } from './words.js'
 
 export const TARGETS: readonly FuzzTarget[] = withCorpus(new URL('../corpus/', import.meta.url), [
   ...RESP_TARGETS,
   ...SCRIPT_TARGETS,
   ...STATE_TARGETS,
-  ...WORD_TARGETS,
+  ...ARGUMENT_TARGETS,
   ...REQUEST_TARGETS,
   ...SETTING_TARGETS,
 ])

@@ -29,4 +29,4 @@ const decimals: FuzzTarget = {
   isRefusal: () => false,
 }
 
-export const WORD_TARGETS: readonly FuzzTarget[] = [patterns, decimals]
+export const ARGUMENT_TARGETS: readonly FuzzTarget[] = [patterns, decimals]

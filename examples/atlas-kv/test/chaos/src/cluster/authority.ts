@@ -11,18 +11,18 @@ import type { Member } from './member.js'
 const DAYS = 30
 const HANDSHAKE_MS = 2_000
 
-export class Authority {
+export class CertificateAuthority {
   readonly #directory: string
 
   private constructor(directory: string) {
     this.#directory = directory
   }
 
-  static async make(directory: string, nodes: readonly Member[]): Promise<Authority> {
+  static async make(directory: string, nodes: readonly Member[]): Promise<CertificateAuthority> {
     // A joining node knows the members only by their addresses.
     for (const { id, host } of nodes)
       await fillDirectory({ directory, nodes: [id], hosts: [host], days: DAYS, newKeys: false })
-    return new Authority(directory)
+    return new CertificateAuthority(directory)
   }
 
   /** Client TLS settings: the certificate must name the intended node, and there is no fallback to plaintext. */

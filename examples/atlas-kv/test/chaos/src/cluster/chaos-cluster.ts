@@ -3,8 +3,8 @@ import { join } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import type { RaftStatus } from '../../../../../../dist/index.js'
 import type { Network } from '../network/network.js'
-import { type HttpAnswer, HttpCaller } from '../load/http-caller.js'
-import type { Authority } from './authority.js'
+import { type HttpResponse, HttpCaller } from '../load/http-caller.js'
+import type { CertificateAuthority } from './authority.js'
 import type { Disks } from './disks.js'
 import type { Login, Member } from './member.js'
 import { ServerProcess } from './server-process.js'
@@ -15,11 +15,11 @@ const POLL_MS = 100
 const CHANGE_MS = 20_000
 /** Timeout for a step that needs a quorum while other faults keep disrupting it. */
 const STEP_MS = 120_000
-const FOUNDERS = 3
+const INITIAL_MEMBER_COUNT = 3
 
 interface ClusterOptions {
   readonly nodes: readonly Member[]
-  readonly authority: Authority | null
+  readonly authority: CertificateAuthority | null
   /** Server program that the initial members start with, or null to use this working tree's. */
   readonly earlierProgram: string | null
   readonly network: Network
@@ -43,7 +43,7 @@ export class ChaosCluster {
   readonly #clocks = new Map<string, number>()
   readonly #claimed = new Set<string>()
   /** Initial members that still have their original disk. All other nodes start with --raft-join. */
-  readonly #founders: Set<Member>
+  readonly #initialMembers: Set<Member>
   /** Nodes that have the earlier release installed. */
   readonly #earlier: Set<Member>
   /** Whether a node exited unexpectedly. */
@@ -53,8 +53,8 @@ export class ChaosCluster {
 
   constructor(options: ClusterOptions) {
     this.#options = options
-    this.members = options.nodes.slice(0, FOUNDERS)
-    this.#founders = new Set(this.members)
+    this.members = options.nodes.slice(0, INITIAL_MEMBER_COUNT)
+    this.#initialMembers = new Set(this.members)
     this.#earlier = new Set(options.earlierProgram === null ? [] : this.members)
   }
 
@@ -66,7 +66,7 @@ export class ChaosCluster {
     return this.#options.disks
   }
 
-  get authority(): Authority | null {
+  get authority(): CertificateAuthority | null {
     return this.#options.authority
   }
 
@@ -94,7 +94,7 @@ export class ChaosCluster {
 
   wipe(member: Member): void {
     this.disks.wipe(member)
-    this.#founders.delete(member)
+    this.#initialMembers.delete(member)
   }
 
   start(member: Member): void {
@@ -127,11 +127,11 @@ export class ChaosCluster {
   }
 
   #clusterFlag(member: Member): string {
-    if (!this.#founders.has(member)) {
+    if (!this.#initialMembers.has(member)) {
       const addresses = this.others(member).map(({ host, http }) => `${host}:${http}`)
       return `--raft-join=${addresses.join(',')}`
     }
-    const peers = this.#options.nodes.slice(0, FOUNDERS).filter((peer) => peer !== member)
+    const peers = this.#options.nodes.slice(0, INITIAL_MEMBER_COUNT).filter((peer) => peer !== member)
     return `--raft-peers=${peers.map(({ id, host, raft }) => `${id}:${host}:${raft}`).join(',')}`
   }
 
@@ -170,7 +170,7 @@ export class ChaosCluster {
   }
 
   /** Waits until the member is unclaimed, then claims it while `work` runs so that no other process fault hits it. */
-  async holding(member: Member, work: () => Promise<void>): Promise<void> {
+  async withClaim(member: Member, work: () => Promise<void>): Promise<void> {
     while (this.#claimed.has(member.id)) await wait(POLL_MS)
     this.#claimed.add(member.id)
     try {
@@ -188,26 +188,26 @@ export class ChaosCluster {
 
   /** Returns the member's status, or null if it doesn't respond. */
   async status(member: Member): Promise<RaftStatus | null> {
-    const answer = await this.ask(member, 'GET', '/admin/status', { forMs: STATUS_MS }).catch(() => null)
+    const answer = await this.request(member, 'GET', '/admin/status', { forMs: STATUS_MS }).catch(() => null)
     return answer?.status === 200 ? (answer.body as RaftStatus) : null
   }
 
   /** Returns the HTTP status code of a request, or 0 if the member doesn't respond. */
   async statusCode(member: Member, method: string, path: string, forMs = CHANGE_MS): Promise<number> {
-    const answer = await this.ask(member, method, path, { forMs }).catch(() => null)
+    const answer = await this.request(member, method, path, { forMs }).catch(() => null)
     return answer?.status ?? 0
   }
 
   /** Sends an HTTP request to the member with the operator's credentials. */
-  async ask(
+  async request(
     member: Member,
     method: string,
     path: string,
     { forMs = CHANGE_MS, body }: { readonly forMs?: number; readonly body?: unknown } = {},
-  ): Promise<HttpAnswer> {
+  ): Promise<HttpResponse> {
     const caller = new HttpCaller(member, this.#options.login)
     try {
-      return await caller.ask({ method, path, forMs, body })
+      return await caller.send({ method, path, forMs, body })
     } finally {
       caller.close()
     }

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import type { Member } from './member.js'
 
 /** Normal size of the tmpfs, which only uses memory for the files it holds. */
-const ROOMY = 'size=2g'
+const NORMAL_SIZE = 'size=2g'
 /** Space left free on a filled disk, so that the node runs out through its own writes. */
-const REST_BYTES = 64 * 1024
+const FREE_BYTES_WHEN_FULL = 64 * 1024
 
 export class Disks {
   readonly #root: string
@@ -27,7 +27,9 @@ export class Disks {
 
   /** Mounts a dedicated tmpfs on the node's data directory. Throws if mounting isn't permitted. */
   mountSmall({ id }: Member): void {
-    execFileSync('mount', ['-t', 'tmpfs', '-o', `${ROOMY},mode=0700`, 'tmpfs', this.directory(id)], { stdio: 'pipe' })
+    execFileSync('mount', ['-t', 'tmpfs', '-o', `${NORMAL_SIZE},mode=0700`, 'tmpfs', this.directory(id)], {
+      stdio: 'pipe',
+    })
     this.#small = id
   }
 
@@ -47,11 +49,11 @@ export class Disks {
   /** Fills the small disk by shrinking it to the size of its contents. */
   fill({ id }: Member): void {
     const { blocks, bfree, bsize } = statfsSync(this.directory(id))
-    this.#resize(id, `size=${(blocks - bfree) * bsize + REST_BYTES}`)
+    this.#resize(id, `size=${(blocks - bfree) * bsize + FREE_BYTES_WHEN_FULL}`)
   }
 
   free({ id }: Member): void {
-    this.#resize(id, ROOMY)
+    this.#resize(id, NORMAL_SIZE)
   }
 
   /** @param keeps - whether to copy the small disk's contents to the host file system before unmounting */

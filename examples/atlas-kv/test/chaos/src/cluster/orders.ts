@@ -1,7 +1,7 @@
 // Control messages from the chaos runner to a node process, where `preload.ts` executes them.
 
 /** A control message, sent over the IPC channel. */
-export type Order =
+export type ControlMessage =
   /** Offsets the process's wall clock from the machine's by `offsetMs`. */
   | { readonly chaos: 'clock'; readonly offsetMs: number }
   /** Every write to a file fails as on a full disk. */
@@ -10,7 +10,7 @@ export type Order =
   | { readonly chaos: 'crash' }
 
 /** Initial fault settings, passed to the process as JSON in an environment variable. */
-export interface Beginning {
+export interface InitialFaults {
   readonly offsetMs: number
   /** Port redirects: a connection to a key's port goes to the value's port instead. */
   readonly detours: Readonly<Record<number, number>>
@@ -18,4 +18,4 @@ export interface Beginning {
   readonly forgetsMs: number
 }
 
-export const BEGINNING = 'HELIOS_CHAOS_BEGINNING'
+export const INITIAL_FAULTS_VARIABLE = 'HELIOS_CHAOS_BEGINNING'

@@ -3,13 +3,13 @@
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:net'
 
-const [LEAST, MOST] = [10_240, 32_000] as const
+const [MIN_PORT, MAX_PORT] = [10_240, 32_000] as const
 
 /** Returns `count` free ports. All are bound at the same time, which guarantees that they are distinct. */
-export async function quietPorts(host: string, count: number): Promise<readonly number[]> {
+export async function freeStaticPorts(host: string, count: number): Promise<readonly number[]> {
   const taken = new Map<number, Server>()
   while (taken.size < count) {
-    const port = LEAST + Math.floor(Math.random() * (MOST - LEAST))
+    const port = MIN_PORT + Math.floor(Math.random() * (MAX_PORT - MIN_PORT))
     if (taken.has(port)) continue
     const server = createServer()
     try {

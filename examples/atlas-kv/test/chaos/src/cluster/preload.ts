@@ -5,17 +5,19 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
 import { isMainThread } from 'node:worker_threads'
-import { BEGINNING, type Beginning, type Order } from './orders.js'
+import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './orders.js'
 
-const beginning = JSON.parse(process.env[BEGINNING] ?? '{"offsetMs":0,"detours":{},"forgetsMs":0}') as Beginning
-let offsetMs = beginning.offsetMs
+const initialFaults = JSON.parse(
+  process.env[INITIAL_FAULTS_VARIABLE] ?? '{"offsetMs":0,"detours":{},"forgetsMs":0}',
+) as InitialFaults
+let offsetMs = initialFaults.offsetMs
 let isFull = false
 
 if (isMainThread) {
-  process.on('message', (order: Order) => {
-    if (order.chaos === 'clock') offsetMs = order.offsetMs
-    if (order.chaos === 'disk') isFull = order.isFull
-    if (order.chaos === 'crash') crash()
+  process.on('message', (message: ControlMessage) => {
+    if (message.chaos === 'clock') offsetMs = message.offsetMs
+    if (message.chaos === 'disk') isFull = message.isFull
+    if (message.chaos === 'crash') crash()
   })
 }
 
@@ -35,16 +37,16 @@ prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
   const [first, ...others] = args
   // Node's built-in modules pass a single array of arguments, marked as already normalized.
   if (Array.isArray(first)) {
-    first[0] = detoured(first[0])
+    first[0] = redirected(first[0])
     return connect.call(this, first, ...others)
   }
-  return connect.call(this, detoured(first), ...others)
+  return connect.call(this, redirected(first), ...others)
 }
 
-function detoured(target: unknown): unknown {
-  if (typeof target === 'number') return beginning.detours[target] ?? target
+function redirected(target: unknown): unknown {
+  if (typeof target === 'number') return initialFaults.detours[target] ?? target
   const { port } = (target ?? {}) as { readonly port?: unknown }
-  const other = beginning.detours[Number(port)]
+  const other = initialFaults.detours[Number(port)]
   return other === undefined ? target : { ...(target as object), port: other }
 }
 
@@ -55,7 +57,7 @@ Object.assign(fs, {
   write: (...args: unknown[]): unknown => {
     const done = args.at(-1) as Callback
     if (isFull) return setImmediate(() => done(noSpace()))
-    if (beginning.forgetsMs > 0 && typeof args[4] === 'number') remember(args)
+    if (initialFaults.forgetsMs > 0 && typeof args[4] === 'number') remember(args)
     return write(...args)
   },
 })
@@ -76,7 +78,7 @@ function remember([descriptor, , , length, position]: readonly unknown[]): void 
   const place = { descriptor: Number(descriptor), position: Number(position) }
   fs.readSync(place.descriptor, bytes, 0, bytes.length, place.position)
   overwritten.push({ ...place, bytes, atMs: performance.now() })
-  while ((overwritten[0]?.atMs ?? Number.POSITIVE_INFINITY) < performance.now() - beginning.forgetsMs)
+  while ((overwritten[0]?.atMs ?? Number.POSITIVE_INFINITY) < performance.now() - initialFaults.forgetsMs)
     overwritten.shift()
 }
 

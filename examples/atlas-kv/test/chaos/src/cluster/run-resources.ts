@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import type { Network } from '../network/network.js'
 import { isolatedMembers, Namespaces } from '../network/namespaces.js'
 import { Proxies } from '../network/proxies.js'
-import { Authority } from './authority.js'
+import { CertificateAuthority } from './authority.js'
 import { Disks } from './disks.js'
 import type { Login, Member } from './member.js'
-import { quietPorts } from './ports.js'
+import { freeStaticPorts } from './ports.js'
 
 const HOST = '127.0.0.1'
 const IDS = ['node-1', 'node-2', 'node-3', 'node-4']
@@ -21,7 +21,7 @@ export interface RunResources {
   /** The three initial members and a spare. */
   readonly nodes: readonly Member[]
   /** Certificate authority, or null if the run has no TLS. */
-  readonly authority: Authority | null
+  readonly authority: CertificateAuthority | null
   readonly network: Network
   readonly disks: Disks
   /** Client credentials, of which the first has full access. Empty if the nodes have no passwords. */
@@ -50,7 +50,7 @@ export async function openRunResources({
   const histories = join(directory, 'histories')
   for (const path of [histories, join(directory, 'logs')]) mkdirSync(path)
   const plain = isIsolated ? isolatedMembers(IDS) : await localMembers()
-  const authority = hasTls ? await Authority.make(join(directory, 'certs'), plain) : null
+  const authority = hasTls ? await CertificateAuthority.make(join(directory, 'certs'), plain) : null
   const members = plain.map((member) => ({ ...member, trust: authority?.trust ?? null }))
   const disks = Disks.make(join(directory, 'data'), members)
   const [first] = members
@@ -76,7 +76,7 @@ export async function openRunResources({
 }
 
 async function localMembers(): Promise<readonly Member[]> {
-  const ports = await quietPorts(HOST, 3 * IDS.length)
+  const ports = await freeStaticPorts(HOST, 3 * IDS.length)
   return IDS.map((id, at) => {
     const [resp = 0, raft = 0, http = 0] = ports.slice(3 * at)
     return { id, host: HOST, resp, raft, http, trust: null }

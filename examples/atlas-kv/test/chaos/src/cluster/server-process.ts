@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { BEGINNING, type Beginning, type Order } from './orders.js'
+import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './orders.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../../bin/helios-atlasd.js', import.meta.url))
 const PRELOAD = new URL('./preload.js', import.meta.url).href
@@ -13,7 +13,7 @@ interface ServerOptions {
   /** Server program of another release, or null to use this working tree's. */
   readonly program: string | null
   readonly flags: readonly string[]
-  readonly beginning: Beginning
+  readonly beginning: InitialFaults
   /** File that the process's output is appended to. */
   readonly logPath: string
 }
@@ -33,7 +33,11 @@ export class ServerProcess {
     const log = openSync(logPath, 'a')
     this.#child = spawn(command, args, {
       stdio: ['ignore', log, log, 'ipc'],
-      env: { ...cleanEnvironment(), NODE_OPTIONS: `--import=${PRELOAD}`, [BEGINNING]: JSON.stringify(beginning) },
+      env: {
+        ...cleanEnvironment(),
+        NODE_OPTIONS: `--import=${PRELOAD}`,
+        [INITIAL_FAULTS_VARIABLE]: JSON.stringify(beginning),
+      },
     })
     closeSync(log)
     this.exited = new Promise((resolve) => {
@@ -46,7 +50,7 @@ export class ServerProcess {
     })
   }
 
-  order(order: Order): void {
+  order(order: ControlMessage): void {
     if (this.#child.connected) this.#child.send(order, () => {})
   }
 

@@ -8,7 +8,7 @@ import { FAULTS } from './faults.js'
 import { isPossible, MAINTENANCE, STEPS, type Step } from './maintenance.js'
 import { type FaultKind, isMaintenance, type MaintenanceKind, type PlannedFault } from './plan.js'
 
-interface Surroundings {
+interface FaultInjectorOptions {
   readonly cluster: ChaosCluster
   readonly kinds: readonly FaultKind[]
   readonly pauses: Pauses
@@ -25,30 +25,30 @@ export class FaultInjector {
   readonly steps = new Map<Step, number>(STEPS.map((step) => [step, 0]))
   /** Deadline on the monotonic clock. No fault starts or continues after it. */
   endMs = Number.POSITIVE_INFINITY
-  readonly #surroundings: Surroundings
+  readonly #options: FaultInjectorOptions
   /** The last maintenance task in the queue. */
   #maintenance: Promise<void> = Promise.resolve()
 
-  constructor(surroundings: Surroundings) {
-    this.#surroundings = surroundings
-    this.faults = new Map(surroundings.kinds.map((kind) => [kind, 0]))
+  constructor(options: FaultInjectorOptions) {
+    this.#options = options
+    this.faults = new Map(options.kinds.map((kind) => [kind, 0]))
   }
 
   /**
    * Injects a fault and resolves when it is healed. A fault that isn't possible when it is due is skipped and not
    * counted.
    */
-  inflict(fault: PlannedFault): Promise<void> {
+  inject(fault: PlannedFault): Promise<void> {
     const { kind } = fault
-    if (!isMaintenance(kind)) return this.#harm(kind, fault)
+    if (!isMaintenance(kind)) return this.#injectFault(kind, fault)
     this.#maintenance = this.#maintenance.then(() => this.#maintain(kind, fault))
     return this.#maintenance
   }
 
-  async #harm(kind: keyof typeof FAULTS, fault: PlannedFault): Promise<void> {
-    const { cluster } = this.#surroundings
+  async #injectFault(kind: keyof typeof FAULTS, fault: PlannedFault): Promise<void> {
+    const { cluster } = this.#options
     const leader = await cluster.leader()
-    const victim = cluster.claim(wantedFor(cluster, fault, leader))
+    const victim = cluster.claim(preferredTarget(cluster, fault, leader))
     if (victim === null) return
     await this.#during(kind, nameOf(victim, leader), async () => {
       try {
@@ -62,22 +62,29 @@ export class FaultInjector {
   }
 
   async #maintain(kind: MaintenanceKind, fault: PlannedFault): Promise<void> {
-    const { cluster, mixedUntilMs, onLine } = this.#surroundings
+    const { cluster, mixedUntilMs, onLine } = this.#options
     if (performance.now() >= this.endMs || !isPossible(kind, cluster)) return
     const leader = await cluster.leader()
-    const wanted = wantedFor(cluster, fault, leader)
+    const wanted = preferredTarget(cluster, fault, leader)
     const onStep = (step: Step, { id }: Member): void => {
       increment(this.steps, step)
       onLine(`  ${step} ${id}`)
     }
     const completesUpgrade = performance.now() >= mixedUntilMs
-    const scene = { cluster, wanted, strength: fault.strength, completesUpgrade, lasting: this.#lasting(fault), onStep }
+    const context = {
+      cluster,
+      wanted,
+      strength: fault.strength,
+      completesUpgrade,
+      lasting: this.#lasting(fault),
+      onStep,
+    }
     const target = kind === 'upgrade' || kind === 'add-node' ? 'of the cluster' : nameOf(wanted, leader)
-    await this.#during(kind, target, () => MAINTENANCE[kind](scene))
+    await this.#during(kind, target, () => MAINTENANCE[kind](context))
   }
 
   async #during(kind: FaultKind, target: string, work: () => Promise<void>): Promise<void> {
-    const { cluster, pauses, onLine, onProblem } = this.#surroundings
+    const { cluster, pauses, onLine, onProblem } = this.#options
     increment(this.faults, kind)
     onLine(`${kind} ${target}`)
     const end = pauses.begin(kind)
@@ -96,7 +103,7 @@ export class FaultInjector {
   }
 }
 
-function wantedFor({ members, disks }: ChaosCluster, fault: PlannedFault, leader: Member | null): Member {
+function preferredTarget({ members, disks }: ChaosCluster, fault: PlannedFault, leader: Member | null): Member {
   // Only one node has a disk that can really be full.
   const small = fault.kind === 'full-disk' ? members.find((member) => disks.hasSmall(member)) : undefined
   const leading = fault.onLeader ? members.find((member) => member === leader) : undefined

@@ -1,11 +1,11 @@
 // Implements how each kind of fault is injected and healed.
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
-import type { Disturbance, Link } from '../network/network.js'
+import type { LinkFault, Link } from '../network/network.js'
 import type { FaultKind, MaintenanceKind } from './plan.js'
 
 /** The context in which a fault is injected. */
-interface FaultScene {
+interface FaultContext {
   readonly cluster: ChaosCluster
   /** The target node. No other process fault hits it until this fault is healed. */
   readonly victim: Member
@@ -14,30 +14,30 @@ interface FaultScene {
   readonly lasting: () => Promise<void>
 }
 
-type Fault = (scene: FaultScene) => Promise<void>
+type Fault = (context: FaultContext) => Promise<void>
 
-const MOST_DELAY_MS = 400
+const MAX_DELAY_MS = 400
 /** Largest clock jump, modeling a clock set wrongly by hand or by a faulty time server. */
-const MOST_CLOCK_JUMP_MS = 60 * 60 * 1_000
+const MAX_CLOCK_JUMP_MS = 60 * 60 * 1_000
 /** Value written repeatedly until a node with a full disk runs out of space. */
 const BIG_VALUE = 'x'.repeat(900_000)
 const NOTICE_MS = 15_000
-const MEAN = 0.25
+const NO_WAIT_THRESHOLD = 0.25
 
 export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>> = {
-  kill: async (scene) => {
-    await scene.cluster.process(scene.victim).crash()
-    await scene.lasting()
-    await started(scene, [scene.victim])
+  kill: async (context) => {
+    await context.cluster.process(context.victim).crash()
+    await context.lasting()
+    await started(context, [context.victim])
   },
-  'kill-all': async (scene) => {
-    const { cluster, victim, lasting } = scene
+  'kill-all': async (context) => {
+    const { cluster, victim, lasting } = context
     const others = cluster.members.map((member) => cluster.claim(member)).filter((member) => member !== null)
     const all = [victim, ...others]
     try {
       await Promise.all(all.map((member) => cluster.process(member).crash()))
       await lasting()
-      await started(scene, all)
+      await started(context, all)
     } finally {
       for (const member of others) cluster.release(member)
     }
@@ -47,21 +47,25 @@ export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>
     await lasting()
     cluster.process(victim).signal('SIGCONT')
   },
-  restart: async (scene) => {
-    const { cluster, victim, lasting } = scene
+  restart: async (context) => {
+    const { cluster, victim, lasting } = context
     await cluster.shutDown(victim)
     await lasting()
-    await started(scene, [victim])
+    await started(context, [victim])
   },
-  partition: (scene) => disturbed(scene, [...linksFrom(scene), ...linksTo(scene)], { isCut: true, delayMs: 0 }),
-  'one-way': (scene) =>
-    disturbed(scene, scene.strength < 0.5 ? linksFrom(scene) : linksTo(scene), { isCut: true, delayMs: 0 }),
-  'lost-link': (scene) => {
-    const { id: from } = scene.victim
-    const others = othersOf(scene)
-    const { id: to } = others[Math.floor(scene.strength * others.length)] as Member
-    return disturbed(
-      scene,
+  partition: (context) =>
+    injectLinkFault(context, [...linksFrom(context), ...linksTo(context)], { isCut: true, delayMs: 0 }),
+  'one-way': (context) =>
+    injectLinkFault(context, context.strength < 0.5 ? linksFrom(context) : linksTo(context), {
+      isCut: true,
+      delayMs: 0,
+    }),
+  'lost-link': (context) => {
+    const { id: from } = context.victim
+    const others = othersOf(context)
+    const { id: to } = others[Math.floor(context.strength * others.length)] as Member
+    return injectLinkFault(
+      context,
       [
         { from, to },
         { from: to, to: from },
@@ -69,81 +73,81 @@ export const FAULTS: Readonly<Record<Exclude<FaultKind, MaintenanceKind>, Fault>
       { isCut: true, delayMs: 0 },
     )
   },
-  'slow-links': (scene) =>
-    disturbed(scene, [...linksFrom(scene), ...linksTo(scene)], {
+  'slow-links': (context) =>
+    injectLinkFault(context, [...linksFrom(context), ...linksTo(context)], {
       isCut: false,
-      delayMs: Math.ceil(scene.strength * MOST_DELAY_MS),
+      delayMs: Math.ceil(context.strength * MAX_DELAY_MS),
     }),
   clock: async ({ cluster, victim, strength, lasting }) => {
-    cluster.setClock(victim, Math.round((2 * strength - 1) * MOST_CLOCK_JUMP_MS))
+    cluster.setClock(victim, Math.round((2 * strength - 1) * MAX_CLOCK_JUMP_MS))
     await lasting()
     cluster.setClock(victim, 0)
   },
-  'full-disk': async (scene) => {
-    const { cluster, victim, lasting } = scene
+  'full-disk': async (context) => {
+    const { cluster, victim, lasting } = context
     const process = cluster.process(victim)
     const isSmall = cluster.disks.hasSmall(victim)
     // The node is expected to exit once it can no longer persist writes.
     process.isEnding = true
     if (isSmall) {
       cluster.disks.fill(victim)
-      await writeMuch(scene)
+      await writeUntilDiskFull(context)
     }
     // Also simulate ENOSPC, in case the disk isn't really full or no write has needed new space yet.
     process.order({ chaos: 'disk', isFull: true })
     await lasting()
     if (isSmall) cluster.disks.free(victim)
     await process.end('SIGKILL')
-    await started(scene, [victim])
+    await started(context, [victim])
   },
   transfer: async ({ cluster, victim }) => {
-    await cluster.ask(victim, 'POST', '/admin/transfer').catch(() => null)
+    await cluster.request(victim, 'POST', '/admin/transfer').catch(() => null)
   },
   snapshot: async ({ cluster, victim }) => {
-    await cluster.ask(victim, 'POST', '/admin/snapshot').catch(() => null)
+    await cluster.request(victim, 'POST', '/admin/snapshot').catch(() => null)
   },
 }
 
 /**
  * Restarts the members. Usually waits until they are up; otherwise the next fault may hit while they read their logs.
  */
-async function started({ cluster, strength }: FaultScene, members: readonly Member[]): Promise<void> {
+async function started({ cluster, strength }: FaultContext, members: readonly Member[]): Promise<void> {
   for (const member of members) cluster.start(member)
-  if (strength > MEAN) await Promise.all(members.map((member) => cluster.untilUp(member)))
+  if (strength > NO_WAIT_THRESHOLD) await Promise.all(members.map((member) => cluster.untilUp(member)))
 }
 
-async function disturbed(
-  { cluster, lasting }: FaultScene,
+async function injectLinkFault(
+  { cluster, lasting }: FaultContext,
   links: readonly Link[],
-  how: Omit<Disturbance, 'links'>,
+  how: Omit<LinkFault, 'links'>,
 ): Promise<void> {
-  const end = await cluster.network.disturb({ links, ...how })
+  const end = await cluster.network.injectFault({ links, ...how })
   await lasting()
   await end()
 }
 
-function othersOf({ cluster, victim }: FaultScene): readonly Member[] {
+function othersOf({ cluster, victim }: FaultContext): readonly Member[] {
   return cluster.others(victim)
 }
 
-function linksFrom(scene: FaultScene): readonly Link[] {
-  return othersOf(scene).map(({ id }) => ({ from: scene.victim.id, to: id }))
+function linksFrom(context: FaultContext): readonly Link[] {
+  return othersOf(context).map(({ id }) => ({ from: context.victim.id, to: id }))
 }
 
-function linksTo(scene: FaultScene): readonly Link[] {
-  return othersOf(scene).map(({ id }) => ({ from: id, to: scene.victim.id }))
+function linksTo(context: FaultContext): readonly Link[] {
+  return othersOf(context).map(({ id }) => ({ from: id, to: context.victim.id }))
 }
 
 /**
  * Writes large values until the victim exits. Log files are preallocated, so a node notices a full disk only when it
  * needs a new file.
  */
-async function writeMuch({ cluster, victim }: FaultScene): Promise<void> {
+async function writeUntilDiskFull({ cluster, victim }: FaultContext): Promise<void> {
   const [other = victim] = cluster.others(victim)
   const endMs = performance.now() + NOTICE_MS
   const write = async (): Promise<void> => {
     while (performance.now() < endMs && !cluster.process(victim).hasExited) {
-      await cluster.ask(other, 'PUT', '/kv/big', { body: { value: BIG_VALUE }, forMs: 3_000 }).catch(() => null)
+      await cluster.request(other, 'PUT', '/kv/big', { body: { value: BIG_VALUE }, forMs: 3_000 }).catch(() => null)
     }
   }
   await Promise.all([write(), write(), write()])

@@ -4,7 +4,7 @@ import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
 import type { MaintenanceKind } from './plan.js'
 
-interface MaintenanceScene {
+interface MaintenanceContext {
   readonly cluster: ChaosCluster
   /** The target member. Unlike the victim of a fault, it isn't claimed yet. */
   readonly wanted: Member
@@ -21,36 +21,36 @@ export const STEPS = ['added', 'removed', 'wiped', 'upgraded', 'rolledBack', 're
 export type Step = (typeof STEPS)[number]
 
 /** The maintenance tasks by kind. A task rejects if one of its steps times out. */
-export const MAINTENANCE: Readonly<Record<MaintenanceKind, (scene: MaintenanceScene) => Promise<void>>> = {
+export const MAINTENANCE: Readonly<Record<MaintenanceKind, (context: MaintenanceContext) => Promise<void>>> = {
   demote: async ({ cluster, wanted, lasting }) => {
     const change = (what: string): Promise<number> => cluster.statusCode(wanted, 'POST', `${pathOf(wanted)}/${what}`)
-    await cluster.holding(wanted, async () => {
+    await cluster.withClaim(wanted, async () => {
       await change('demote')
       await lasting()
       await cluster.until(`${wanted.id} votes again`, async () => (await change('promote')) === 200)
     })
-    await agreedOn(cluster, cluster.members)
+    await waitForVoters(cluster, cluster.members)
   },
-  'add-node': async (scene) => {
-    if (scene.cluster.spare === null) await removeNode(scene)
-    await addNode(scene)
+  'add-node': async (context) => {
+    if (context.cluster.spare === null) await removeNode(context)
+    await addNode(context)
   },
-  'remove-node': async (scene) => {
-    if (scene.cluster.spare !== null) await addNode(scene)
-    await removeNode(scene)
+  'remove-node': async (context) => {
+    if (context.cluster.spare !== null) await addNode(context)
+    await removeNode(context)
   },
-  'replace-node': (scene) => scene.cluster.holding(scene.wanted, () => replaceNode(scene)),
-  upgrade: async (scene) => {
-    const { cluster, strength, completesUpgrade } = scene
+  'replace-node': (context) => context.cluster.withClaim(context.wanted, () => replaceNode(context)),
+  upgrade: async (context) => {
+    const { cluster, strength, completesUpgrade } = context
     // While the last node runs the earlier release, the state version can't increase, so the other nodes can still roll
     // back.
     const early = cluster.members.slice(0, -1)
-    for (const member of early) await switchRelease(scene, member, 'upgraded')
-    await switchRelease(scene, early[Math.floor(strength * early.length)] as Member, 'rolledBack')
-    if (completesUpgrade) for (const member of cluster.members) await switchRelease(scene, member, 'upgraded')
+    for (const member of early) await switchRelease(context, member, 'upgraded')
+    await switchRelease(context, early[Math.floor(strength * early.length)] as Member, 'rolledBack')
+    if (completesUpgrade) for (const member of cluster.members) await switchRelease(context, member, 'upgraded')
   },
   certificate: ({ cluster, wanted, onStep }) =>
-    cluster.holding(wanted, async () => {
+    cluster.withClaim(wanted, async () => {
       const { authority } = cluster
       if (authority === null) throw new Error('the run has no TLS')
       // A node that starts between the writes of the two files would find a key that doesn't match.
@@ -70,20 +70,20 @@ export function isPossible(kind: MaintenanceKind, { isUpgrading }: Pick<ChaosClu
   return !isUpgrading || kind === 'demote' || kind === 'certificate'
 }
 
-async function addNode({ cluster, onStep }: MaintenanceScene): Promise<void> {
+async function addNode({ cluster, onStep }: MaintenanceContext): Promise<void> {
   const spare = cluster.spare as Member
-  await cluster.holding(spare, async () => {
+  await cluster.withClaim(spare, async () => {
     cluster.members = [...cluster.members, spare]
     cluster.start(spare)
-    await agreedOn(cluster, cluster.members)
+    await waitForVoters(cluster, cluster.members)
   })
   onStep('added', spare)
 }
 
-async function removeNode(scene: MaintenanceScene): Promise<void> {
-  const { cluster, wanted, lasting, onStep } = scene
-  await cluster.holding(wanted, async () => {
-    await removeMember(scene)
+async function removeNode(context: MaintenanceContext): Promise<void> {
+  const { cluster, wanted, lasting, onStep } = context
+  await cluster.withClaim(wanted, async () => {
+    await removeMember(context)
     // Clients keep querying the removed node and must not get stale responses.
     await lasting()
     await cluster.shutDown(wanted)
@@ -94,8 +94,8 @@ async function removeNode(scene: MaintenanceScene): Promise<void> {
 }
 
 /** Replaces a node that loses its disk while it is still a voter. */
-async function replaceNode(scene: MaintenanceScene): Promise<void> {
-  const { cluster, wanted, strength, lasting, onStep } = scene
+async function replaceNode(context: MaintenanceContext): Promise<void> {
+  const { cluster, wanted, strength, lasting, onStep } = context
   await cluster.process(wanted).crash()
   cluster.wipe(wanted)
   // A supervisor such as systemd restarts the node before the operator steps in. The node has lost its votes, so its
@@ -108,13 +108,13 @@ async function replaceNode(scene: MaintenanceScene): Promise<void> {
   await lasting()
   // Otherwise the node could rejoin between two removal attempts and be removed again.
   if (startsEarly) await cluster.process(wanted).crash()
-  await removeMember(scene)
+  await removeMember(context)
   cluster.start(wanted)
-  await agreedOn(cluster, cluster.members)
+  await waitForVoters(cluster, cluster.members)
   onStep('wiped', wanted)
 }
 
-async function removeMember({ cluster, wanted }: MaintenanceScene): Promise<void> {
+async function removeMember({ cluster, wanted }: MaintenanceContext): Promise<void> {
   const others = cluster.others(wanted)
   let attempt = 0
   await cluster.until(`${wanted.id} is removed`, async () => {
@@ -122,14 +122,14 @@ async function removeMember({ cluster, wanted }: MaintenanceScene): Promise<void
     // 404: an earlier attempt succeeded, but its response was lost.
     return code === 200 || code === 404
   })
-  await agreedOn(cluster, others)
+  await waitForVoters(cluster, others)
 }
 
 /**
  * Waits until every node in `voters` reports exactly that set of voters. Only then can the cluster tolerate losing a
  * disk.
  */
-async function agreedOn(cluster: ChaosCluster, voters: readonly Member[]): Promise<void> {
+async function waitForVoters(cluster: ChaosCluster, voters: readonly Member[]): Promise<void> {
   const wanted = idsOf(voters)
   for (const member of voters) {
     await cluster.until(`${member.id} knows the voters ${wanted}`, async () => {
@@ -141,13 +141,13 @@ async function agreedOn(cluster: ChaosCluster, voters: readonly Member[]): Promi
 }
 
 async function switchRelease(
-  { cluster, onStep }: MaintenanceScene,
+  { cluster, onStep }: MaintenanceContext,
   member: Member,
   step: 'upgraded' | 'rolledBack',
 ): Promise<void> {
   const isEarlier = step === 'rolledBack'
   if (cluster.runsEarlier(member) === isEarlier) return
-  await cluster.holding(member, async () => {
+  await cluster.withClaim(member, async () => {
     await cluster.shutDown(member)
     cluster.install(member, { isEarlier })
     cluster.start(member)

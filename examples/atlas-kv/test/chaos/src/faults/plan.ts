@@ -45,14 +45,14 @@ export interface PlannedFault {
 
 /** Range of delays between faults, chosen so that some faults overlap but a majority is often unaffected. */
 const GAP_MS = [1_000, 4_000] as const
-const LASTS_MS = [200, 4_000] as const
+const DURATION_MS = [200, 4_000] as const
 
 /** Plans one fault of each kind, in random order. */
 export function planRound(random: SimulationRandom, kinds: readonly FaultKind[]): readonly PlannedFault[] {
   return inOrder(random.shuffle(kinds)).map((kind) => ({
     kind,
     afterMs: random.between(...GAP_MS),
-    forMs: random.between(...LASTS_MS),
+    forMs: random.between(...DURATION_MS),
     onLeader: random.chance(0.5),
     node: random.integer(0, 11),
     strength: random.next(),

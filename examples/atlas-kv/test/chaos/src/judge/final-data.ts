@@ -17,7 +17,7 @@ interface Page {
 }
 
 const FIRST_PAGE = '/kv?limit=1000'
-const MOST_ATTEMPTS = 20
+const MAX_ATTEMPTS = 20
 const PAUSE_MS = 500
 
 /** All keys of one node, with their values and metadata. The reads wait until the node has every acknowledged write. */
@@ -37,10 +37,10 @@ export async function dataOf(cluster: ChaosCluster, member: Member): Promise<Nod
 async function pageAt(cluster: ChaosCluster, member: Member, path: string): Promise<Page> {
   for (let attempt = 1; ; attempt++) {
     const answer = await cluster
-      .ask(member, 'GET', path)
+      .request(member, 'GET', path)
       .catch((error: unknown) => ({ status: 0, body: String(error) }))
     if (answer.status === 200) return answer.body as Page
-    if (attempt === MOST_ATTEMPTS) {
+    if (attempt === MAX_ATTEMPTS) {
       throw new Error(`${member.id} doesn't show its data: ${answer.status} ${JSON.stringify(answer.body)}`)
     }
     await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))

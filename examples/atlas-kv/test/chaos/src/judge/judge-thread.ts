@@ -1,11 +1,11 @@
 // Runs the history checker on a worker thread.
 import { Worker } from 'node:worker_threads'
 import type { FinalData, Verdict } from './judge.js'
-import type { JudgeTask } from './judge-worker.js'
+import type { CheckerTask } from './judge-worker.js'
 
 /** @param finals - the final data of each node; empty while the run is in progress */
-export async function judgeOnThread(path: string, finals: readonly FinalData[] = []): Promise<Verdict> {
-  const workerData: JudgeTask = { path, finals }
+export async function checkOnThread(path: string, finals: readonly FinalData[] = []): Promise<Verdict> {
+  const workerData: CheckerTask = { path, finals }
   const worker = new Worker(new URL('./judge-worker.js', import.meta.url), { workerData, execArgv: [] })
   return await new Promise((resolve, reject) => {
     worker.once('message', resolve)

@@ -2,13 +2,13 @@
 // between nodes.
 import { parentPort, workerData } from 'node:worker_threads'
 import { readHistory } from './history.js'
-import { type FinalData, judge } from './judge.js'
+import { type FinalData, checkHistory } from './judge.js'
 
 /** The `workerData` passed to the checker thread. */
-export interface JudgeTask {
+export interface CheckerTask {
   readonly path: string
   readonly finals: readonly FinalData[]
 }
 
-const { path, finals } = workerData as JudgeTask
-parentPort?.postMessage(judge(await readHistory(path), finals))
+const { path, finals } = workerData as CheckerTask
+parentPort?.postMessage(checkHistory(await readHistory(path), finals))

@@ -8,7 +8,7 @@ import {
   models,
 } from '../../../../../../dist/testing/index.js'
 import { type ChaosInput, type ChaosOperation, type ChaosOutput, objectOf } from './operations.js'
-import { transactions } from './transactions.js'
+import { transactionModel } from './transactions.js'
 
 /** One node's data at the end of the run. */
 export interface FinalData {
@@ -31,15 +31,15 @@ export interface Verdict {
 }
 
 /** Timeout for checking one object. */
-const MOST_MS = 60_000
+const TIMEOUT_MS = 60_000
 /** Client ID used for the final reads. */
-const END = -1
+const FINAL_READ_CLIENT = -1
 
-export function judge(history: readonly ChaosOperation[], finals: readonly FinalData[]): Verdict {
+export function checkHistory(history: readonly ChaosOperation[], finals: readonly FinalData[]): Verdict {
   const verdict = { operations: history.length, illegal: 0, lost: 0, undecided: 0, failures: [] as string[] }
   for (const operations of byObject(history).values()) {
     const model = modelFor(operations)
-    const options = { timeoutMs: MOST_MS }
+    const options = { timeoutMs: TIMEOUT_MS }
     const closed = withFinalReads(operations, finals)
     const { verdict: result, failure } = checkLinearizability(model, closed, options)
     if (result === 'undecided') verdict.undecided += 1
@@ -72,14 +72,14 @@ function byObject(history: readonly ChaosOperation[]): ReadonlyMap<string, reado
 }
 
 function modelFor([first]: readonly ChaosOperation[]): LinearizabilityModel<unknown, ChaosInput, ChaosOutput> {
-  if (first?.input.op === 'transaction') return transactions()
+  if (first?.input.op === 'transaction') return transactionModel()
   const single: LinearizabilityModel<unknown, KvInput, KvOutput> = models.kv()
   return single as LinearizabilityModel<unknown, ChaosInput, ChaosOutput>
 }
 
 /** Builds an operation that reads all keys of an object from a node's final data. */
 function finalRead(operations: readonly ChaosOperation[], { node, atMs, values }: FinalData): ChaosOperation {
-  const call = { client: END, node, invokedMs: atMs, returnedMs: atMs, outcome: 'ok' } as const
+  const call = { client: FINAL_READ_CLIENT, node, invokedMs: atMs, returnedMs: atMs, outcome: 'ok' } as const
   const valueOf = (key: string): string | null => values.get(key) ?? null
   const input = (operations[0] as ChaosOperation).input
   if (input.op !== 'transaction') return { ...call, input: { op: 'get', key: input.key }, output: valueOf(input.key) }

@@ -8,7 +8,7 @@ type Values = Readonly<Record<string, string>>
 const SINGLE = models.kv()
 
 /** Returns the linearizability model for transactions. It treats any other operation as illegal. */
-export function transactions(): LinearizabilityModel<unknown, ChaosInput, ChaosOutput> {
+export function transactionModel(): LinearizabilityModel<unknown, ChaosInput, ChaosOutput> {
   const model: LinearizabilityModel<Values, ChaosInput, ChaosOutput> = {
     init: () => ({}),
     key: (input) => (input.op === 'transaction' ? input.group : input.key),

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { checkLinearizability } from '../../../../../../dist/testing/index.js'
 import { type CountOperation, countModel } from '../../../../../../test/tools/dist/sim/count-history.js'
-import { judge } from '../judge/judge.js'
+import { checkHistory } from '../judge/judge.js'
 import type { Calls } from './changes.js'
 
 export interface Decision {
@@ -31,7 +31,7 @@ function isCountHistory(history: Calls): history is readonly CountOperation[] {
 
 function verdictOfChaos(history: Calls): Decision['verdict'] {
   const operations = history.map((call) => ({ node: '', ...call }))
-  const { illegal, undecided } = judge(operations, [])
+  const { illegal, undecided } = checkHistory(operations, [])
   return illegal > 0 ? 'illegal' : undecided > 0 ? 'undecided' : 'ok'
 }
 

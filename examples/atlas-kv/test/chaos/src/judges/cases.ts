@@ -7,7 +7,7 @@ import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import { correctHistory } from '../../../../../../test/tools/dist/linearizability/bench-history.js'
 import { runSeed } from '../../../../../../test/tools/dist/sim/run-seed.js'
 import { readHistory } from '../judge/history.js'
-import { type Calls, CHANGES, changed, SCRIPT_CHANGE } from './changes.js'
+import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './changes.js'
 
 export interface Case {
   /** Description of the history's source, detailed enough to reproduce it. */
@@ -25,17 +25,17 @@ const GENERATED = { operationCount: 500, keyCount: 4, clientCount: 5, unknownRat
  * Yields cases indefinitely: for each seed, a simulator history and a generated key-value history, each followed by a
  * mutated copy.
  */
-export async function* drawnCases(firstSeed: bigint): AsyncGenerator<Case> {
+export async function* generatedCases(firstSeed: bigint): AsyncGenerator<Case> {
   for (let seed = firstSeed; ; seed++) {
     const random = new SimulationRandom(seed)
     const { history = [], violation } = await runSeed(seed, { wantsHistory: true })
     if (violation !== null) throw new Error(`npm run sim -- --seed ${seed} --seeds 1 finds a violation: ${violation}`)
     const sources = { simulated: history, generated: correctHistory(random.fork('store'), GENERATED) }
-    const at = Number(seed % BigInt(CHANGES.length))
+    const at = Number(seed % BigInt(MUTATIONS.length))
     for (const [kind, calls] of Object.entries(sources)) {
       const source = { origin: `seed ${seed}`, kind, history: calls, expected: 'ok' } as const
       yield source
-      yield* copiesOf(source, CHANGES.slice(at, at + 1), random.fork(kind))
+      yield* mutatedCopiesOf(source, MUTATIONS.slice(at, at + 1), random.fork(kind))
     }
   }
 }
@@ -52,13 +52,13 @@ export async function* recordedCases(directory: string, seed: bigint): AsyncGene
     const history = await orUsageError(origin, () => readHistory(origin))
     const source = { origin, kind: 'recorded', history, expected: null }
     yield source
-    yield* copiesOf(source, [...CHANGES, SCRIPT_CHANGE], new SimulationRandom(seed).fork(name))
+    yield* mutatedCopiesOf(source, [...MUTATIONS, SCRIPT_MUTATION], new SimulationRandom(seed).fork(name))
   }
 }
 
-function* copiesOf(source: Case, changes: typeof CHANGES, random: SimulationRandom): Generator<Case> {
+function* mutatedCopiesOf(source: Case, changes: typeof MUTATIONS, random: SimulationRandom): Generator<Case> {
   for (const change of changes) {
-    const history = changed(source.history, change, random)
+    const history = mutateHistory(source.history, change, random)
     const kind = `${source.kind}, ${change.name}`
     if (history !== null) yield { ...source, kind, history, expected: change.isIllegal ? 'illegal' : null }
   }

@@ -20,13 +20,13 @@ interface Change {
 /**
  * The mutations. They rely on two properties of all our clients: no value is written twice, and counters only increase.
  */
-export const CHANGES: readonly Change[] = [
+export const MUTATIONS: readonly Change[] = [
   {
     name: 'stale read',
     isIllegal: true,
     of(call, others) {
       const overwriter = isRead(call) ? lastWriteBefore(call, others) : undefined
-      return seeing(call, overwriter && lastWriteBefore(overwriter, others))
+      return withValueOf(call, overwriter && lastWriteBefore(overwriter, others))
     },
   },
   {
@@ -34,7 +34,7 @@ export const CHANGES: readonly Change[] = [
     isIllegal: true,
     of(call, others) {
       const isLater = (other: Call): boolean => isWrite(other) && other.invokedMs > call.returnedMs
-      return isRead(call) ? seeing(call, others.find(isLater)) : undefined
+      return isRead(call) ? withValueOf(call, others.find(isLater)) : undefined
     },
   },
   {
@@ -68,7 +68,7 @@ export const CHANGES: readonly Change[] = [
 ]
 
 /** A mutation for Lua scripts, which occur only in `npm run chaos` histories. */
-export const SCRIPT_CHANGE: Change = {
+export const SCRIPT_MUTATION: Change = {
   name: 'lost script',
   isIllegal: true,
   of(call, others) {
@@ -96,7 +96,7 @@ function repliesOf({ output }: Call): readonly KvOutput[] {
 /**
  * Applies the mutation to a random eligible operation. Returns the new history, or null if no operation is eligible.
  */
-export function changed(history: Calls, change: Change, random: SimulationRandom): Calls | null {
+export function mutateHistory(history: Calls, change: Change, random: SimulationRandom): Calls | null {
   const sorted = history.toSorted((one, other) => one.invokedMs - other.invokedMs)
   const byObject = new Map<string, Calls>()
   for (const call of random.shuffle(history)) {
@@ -126,6 +126,6 @@ function lastWriteBefore({ invokedMs }: Call, others: Calls): Call | undefined {
 }
 
 /** Returns a copy of `read` that observes the result of `write`. */
-function seeing(read: Call, write: Call | undefined): Call | undefined {
+function withValueOf(read: Call, write: Call | undefined): Call | undefined {
   return write && { ...read, output: write.input.op === 'set' ? write.input.value : (write.output ?? null) }
 }

@@ -7,7 +7,7 @@ interface Decisions {
   readonly porcupine: Decision
 }
 
-const JUDGES = ['ours', 'porcupine'] as const
+const CHECKERS = ['ours', 'porcupine'] as const
 
 export class Comparison {
   readonly #byKind = new Map<string, Decisions[]>()
@@ -15,7 +15,7 @@ export class Comparison {
 
   /** Records a case. Returns false if it needs manual investigation. */
   add({ kind, history, expected }: Case, decisions: Decisions): boolean {
-    const verdicts = JUDGES.map((name) => decisions[name].verdict)
+    const verdicts = CHECKERS.map((name) => decisions[name].verdict)
     const isSame = verdicts[0] === verdicts[1]
     const result = verdicts.includes('undecided') ? 'undecided' : isSame ? 'agreed' : 'disagreed'
     // Agreement isn't enough: two checkers that accept every history would also agree.
@@ -34,7 +34,7 @@ export class Comparison {
     return this.#counts.histories
   }
 
-  get holds(): boolean {
+  get hasPassed(): boolean {
     const { histories, agreed, wrong } = this.#counts
     return agreed === histories && wrong === 0
   }
@@ -43,7 +43,11 @@ export class Comparison {
   get report(): string {
     const kinds = [...this.#byKind].sort(([one], [other]) => (one < other ? -1 : 1))
     const rows = kinds.map(([kind, all]) => {
-      const cells = JUDGES.flatMap((name) => [countOf(all, name, 'ok'), countOf(all, name, 'illegal'), msOf(all, name)])
+      const cells = CHECKERS.flatMap((name) => [
+        countOf(all, name, 'ok'),
+        countOf(all, name, 'illegal'),
+        msOf(all, name),
+      ])
       return `| ${[kind, all.length, ...cells].join(' | ')} |`
     })
     const all = kinds.flatMap(([, decisions]) => decisions)

@@ -25,24 +25,24 @@ export interface ClientOptions {
  * Probability of switching nodes before each action. Without it, faults would drive all clients to one node, and
  * responses from different nodes would never be compared.
  */
-const ROAMING = 0.02
+const NODE_SWITCH_PROBABILITY = 0.02
 
-export class Identity {
+export class ClientState {
   readonly random: SimulationRandom
   readonly number: number
   readonly #members: readonly Member[]
-  #home: number
+  #nodeIndex: number
   #written = 0
 
   constructor({ number, random, members }: ClientOptions) {
     this.number = number
     this.random = random
     this.#members = members
-    this.#home = number % members.length
+    this.#nodeIndex = number % members.length
   }
 
   get member(): Member {
-    return this.#members[this.#home] as Member
+    return this.#members[this.#nodeIndex] as Member
   }
 
   get caller(): Caller {
@@ -50,12 +50,12 @@ export class Identity {
   }
 
   /** Decides at random whether to switch away from a healthy node. */
-  roams(): boolean {
-    return this.random.chance(ROAMING)
+  shouldSwitchNode(): boolean {
+    return this.random.chance(NODE_SWITCH_PROBABILITY)
   }
 
-  moveOn(): void {
-    this.#home = (this.#home + 1) % this.#members.length
+  switchNode(): void {
+    this.#nodeIndex = (this.#nodeIndex + 1) % this.#members.length
   }
 
   newValue(): string {
@@ -65,7 +65,10 @@ export class Identity {
 }
 
 /** Picks one of the choices at random, with probability proportional to its weight. */
-export function chosen<T>(random: SimulationRandom, choices: readonly (readonly [weight: number, choice: T])[]): T {
+export function pickWeighted<T>(
+  random: SimulationRandom,
+  choices: readonly (readonly [weight: number, choice: T])[],
+): T {
   const total = choices.reduce((sum, [weight]) => sum + weight, 0)
   let left = random.next() * total
   for (const [weight, choice] of choices) {

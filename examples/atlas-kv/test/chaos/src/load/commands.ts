@@ -3,7 +3,7 @@ import type { KvInput } from '../../../../../../dist/testing/index.js'
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Reply } from '../../../../dist/resp/resp-client.js'
 import type { ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
-import { chosen } from './client.js'
+import { pickWeighted } from './client.js'
 import type { KeyGroup, RoundKeys } from './keys.js'
 
 export interface Command {
@@ -25,7 +25,7 @@ export function singleCommand(random: SimulationRandom, keys: RoundKeys, newValu
   const count = random.pick(keys.counters)
   const by = random.integer(1, 3)
   const value = newValue()
-  return chosen<Command>(random, [
+  return pickWeighted<Command>(random, [
     [6, { args: ['GET', key], input: { op: 'get', key } }],
     [4, { args: ['SET', key, value], input: { op: 'set', key, value } }],
     [1, { args: ['DEL', key], input: { op: 'del', key } }],
@@ -47,7 +47,7 @@ export function groupCommand(random: SimulationRandom, group: KeyGroup, newValue
   const [a, b] = group.values
   const [value, other] = [newValue(), newValue()]
   const on = (...steps: readonly KvInput[]): ChaosInput => inputOf(group, steps)
-  return chosen<Command>(random, [
+  return pickWeighted<Command>(random, [
     [4, { args: ['MGET', a, b, group.counter], input: on(get(a), get(b), get(group.counter)), output: list }],
     [
       2,

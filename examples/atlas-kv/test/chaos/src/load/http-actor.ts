@@ -2,17 +2,17 @@
 // until they get a response.
 import { randomUUID } from 'node:crypto'
 import type { Answer, ChaosInput } from '../judge/operations.js'
-import { chosen, type Client, type ClientOptions, Identity } from './client.js'
-import { type HttpAnswer, HttpCaller, type HttpRequest } from './http-caller.js'
+import { pickWeighted, type Client, type ClientOptions, ClientState } from './client.js'
+import { type HttpResponse, HttpCaller, type HttpRequest } from './http-caller.js'
 import type { Round } from './round.js'
 
 /** Total time allowed for retrying a request with an Idempotency-Key. After that, its outcome is unknown. */
-const MOST_MS = 20_000
+const RETRY_TIMEOUT_MS = 20_000
 const NOT_APPLIED = [429, 503]
 /** Delay between retries. */
 const PAUSE_MS = 250
 
-interface Seen {
+interface LastRead {
   readonly etag: string
   readonly value: string
 }
@@ -22,33 +22,33 @@ interface Exchange {
   readonly input: ChaosInput
   readonly request: HttpRequest
   /** Converts the response to the operation's output. Returns undefined for an unexpected status. */
-  readonly output: (answer: HttpAnswer) => string | boolean | null | undefined
+  readonly output: (answer: HttpResponse) => string | boolean | null | undefined
 }
 
 export class HttpActor implements Client {
   readonly #options: ClientOptions
-  readonly #self: Identity
+  readonly #self: ClientState
   #caller: HttpCaller
   /** The value and ETag that this client last read for each key. */
-  #seen = new Map<string, Seen>()
+  #seen = new Map<string, LastRead>()
   #round: Round | null = null
 
   constructor(options: ClientOptions) {
     this.#options = options
-    this.#self = new Identity(options)
+    this.#self = new ClientState(options)
     this.#caller = new HttpCaller(this.#self.member, options.login)
   }
 
   async act(round: Round): Promise<void> {
     if (round !== this.#round) this.#seen = new Map()
     this.#round = round
-    if (this.#self.roams()) this.#moveOn()
+    if (this.#self.shouldSwitchNode()) this.#switchNode()
     const { random } = this.#self
     const key = random.pick(round.keys.registers)
     const isRepeated = random.chance(0.03)
     const exchange = isRepeated ? this.#put(key, 'absent') : this.#next(key)
     await round.call(this.#self.caller, exchange.input, () =>
-      isRepeated ? this.#untilAnswered(exchange) : this.#once(exchange),
+      isRepeated ? this.#sendWithRetries(exchange) : this.#once(exchange),
     )
   }
 
@@ -57,7 +57,7 @@ export class HttpActor implements Client {
   }
 
   #next(key: string): Exchange {
-    return chosen<() => Exchange>(this.#self.random, [
+    return pickWeighted<() => Exchange>(this.#self.random, [
       [5, () => this.#get(key)],
       [2, () => this.#put(key, null)],
       [2, () => this.#put(key, this.#seen.get(key) ?? null)],
@@ -84,7 +84,7 @@ export class HttpActor implements Client {
    * @param only - the precondition: the value that the key must still have, `'absent'` if the key must not exist, or
    * null for none
    */
-  #put(key: string, only: Seen | 'absent' | null): Exchange {
+  #put(key: string, only: LastRead | 'absent' | null): Exchange {
     const value = this.#self.newValue()
     const condition = only === 'absent' ? { 'If-None-Match': '*' } : only === null ? {} : { 'If-Match': only.etag }
     const from = only === null || only === 'absent' ? null : only.value
@@ -104,11 +104,11 @@ export class HttpActor implements Client {
   }
 
   async #once({ request, output }: Exchange): Promise<Answer> {
-    let answer: HttpAnswer
+    let answer: HttpResponse
     try {
-      answer = await this.#caller.ask(request)
+      answer = await this.#caller.send(request)
     } catch (error) {
-      this.#moveOn()
+      this.#switchNode()
       // A refused connection means that no node received the request.
       return { outcome: (error as NodeJS.ErrnoException).code === 'ECONNREFUSED' ? 'rejected' : 'unknown' }
     }
@@ -117,7 +117,7 @@ export class HttpActor implements Client {
     if (answer.status === 504) return { outcome: 'unknown' }
     if (!NOT_APPLIED.includes(answer.status)) {
       const { method, path } = request
-      this.#options.tally.surprise(
+      this.#options.tally.recordUnexpected(
         `${method} ${path} was answered with ${answer.status}: ${JSON.stringify(answer.body)}`,
       )
     }
@@ -125,22 +125,22 @@ export class HttpActor implements Client {
   }
 
   /** Retries the request on successive nodes with the same Idempotency-Key until it gets a result or times out. */
-  async #untilAnswered(exchange: Exchange): Promise<Answer> {
+  async #sendWithRetries(exchange: Exchange): Promise<Answer> {
     const headers = { ...exchange.request.headers, 'Idempotency-Key': randomUUID() }
     const request = { ...exchange.request, headers }
-    const endMs = performance.now() + MOST_MS
+    const endMs = performance.now() + RETRY_TIMEOUT_MS
     while (performance.now() < endMs) {
       const answer = await this.#once({ ...exchange, request })
       if (answer.outcome === 'ok') return answer
-      this.#moveOn()
+      this.#switchNode()
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS))
     }
     return { outcome: 'unknown' }
   }
 
-  #moveOn(): void {
+  #switchNode(): void {
     this.#caller.close()
-    this.#self.moveOn()
+    this.#self.switchNode()
     this.#caller = new HttpCaller(this.#self.member, this.#options.login)
   }
 }

@@ -4,9 +4,9 @@ import { Agent as TlsAgent } from 'node:https'
 import { tlsOptions } from '../../../../dist/doors/outbound.js'
 import type { Login, Member } from '../cluster/member.js'
 
-const ANSWER_MS = 8_000
+const RESPONSE_TIMEOUT_MS = 8_000
 
-export interface HttpAnswer {
+export interface HttpResponse {
   readonly status: number
   readonly etag: string | null
   readonly body: unknown
@@ -39,7 +39,7 @@ export class HttpCaller {
   }
 
   /** Sends a request. Rejects if no complete response arrives in time. */
-  async ask({ method, path, headers = {}, body, forMs = ANSWER_MS }: HttpRequest): Promise<HttpAnswer> {
+  async send({ method, path, headers = {}, body, forMs = RESPONSE_TIMEOUT_MS }: HttpRequest): Promise<HttpResponse> {
     const { host, http: port, trust } = this.#member
     const protocol = trust === null ? 'http:' : 'https:'
     const signal = AbortSignal.timeout(forMs)

@@ -15,7 +15,7 @@ const LEASE_CLIENTS = 4
 /**
  * Maximum delay between a client's actions. It keeps enough requests in flight while leaving CPU time for the nodes.
  */
-const MOST_PAUSE_MS = 40
+const MAX_PAUSE_MS = 40
 
 export interface LoadOptions {
   readonly members: readonly Member[]
@@ -32,7 +32,7 @@ export class Load {
   readonly #clients: readonly Client[]
   #round: Round
   #rounds = 0
-  #isOver = false
+  #isStopped = false
   readonly #running: Promise<unknown>
 
   constructor(options: LoadOptions) {
@@ -54,7 +54,7 @@ export class Load {
 
   /** Stops all clients and resolves with the last round. */
   async end(): Promise<Round> {
-    this.#isOver = true
+    this.#isStopped = true
     await this.#running
     for (const client of this.#clients) client.close()
     await this.#round.close()
@@ -62,10 +62,10 @@ export class Load {
   }
 
   async #run(client: Client, random: SimulationRandom): Promise<void> {
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const round = this.#round
       await round.during(() => client.act(round))
-      await new Promise((resolve) => setTimeout(resolve, random.between(0, MOST_PAUSE_MS)))
+      await new Promise((resolve) => setTimeout(resolve, random.between(0, MAX_PAUSE_MS)))
     }
   }
 

@@ -15,16 +15,16 @@ interface Fault {
 export class Pauses implements PauseSummary {
   readonly longestMs = new Map<string, number>()
   readonly longestAloneMs = new Map<string, number>()
-  readonly #inForce = new Set<Fault>()
+  readonly #active = new Set<Fault>()
   /** Faults that have been active at any time since the last write. */
   #touched = new Set<Fault>()
 
   /** Marks a fault as active. Returns a function that marks it as healed. */
   begin(kind: string): () => void {
     const fault = { kind }
-    this.#inForce.add(fault)
+    this.#active.add(fault)
     this.#touched.add(fault)
-    return () => void this.#inForce.delete(fault)
+    return () => void this.#active.delete(fault)
   }
 
   /** Records a pause of `ms` that has just ended. */
@@ -33,6 +33,6 @@ export class Pauses implements PauseSummary {
     for (const { kind } of this.#touched) {
       for (const table of tables) table.set(kind, Math.max(ms, table.get(kind) ?? 0))
     }
-    this.#touched = new Set(this.#inForce)
+    this.#touched = new Set(this.#active)
   }
 }

@@ -1,7 +1,7 @@
 // A RESP workload client. Sends single commands, pipelines, transactions with and without WATCH, and scripts.
 import type { Reply } from '../../../../dist/resp/resp-client.js'
 import type { Answer, ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
-import { chosen, type Client, type ClientOptions, Identity } from './client.js'
+import { pickWeighted, type Client, type ClientOptions, ClientState } from './client.js'
 import { argsOf, type Command, groupCommand, inputOf, list, singleCommand, transactionSteps } from './commands.js'
 import type { KeyGroup } from './keys.js'
 import { RespCaller } from './resp-caller.js'
@@ -19,24 +19,24 @@ interface RespOptions extends ClientOptions {
 
 export class RespActor implements Client {
   readonly #options: RespOptions
-  readonly #self: Identity
+  readonly #self: ClientState
   #caller: RespCaller | null = null
 
   constructor(options: RespOptions) {
     this.#options = options
-    this.#self = new Identity(options)
+    this.#self = new ClientState(options)
   }
 
   async act(round: Round): Promise<void> {
-    if (this.#self.roams()) {
+    if (this.#self.shouldSwitchNode()) {
       this.close()
-      this.#self.moveOn()
+      this.#self.switchNode()
     }
     if (this.#caller === null || this.#caller.isBroken) this.#caller = await this.#connected()
     const caller = this.#caller
-    if (caller === null) return this.#self.moveOn()
+    if (caller === null) return this.#self.switchNode()
     const single: Action = () => this.#send(round, caller, singleCommand(this.#self.random, round.keys, this.#newValue))
-    await chosen<Action>(this.#self.random, [
+    await pickWeighted<Action>(this.#self.random, [
       [12, single],
       [1, () => Promise.all([single(), single(), single()])],
       [3, () => this.#onGroup(round, caller)],
@@ -55,17 +55,17 @@ export class RespActor implements Client {
   async #connected(): Promise<RespCaller | null> {
     const { login, tally, readsByLease } = this.#options
     const caller = await RespCaller.connect(this.#self.member, login, tally)
-    if (readsByLease) await caller?.ask('RAFT', 'CONSISTENCY', 'lease')
+    if (readsByLease) await caller?.send('RAFT', 'CONSISTENCY', 'lease')
     return caller
   }
 
   async #send(round: Round, caller: RespCaller, { args, input, output = list }: Command): Promise<Answer> {
     return await round.call(this.#self.caller, input, async () => {
-      const answer = await caller.ask(...args)
+      const answer = await caller.send(...args)
       if (answer.outcome !== 'unknown' || !this.#options.repeatsUnknown) return mapped(answer, output)
-      this.#self.moveOn()
+      this.#self.switchNode()
       const again = await this.#connected()
-      const second = (await again?.ask(...args)) ?? answer
+      const second = (await again?.send(...args)) ?? answer
       again?.close()
       return mapped(second, output)
     })
@@ -86,10 +86,10 @@ export class RespActor implements Client {
     const group = this.#self.random.pick(round.keys.groups)
     const keys = keysIn(group)
     // A failed WATCH still takes effect and would abort the next EXEC, so clear it.
-    if ((await caller.ask('WATCH', ...keys)).outcome !== 'ok') return void (await caller.ask('UNWATCH'))
-    const look = readOf(group)
-    const seen = await round.call(this.#self.caller, look, async () => mapped(await caller.ask('MGET', ...keys), list))
-    if (seen.outcome !== 'ok') return void (await caller.ask('UNWATCH'))
+    if ((await caller.send('WATCH', ...keys)).outcome !== 'ok') return void (await caller.send('UNWATCH'))
+    const read = readOf(group)
+    const seen = await round.call(this.#self.caller, read, async () => mapped(await caller.send('MGET', ...keys), list))
+    if (seen.outcome !== 'ok') return void (await caller.send('UNWATCH'))
     const expects = valuesOf(group, seen.output)
     await this.#execute(round, caller, inputOf(group, transactionSteps(group, this.#newValue), expects))
   }
@@ -112,8 +112,8 @@ export class RespActor implements Client {
     if (input.op !== 'transaction') return
     const isWatched = Object.keys(input.expects).length > 0
     await round.call(this.#self.caller, input, async (): Promise<Answer> => {
-      const queued = [['MULTI'], ...input.steps.map(argsOf)].map((args) => caller.ask(...args))
-      const [executed] = await Promise.all([caller.ask('EXEC'), ...queued])
+      const queued = [['MULTI'], ...input.steps.map(argsOf)].map((args) => caller.send(...args))
+      const [executed] = await Promise.all([caller.send('EXEC'), ...queued])
       // WATCH detects writes, not value changes, so an aborted EXEC doesn't imply that any value differs.
       if (isWatched && executed.outcome === 'ok' && executed.output === null) return { outcome: 'rejected' }
       return mapped(executed, list)

@@ -3,11 +3,11 @@ import { dial } from '../../../../dist/doors/outbound.js'
 import { type Reply, RespClient } from '../../../../dist/resp/resp-client.js'
 import type { Login, Member } from '../cluster/member.js'
 import type { Answer } from '../judge/operations.js'
-import { within } from './deadline.js'
+import { withTimeout } from './deadline.js'
 import type { Tally } from './tally.js'
 
 /** Reply timeout. It is longer than a node's own wait for a leader, so that the client receives the node's error. */
-const ANSWER_MS = 8_000
+const REPLY_TIMEOUT_MS = 8_000
 const CONNECT_MS = 2_000
 
 /** Error prefixes that guarantee the command was not applied. */
@@ -33,7 +33,7 @@ export class RespCaller {
     const connecting = RespClient.over(dial(trust, { address: { host, port }, id }))
     let client: RespClient
     try {
-      client = await within(CONNECT_MS, connecting)
+      client = await withTimeout(CONNECT_MS, connecting)
     } catch {
       connecting.then(
         (late) => late.close(),
@@ -43,16 +43,16 @@ export class RespCaller {
     }
     const caller = new RespCaller(client, tally)
     if (login === null) return caller
-    const answer = await caller.ask('AUTH', login.name, login.password)
+    const answer = await caller.send('AUTH', login.name, login.password)
     if (answer.outcome === 'ok') return caller
     caller.close()
     return null
   }
 
-  async ask(...args: readonly string[]): Promise<Answer<Reply>> {
+  async send(...args: readonly string[]): Promise<Answer<Reply>> {
     if (this.isBroken) return { outcome: 'rejected' }
     try {
-      return this.#meaning(args, await within(ANSWER_MS, this.#client.call(...args)))
+      return this.#classify(args, await withTimeout(REPLY_TIMEOUT_MS, this.#client.call(...args)))
     } catch {
       // Without a reply, the outcome is unknown. Close the connection so that a late reply isn't matched to the next
       // call.
@@ -66,12 +66,12 @@ export class RespCaller {
     this.#client.close()
   }
 
-  #meaning(args: readonly string[], reply: Reply): Answer<Reply> {
+  #classify(args: readonly string[], reply: Reply): Answer<Reply> {
     if (!(reply instanceof Error)) return { outcome: 'ok', output: reply }
     const [word = ''] = reply.message.split(' ')
     if (UNKNOWN.includes(word)) return { outcome: 'unknown' }
     const isKnown = REJECTED.includes(word) || reply.message.startsWith(NOT_QUEUED)
-    if (!isKnown) this.#tally.surprise(`${args.join(' ')} was answered with: ${reply.message}`)
+    if (!isKnown) this.#tally.recordUnexpected(`${args.join(' ')} was answered with: ${reply.message}`)
     return { outcome: 'rejected' }
   }
 }

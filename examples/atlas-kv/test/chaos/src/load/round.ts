@@ -14,8 +14,8 @@ export class Round {
   readonly keys: RoundKeys
   readonly history: History
   readonly #tally: Tally
-  #underWay = 0
-  #whenQuiet: (() => void) | null = null
+  #inFlight = 0
+  #onIdle: (() => void) | null = null
 
   constructor(options: { readonly number: number; readonly path: string; readonly tally: Tally }) {
     this.keys = keysOf(options.number)
@@ -25,12 +25,12 @@ export class Round {
 
   /** Runs a client action in this round. The round can't close until the action has finished. */
   async during<T>(work: () => Promise<T>): Promise<T> {
-    this.#underWay += 1
+    this.#inFlight += 1
     try {
       return await work()
     } finally {
-      this.#underWay -= 1
-      if (this.#underWay === 0) this.#whenQuiet?.()
+      this.#inFlight -= 1
+      if (this.#inFlight === 0) this.#onIdle?.()
     }
   }
 
@@ -50,7 +50,7 @@ export class Round {
    * round.
    */
   async close(): Promise<void> {
-    if (this.#underWay > 0) await new Promise<void>((resolve) => (this.#whenQuiet = resolve))
+    if (this.#inFlight > 0) await new Promise<void>((resolve) => (this.#onIdle = resolve))
     await this.history.close()
   }
 }

@@ -5,7 +5,7 @@ import { Pauses, type PauseSummary } from './pauses.js'
 /** Length of an availability slot. A slot counts as available if a write was acknowledged during it. */
 const SLOT_MS = 100
 /** Maximum number of unexpected responses to keep. */
-const MOST_SURPRISES = 20
+const MAX_UNEXPECTED = 20
 
 /** Workload statistics for a run. */
 export interface LoadSummary {
@@ -25,7 +25,7 @@ export interface LoadSummary {
 export class Tally {
   readonly #outcomes = { ok: 0, rejected: 0, unknown: 0 }
   /** Descriptions of undocumented responses. */
-  readonly surprises: string[] = []
+  readonly unexpected: string[] = []
   readonly pauses = new Pauses()
   acknowledgedWrites = 0
   #scripts = 0
@@ -49,8 +49,8 @@ export class Tally {
     this.#slots += 1
   }
 
-  surprise(text: string): void {
-    if (this.surprises.length < MOST_SURPRISES) this.surprises.push(text)
+  recordUnexpected(text: string): void {
+    if (this.unexpected.length < MAX_UNEXPECTED) this.unexpected.push(text)
   }
 
   get operations(): number {

@@ -6,9 +6,9 @@ import { once } from 'node:events'
 const INSIDE = 'HELIOS_CHAOS_ISOLATED'
 const NAMESPACES = ['--user', '--map-root-user', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc']
 /** Probe command that exercises the capabilities the run will need. */
-const ATTEMPT =
+const PROBE_COMMAND =
   'mount -t tmpfs tmpfs /run && ip netns add probe && ip link add probe type veth peer name eth0 netns probe'
-const ATTEMPT_MS = 10_000
+const PROBE_TIMEOUT_MS = 10_000
 
 export function isIsolated(): boolean {
   return process.env[INSIDE] !== undefined
@@ -17,8 +17,8 @@ export function isIsolated(): boolean {
 /** Returns the reason namespaces are unavailable on this machine, or null if they are available. */
 export function whyNotIsolated(): string | null {
   if (process.platform !== 'linux') return 'only Linux has network namespaces'
-  const options = { encoding: 'utf8', timeout: ATTEMPT_MS } as const
-  const { status, error, stderr } = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', ATTEMPT], options)
+  const options = { encoding: 'utf8', timeout: PROBE_TIMEOUT_MS } as const
+  const { status, error, stderr } = spawnSync('unshare', [...NAMESPACES, 'sh', '-c', PROBE_COMMAND], options)
   if (status === 0) return null
   return error?.message ?? (stderr.trim().split('\n').at(-1) || `unshare ended with ${status}`)
 }

@@ -3,13 +3,13 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import type { Member } from '../cluster/member.js'
-import type { Disturbance, Link, Network, Place } from './network.js'
+import type { LinkFault, Link, Network, NodeAttachment } from './network.js'
 
 const HUB = 'hub'
 const HUB_ADDRESS = '10.213.77.254/24'
-const NOBODY = '02:00:00:00:00:ff'
+const BLACKHOLE_MAC = '02:00:00:00:00:ff'
 /** How long a slow link stays up between outages, in ms. */
-const PASSING_MS = 100
+const LINK_UP_MS = 100
 
 const run = promisify(execFile)
 
@@ -20,7 +20,7 @@ export function isolatedMembers(ids: readonly string[]): readonly Member[] {
 
 export class Namespaces implements Network {
   readonly #members: readonly Member[]
-  readonly #disturbances = new Set<Disturbance>()
+  readonly #faults = new Set<LinkFault>()
   /** Links that are currently cut, as `from to`. */
   #cut = new Set<string>()
   #changing: Promise<void> = Promise.resolve()
@@ -38,7 +38,7 @@ export class Namespaces implements Network {
     await ip(`link set ${HUB} up`)
     for (const [at, { id, host }] of members.entries()) {
       await ip(`netns add ${id}`)
-      await ip(`link add to-${at} type veth peer name eth0 address ${hardwareOf(at)} netns ${id}`)
+      await ip(`link add to-${at} type veth peer name eth0 address ${macAddressOf(at)} netns ${id}`)
       await ip(`link set to-${at} master ${HUB} up`)
       await ip(`-n ${id} link set lo up`)
       await ip(`-n ${id} addr add ${host}/24 dev eth0`)
@@ -46,21 +46,21 @@ export class Namespaces implements Network {
     }
     const network = new Namespaces(members)
     for (const from of members) {
-      for (const to of members) if (to !== from) await network.#direct({ from: from.id, to: to.id }, true)
+      for (const to of members) if (to !== from) await network.#setLink({ from: from.id, to: to.id }, true)
     }
     return network
   }
 
-  place(id: string): Place {
+  place(id: string): NodeAttachment {
     return { runner: ['nsenter', `--net=/run/netns/${id}`], detours: {} }
   }
 
-  async disturb(disturbance: Disturbance): Promise<() => Promise<void>> {
-    this.#disturbances.add(disturbance)
+  async injectFault(disturbance: LinkFault): Promise<() => Promise<void>> {
+    this.#faults.add(disturbance)
     await this.#apply()
     const flapping = disturbance.isCut ? null : this.#flap(disturbance)
     return async () => {
-      this.#disturbances.delete(disturbance)
+      this.#faults.delete(disturbance)
       await flapping
       await this.#apply()
     }
@@ -72,43 +72,43 @@ export class Namespaces implements Network {
   }
 
   /** Simulates a slow link by cutting it intermittently, because TCP retransmits the dropped packets later. */
-  async #flap(slow: Disturbance): Promise<void> {
-    const gap: Disturbance = { ...slow, isCut: true }
-    while (this.#disturbances.has(slow)) {
-      this.#disturbances.add(gap)
+  async #flap(slow: LinkFault): Promise<void> {
+    const gap: LinkFault = { ...slow, isCut: true }
+    while (this.#faults.has(slow)) {
+      this.#faults.add(gap)
       await this.#apply()
       await new Promise((resolve) => setTimeout(resolve, slow.delayMs))
-      this.#disturbances.delete(gap)
+      this.#faults.delete(gap)
       await this.#apply()
-      await new Promise((resolve) => setTimeout(resolve, PASSING_MS))
+      await new Promise((resolve) => setTimeout(resolve, LINK_UP_MS))
     }
   }
 
   /** Updates the links to reflect all active disturbances. Updates are serialized. */
   #apply(): Promise<void> {
     this.#changing = this.#changing.then(async () => {
-      const links = [...this.#disturbances].filter(({ isCut }) => isCut).flatMap((each) => each.links)
+      const links = [...this.#faults].filter(({ isCut }) => isCut).flatMap((each) => each.links)
       const cut = new Set(links.map(({ from, to }) => `${from} ${to}`))
       const changed = [...cut, ...this.#cut].filter((name) => cut.has(name) !== this.#cut.has(name))
       this.#cut = cut
       await Promise.all(
         changed.map((name) => {
           const [from = '', to = ''] = name.split(' ')
-          return this.#direct({ from, to }, !cut.has(name))
+          return this.#setLink({ from, to }, !cut.has(name))
         }),
       )
     })
     return this.#changing
   }
 
-  async #direct({ from, to }: Link, passes: boolean): Promise<void> {
+  async #setLink({ from, to }: Link, passes: boolean): Promise<void> {
     const at = this.#members.findIndex(({ id }) => id === to)
-    const hardware = passes ? hardwareOf(at) : NOBODY
+    const hardware = passes ? macAddressOf(at) : BLACKHOLE_MAC
     await ip(`-n ${from} neigh replace ${this.#members[at]?.host} lladdr ${hardware} dev eth0 nud permanent`)
   }
 }
 
-function hardwareOf(at: number): string {
+function macAddressOf(at: number): string {
   return `02:00:00:00:00:0${at + 1}`
 }
 

@@ -7,7 +7,7 @@ export interface Link {
 }
 
 /** A network fault on a set of links. Several may be active at the same time. */
-export interface Disturbance {
+export interface LinkFault {
   readonly links: readonly Link[]
   /** Whether all traffic is silently dropped. */
   readonly isCut: boolean
@@ -16,14 +16,14 @@ export interface Disturbance {
 }
 
 /** How a node's process is attached to the network. */
-export interface Place {
+export interface NodeAttachment {
   readonly runner: readonly string[]
   readonly detours: Readonly<Record<number, number>>
 }
 
 export interface Network {
-  place(id: string): Place
+  place(id: string): NodeAttachment
   /** Applies a network fault and resolves with a function that heals it. */
-  disturb(disturbance: Disturbance): Promise<() => Promise<void>>
+  injectFault(disturbance: LinkFault): Promise<() => Promise<void>>
   close(): Promise<void>
 }

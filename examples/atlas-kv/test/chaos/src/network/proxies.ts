@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import type { Member } from '../cluster/member.js'
-import type { Disturbance, Link, Network, Place } from './network.js'
+import type { LinkFault, Link, Network, NodeAttachment } from './network.js'
 
 const HOST = '127.0.0.1'
 
@@ -11,8 +11,8 @@ export class Proxies implements Network {
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
   /** For each dialing node, a map from target port to proxy port. */
-  readonly #detours = new Map<string, Record<number, number>>()
-  readonly #disturbances = new Set<Disturbance>()
+  readonly #redirects = new Map<string, Record<number, number>>()
+  readonly #faults = new Set<LinkFault>()
   /** Callbacks waiting for a cut link to heal. */
   readonly #waiting = new Set<() => void>()
 
@@ -27,14 +27,14 @@ export class Proxies implements Network {
     return proxies
   }
 
-  place(id: string): Place {
-    return { runner: [], detours: this.#detours.get(id) ?? {} }
+  place(id: string): NodeAttachment {
+    return { runner: [], detours: this.#redirects.get(id) ?? {} }
   }
 
-  async disturb(disturbance: Disturbance): Promise<() => Promise<void>> {
-    this.#disturbances.add(disturbance)
+  async injectFault(disturbance: LinkFault): Promise<() => Promise<void>> {
+    this.#faults.add(disturbance)
     return async () => {
-      this.#disturbances.delete(disturbance)
+      this.#faults.delete(disturbance)
       for (const wake of this.#waiting) wake()
       this.#waiting.clear()
     }
@@ -51,17 +51,17 @@ export class Proxies implements Network {
     server.listen(0, HOST)
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
-    this.#detours.set(link.from, { ...this.#detours.get(link.from), [target]: port })
+    this.#redirects.set(link.from, { ...this.#redirects.get(link.from), [target]: port })
   }
 
   async #join(link: Link, near: Socket, target: number): Promise<void> {
     this.#watch(near)
-    await this.#passage(link)
+    await this.#waitForLink(link)
     if (near.destroyed) return
     const far = connect({ host: HOST, port: target, allowHalfOpen: true })
     this.#watch(far)
     const back = { from: link.to, to: link.from }
-    await Promise.all([this.#carry(link, near, far), this.#carry(back, far, near)])
+    await Promise.all([this.#forward(link, near, far), this.#forward(back, far, near)])
   }
 
   #watch(socket: Socket): void {
@@ -72,27 +72,27 @@ export class Proxies implements Network {
   }
 
   /** Forwards data until the source closes. The close or error must also cross the link, so it is delayed like data. */
-  async #carry(link: Link, source: Socket, sink: Socket): Promise<void> {
+  async #forward(link: Link, source: Socket, sink: Socket): Promise<void> {
     try {
       for await (const piece of source) {
-        await this.#passage(link)
+        await this.#waitForLink(link)
         await new Promise((resolve) => sink.write(piece as Buffer, resolve))
       }
-      await this.#passage(link)
+      await this.#waitForLink(link)
       sink.end()
     } catch {
-      await this.#passage(link)
+      await this.#waitForLink(link)
       sink.destroy()
     }
   }
 
-  async #passage(link: Link): Promise<void> {
+  async #waitForLink(link: Link): Promise<void> {
     const delayMs = Math.max(0, ...this.#on(link).map((each) => each.delayMs))
     if (delayMs > 0) await new Promise((resolve) => setTimeout(resolve, delayMs))
     while (this.#on(link).some(({ isCut }) => isCut)) await new Promise<void>((resolve) => this.#waiting.add(resolve))
   }
 
-  #on({ from, to }: Link): readonly Disturbance[] {
-    return [...this.#disturbances].filter(({ links }) => links.some((link) => link.from === from && link.to === to))
+  #on({ from, to }: Link): readonly LinkFault[] {
+    return [...this.#faults].filter(({ links }) => links.some((link) => link.from === from && link.to === to))
   }
 }

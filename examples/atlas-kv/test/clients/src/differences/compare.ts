@@ -4,7 +4,7 @@ import { oneLine } from '../../../../dist/log/one-line.js'
 import { isX86 } from './redis-server.js'
 
 /** Sends a command and resolves with the raw reply as a latin-1 string. */
-export type Ask = (args: readonly Buffer[]) => string | Promise<string>
+export type SendCommand = (args: readonly Buffer[]) => string | Promise<string>
 
 export interface Compared {
   /** Both replies, or null if the command was skipped because the servers could diverge after it. */
@@ -25,13 +25,13 @@ const REFUSED_IN_TRANSACTION = '-ERR Command not allowed inside a transaction\r\
 
 /** Compares replies, using one connection to each server. */
 export class Comparison {
-  readonly #atlas: Ask
-  readonly #redis: Ask
+  readonly #atlas: SendCommand
+  readonly #redis: SendCommand
   #isOpen = false
   /** Whether the open transaction has queued a command that returns a TTL or an expiry time. */
   #hasTimes = false
 
-  constructor(atlas: Ask, redis: Ask) {
+  constructor(atlas: SendCommand, redis: SendCommand) {
     this.#atlas = atlas
     this.#redis = redis
   }
@@ -47,7 +47,7 @@ export class Comparison {
 
   async send(command: readonly string[]): Promise<Compared> {
     const name = command[0]?.toLowerCase() ?? ''
-    if (name === 'watch' && !this.#isOpen && (await this.#watchesNothing(command)))
+    if (name === 'watch' && !this.#isOpen && (await this.#watchesMissingKey(command)))
       return { replies: null, reason: MISSING_WATCHED }
     if (name === 'incrbyfloat' && !isX86) return { replies: null, reason: OTHER_FLOATS }
     const args = command.map((word) => Buffer.from(word, 'latin1'))
@@ -67,7 +67,7 @@ export class Comparison {
   }
 
   /** Whether any of the keys in a WATCH command doesn't exist. */
-  async #watchesNothing(command: readonly string[]): Promise<boolean> {
+  async #watchesMissingKey(command: readonly string[]): Promise<boolean> {
     for (const key of command.slice(1))
       if ((await this.#redis([Buffer.from('EXISTS'), Buffer.from(key, 'latin1')])) === ':0\r\n') return true
     return false

@@ -17,15 +17,15 @@ local count = redis.call('incr', KEYS[1])
 redis.call('set', KEYS[2], count, 'EX', 600)
 return count`
 
-interface Way {
+interface IncrementStrategy {
   readonly options: Pick<ClusterOptions, 'retryDelayOnFailover'>
   readonly repeats: boolean
   increment(client: Cluster, key: string): Promise<unknown>
 }
 
-const incr: Way['increment'] = (client, key) => client.incr(key)
+const incr: IncrementStrategy['increment'] = (client, key) => client.incr(key)
 
-function counter(how: string, { options, repeats, increment }: Way): Trial {
+function counter(how: string, { options, repeats, increment }: IncrementStrategy): Trial {
   return {
     ...{ library, version, tried: `Cluster: INCR under kills, ${how}` },
     async run(cluster) {

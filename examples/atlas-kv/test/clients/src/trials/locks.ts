@@ -37,7 +37,7 @@ async function contend(contenders: readonly Acquire[]): Promise<void> {
  * Checks mutual exclusion before the leader is killed and while it is down.
  * @param of - creates a contender from its own client
  */
-async function exclude(cluster: TrialCluster, of: (client: Redis) => Acquire): Promise<string> {
+async function checkMutualExclusion(cluster: TrialCluster, of: (client: Redis) => Acquire): Promise<string> {
   const port = await cluster.followerPort()
   const clients = Array.from({ length: CONTENDERS }, () => new Redis({ port }))
   try {
@@ -58,7 +58,7 @@ export const LOCKS: readonly Trial[] = [
     version: () => packageVersion('redlock'),
     tried,
     run: (cluster) =>
-      exclude(cluster, (client) => {
+      checkMutualExclusion(cluster, (client) => {
         const redlock = new Redlock([client], { retryCount: LOCK_MS / RETRY_MS, retryDelay: RETRY_MS })
         return async () => {
           const lock = await redlock.lock('redlock', LOCK_MS)
@@ -71,7 +71,7 @@ export const LOCKS: readonly Trial[] = [
     version: () => packageVersion('redis-semaphore'),
     tried,
     run: (cluster) =>
-      exclude(cluster, (client) => {
+      checkMutualExclusion(cluster, (client) => {
         const mutex = new Mutex(client, 'mutex', {
           lockTimeout: LOCK_MS,
           acquireTimeout: LOCK_MS,

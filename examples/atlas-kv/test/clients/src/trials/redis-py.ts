@@ -7,8 +7,8 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { COUNTERS, Counting } from '../counting.js'
-import type { TrialCluster, Writing } from '../trial-cluster.js'
+import { COUNTERS, IncrementChecker } from '../counting.js'
+import type { TrialCluster, KeyWriter } from '../trial-cluster.js'
 import { NotTried, type Trial } from '../trial.js'
 
 const VERSION = '8.2.1'
@@ -38,7 +38,7 @@ export async function redisPyVersion(): Promise<string> {
 }
 
 /** Runs the Python program to completion. On failure, rejects with the last line of its stderr. */
-async function finish(...args: readonly (string | number)[]): Promise<void> {
+async function runToCompletion(...args: readonly (string | number)[]): Promise<void> {
   const program = (await python) ?? ''
   await run(program, [PROGRAM, ...args.map(String)]).catch((error: { stderr?: string }) => {
     throw new Error(error.stderr?.trim().split('\n').at(-1) ?? String(error))
@@ -49,7 +49,7 @@ async function finish(...args: readonly (string | number)[]): Promise<void> {
 export async function writeWithPython(
   protocol: 2 | 3,
   { ports, security }: Pick<TrialCluster, 'ports' | 'security'>,
-): Promise<Writing> {
+): Promise<KeyWriter> {
   const login = security && {
     ATLAS_TRIAL_CA: join(security.certificates, 'ca.crt'),
     ATLAS_TRIAL_PASSWORD: security.password,
@@ -57,7 +57,7 @@ export async function writeWithPython(
   const acknowledged: string[] = []
   const errors = new Map<string, number>()
   const note = (text: string): void => void errors.set(text, (errors.get(text) ?? 0) + 1)
-  const end = await begin(['cluster', protocol, ...ports], { ...login }, (line) => {
+  const end = await startProgram(['cluster', protocol, ...ports], { ...login }, (line) => {
     if (line.startsWith('ok ')) acknowledged.push(line.slice(3))
     else note(line.slice('error '.length))
   })
@@ -65,11 +65,11 @@ export async function writeWithPython(
 }
 
 /** Starts the Python program and resolves with a function that stops it. */
-async function begin(
+async function startProgram(
   args: readonly (string | number)[],
   variables: NodeJS.ProcessEnv,
   onLine: (line: string) => void,
-): Promise<Writing['end']> {
+): Promise<KeyWriter['end']> {
   const child = spawn((await python) ?? '', [PROGRAM, ...args.map(String)], { env: { ...process.env, ...variables } })
   createInterface({ input: child.stdout }).on('line', onLine)
   // Discard the library's log output during failover.
@@ -85,9 +85,9 @@ const counter = (repeats: boolean): Trial => ({
   ...{ library: 'redis-py, RESP3', version: redisPyVersion },
   tried: `RedisCluster: INCR under kills, ${repeats ? 'by default' : 'retry=Retry(NoBackoff(), 0)'}`,
   async run(cluster) {
-    const counting = new Counting()
+    const counting = new IncrementChecker()
     const args = [repeats ? 'count' : 'count-once', 3, ...cluster.ports]
-    const end = await begin(args, { ATLAS_TRIAL_COUNTERS: String(COUNTERS) }, (line) => {
+    const end = await startProgram(args, { ATLAS_TRIAL_COUNTERS: String(COUNTERS) }, (line) => {
       const [outcome, key = '', ...rest] = line.split(' ')
       if (outcome === 'ok') counting.answered(key, Number(rest[0]))
       else counting.failed(key, rest.join(' '))
@@ -103,7 +103,7 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
       ...{ library, version: redisPyVersion },
       tried: 'a value, a pipeline, WATCH and SCAN on each node',
       async run({ ports }) {
-        await finish('plain', protocol, ...ports)
+        await runToCompletion('plain', protocol, ...ports)
         return `${ports.length} nodes`
       },
     },
@@ -111,7 +111,7 @@ const trialsOf = (protocol: 2 | 3): readonly Trial[] => {
       ...{ library, version: redisPyVersion },
       tried: 'lock(): one of six threads on three nodes at a time',
       async run({ ports }) {
-        await finish('lock', protocol, ...ports)
+        await runToCompletion('lock', protocol, ...ports)
         return 'never two'
       },
     },

@@ -4,11 +4,11 @@ import { createCluster } from 'redis'
 import { writeKeys } from '../key-writer.js'
 import { packageVersion } from '../package-version.js'
 import type { Trial } from '../trial.js'
-import { TrialCluster, type Writing } from '../trial-cluster.js'
+import { TrialCluster, type KeyWriter } from '../trial-cluster.js'
 import { redisPyVersion, writeWithPython } from './redis-py.js'
 
 interface Connected {
-  readonly writing: Writing
+  readonly writing: KeyWriter
   readonly close: () => void
 }
 
