@@ -1,4 +1,4 @@
 // The echo server for the round-trip baseline. It runs in a separate process, like a peer.
-import { serveEcho } from './anchors.js'
+import { serveEcho } from './baselines.js'
 
 serveEcho()

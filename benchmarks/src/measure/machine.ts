@@ -1,7 +1,7 @@
 // Collects the machine information included in every result: hardware, background load and baseline latencies. These
 // explain why ratios between systems vary from one kind of machine to another.
 import { type Conditions, idleConditions } from '../report/conditions.js'
-import { measureBaselines } from './anchors.js'
+import { measureBaselines } from './baselines.js'
 import type { Progress } from './rounds.js'
 
 const BASELINE_SECONDS = 0.3

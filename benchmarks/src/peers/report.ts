@@ -1,5 +1,5 @@
 // Builds the comparison report: each system's results, and the ratios of ours to the others.
-import { type Baselines, baselineTable } from '../measure/anchors.js'
+import { type Baselines, baselineTable } from '../measure/baselines.js'
 import type { Conditions } from '../report/conditions.js'
 import type { Report, Table } from '../report/report.js'
 import { summaryCells } from '../measure/rounds.js'

@@ -1,7 +1,7 @@
 // Runs the comparison. Each system is started once and warmed up. Each round then measures the hardware baselines, and
 // each system with each of its workloads while the others are paused. Every other round runs in reverse order, so that
 // machine drift affects all systems equally. A system that fails is skipped from then on.
-import { type Baselines, measureBaselines } from '../measure/anchors.js'
+import { type Baselines, measureBaselines } from '../measure/baselines.js'
 import { orderForRound, type Progress } from '../measure/rounds.js'
 import { errorText } from '../base/error-text.js'
 import { type Comparison, type SystemName, systemsOf, workloadName, workloadsOf } from './comparisons.js'

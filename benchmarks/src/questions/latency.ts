@@ -2,7 +2,7 @@
 // multiple of the machine's lower bound: one durable write plus one round trip, measured just before. bare-node shows
 // how close three Node processes can get to that bound.
 import { join } from 'node:path'
-import { type Baselines, baselineTable, lowerBoundUs, measureBaselines } from '../measure/anchors.js'
+import { type Baselines, baselineTable, lowerBoundUs, measureBaselines } from '../measure/baselines.js'
 import { BareCluster } from '../cluster/bare-cluster.js'
 import type { IoTraceCalls } from '../cluster/calls.js'
 import type { Child } from '../cluster/child.js'

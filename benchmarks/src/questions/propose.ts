@@ -1,6 +1,6 @@
 // Measures proposal throughput and latency with each store: three nodes, either in separate processes over TCP or in
 // one process over the memory transport. Disk and loopback baselines are included for comparison.
-import { type Baselines, baselineTable, measureBaselines } from '../measure/anchors.js'
+import { type Baselines, baselineTable, measureBaselines } from '../measure/baselines.js'
 import { Cluster, type Placement } from '../cluster/cluster.js'
 import type { OptionsOf } from './options.js'
 import { orderForRound, Loads, type Progress, type Result } from '../measure/rounds.js'

@@ -1,7 +1,7 @@
 // Entry point of helios-atlasd: runs one server, configured by flags, the environment and a configuration file.
 import { Access } from './access/access.js'
 import { type AtlasOptions, atlasHelp } from './config/options.js'
-import { raftLogAdapter } from './log/raft-words.js'
+import { raftLogAdapter } from './log/raft-log-adapter.js'
 import { textLogger } from './log/text-logger.js'
 import { AtlasService } from './server/atlas-service.js'
 import { serverStorage } from './node/storage.js'

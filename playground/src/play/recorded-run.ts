@@ -3,9 +3,9 @@
 import { TraceReplay } from '../../../dist/testing/flight/trace-replay.js'
 import type { TraceHeader } from '../../../dist/testing/trace/format.js'
 import { openTrace, type TraceLine } from '../../../dist/testing/trace/trace-lines.js'
-import { Timeline } from '../story/chronicle.js'
+import { Timeline } from '../story/timeline.js'
 import type { SafetyViolation, Moment } from '../story/moment.js'
-import { FlightTracker } from './flight-book.js'
+import { FlightTracker } from './flight-tracker.js'
 import { nodeNames, type Run } from './run.js'
 
 /** Number of lines to read before yielding to the browser. */

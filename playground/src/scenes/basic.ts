@@ -1,5 +1,5 @@
 // The introductory scenes: an election, a command, a lost leader, a partition, a snapshot.
-import type { ClusterAction } from '../world/deed.js'
+import type { ClusterAction } from '../world/cluster-action.js'
 import type { World } from '../world/world.js'
 import { after, committedEverywhere, followersOf, leaderOf, leads, type Scene } from './scene.js'
 

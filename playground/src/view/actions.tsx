@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { NodeView } from '../story/moment.js'
-import type { PageState } from './desk.js'
+import type { PageState } from './page-state.js'
 
 const [SLOW_MS, USUAL_MS] = [80, 12]
 let commands = 0

@@ -2,7 +2,7 @@
 import { useMemo } from 'preact/hooks'
 import type { VNode } from 'preact'
 import { Actions } from './actions.js'
-import type { PageState } from './desk.js'
+import type { PageState } from './page-state.js'
 import { Headline } from './headline.js'
 import { Legend } from './legend.js'
 import { Logs } from './logs.js'

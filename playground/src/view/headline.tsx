@@ -1,7 +1,7 @@
 // The summary above the ring: who leads and why, or which rule is broken, and how much is committed.
 import type { VNode } from 'preact'
 import type { SafetyViolation, Moment, NodeView } from '../story/moment.js'
-import { list } from '../story/words.js'
+import { list } from '../story/narration.js'
 
 export function Headline({
   moment,

@@ -1,7 +1,7 @@
 // Mounts the page and runs its animation loop.
 import { render } from 'preact'
 import { App } from './app.js'
-import { PageState } from './desk.js'
+import { PageState } from './page-state.js'
 
 /** Cap on the time per frame, in seconds, so that the run doesn't jump after the browser has paused the tab. */
 const MAX_FRAME_S = 0.1

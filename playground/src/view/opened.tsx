@@ -3,7 +3,7 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { BUGS } from '../../../dist/testing/bugs/index.js'
-import type { PageState, Opened } from './desk.js'
+import type { PageState, Opened } from './page-state.js'
 import { ViolationLine } from './story.js'
 
 const SOURCES = { sim: 'npm run sim', simulate: 'simulate', playground: 'this page' }

@@ -2,7 +2,7 @@
 import type { Message } from 'helios-raft/core'
 import type { VNode } from 'preact'
 import type { Flight } from '../world/network.js'
-import { type Position, RADIUS } from './places.js'
+import { type Position, RADIUS } from './positions.js'
 
 /** Space between the two directions of a link. */
 const LANE_OFFSET = 6

@@ -2,8 +2,8 @@
 import type { VNode } from 'preact'
 import { SCENES } from '../scenes/index.js'
 import { textOf } from '../scenes/scene.js'
-import { FEWEST_NODES, MOST_NODES } from './address.js'
-import type { PageState } from './desk.js'
+import { FEWEST_NODES, MOST_NODES } from './fragment.js'
+import type { PageState } from './page-state.js'
 
 export function ScenePicker({ desk }: { readonly desk: PageState }): VNode {
   const { opened, live } = desk

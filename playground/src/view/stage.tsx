@@ -2,9 +2,9 @@
 import type { VNode } from 'preact'
 import { flightsAt } from '../play/run.js'
 import type { Cuts, NodeView } from '../story/moment.js'
-import type { PageState } from './desk.js'
+import type { PageState } from './page-state.js'
 import { Packet } from './packet.js'
-import { positionsOf, type Position, RADIUS } from './places.js'
+import { positionsOf, type Position, RADIUS } from './positions.js'
 
 const RING = RADIUS + 8
 /** With less than this share of its election timeout left, a node's ring changes colour. */

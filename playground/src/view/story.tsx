@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { SafetyViolation, Moment, Narration } from '../story/moment.js'
 import { ruleOf } from './checks.js'
-import type { PageState } from './desk.js'
+import type { PageState } from './page-state.js'
 
 const MAX_LINES = 60
 

@@ -1,6 +1,6 @@
 // The playback controls: run, pause, step, back and speed.
 import type { VNode } from 'preact'
-import type { PageState } from './desk.js'
+import type { PageState } from './page-state.js'
 
 const SPEEDS: readonly (readonly [number, string])[] = [
   [15, 'very slow'],

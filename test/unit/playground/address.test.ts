@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { fragmentOf, parseFragment } from '../../../playground/src/view/address.js'
+import { fragmentOf, parseFragment } from '../../../playground/src/view/fragment.js'
 import { SCENES } from '../../../playground/src/scenes/index.js'
 
 const settingsIn = (hash: string) => {

@@ -6,7 +6,7 @@ import { errorText } from '../log/error-text.js'
 import type { Credential } from './credential.js'
 import { digestOf } from './credential.js'
 import { type Credentials, DEFAULT_USER, readCredentials } from './credentials.js'
-import { LoginThrottle } from './guesses.js'
+import { LoginThrottle } from './login-throttle.js'
 import type { Identity } from './rights.js'
 
 /** Poll interval for the password files. File system events are unreliable across network mounts and containers. */

@@ -6,10 +6,10 @@ import { isRaftError, RaftError } from 'helios-raft'
 import { addressOf, isWildcard } from '../config/values.js'
 import { UsageError } from '../config/usage-error.js'
 import { badRequest, HttpError } from './http-error.js'
-import { NodeClient } from '../doors/node-client.js'
+import { NodeClient } from '../net/node-client.js'
 import { addressesOf } from '../node/addresses.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
-import { forwardToLeader, LIST_TIMEOUT_MS } from './ask-leader.js'
+import { forwardToLeader, LIST_TIMEOUT_MS } from './forward-to-leader.js'
 import { type ClusterView, clusterView } from './node-view.js'
 
 /** The RaftNode methods that admin requests use. */

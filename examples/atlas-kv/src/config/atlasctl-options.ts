@@ -14,7 +14,7 @@ import { HELP_FLAG, parseFlags, quote, VERSION_FLAG } from './flags.js'
 import { loginOf } from './login-options.js'
 import { type DumpCommand, LOG_COMMAND, resolveLogCommand, type VerifyCommand } from './log-options.js'
 import { OPERATOR_COMMANDS, type OperatorCommand, resolveOperatorCommand } from './operator-options.js'
-import { longName } from './output-form.js'
+import { longName } from './output-format.js'
 import { RECOVER_COMMAND, type RecoverCommand, resolveRecoverCommand } from './recover-options.js'
 import { UsageError } from './usage-error.js'
 

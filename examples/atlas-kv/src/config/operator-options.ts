@@ -3,7 +3,7 @@
 import type { CommandUsage, Flags } from './flags.js'
 import { booleanFlag, quote, valueFlag } from './flags.js'
 import { LOGIN_FLAGS, type Login } from './login-options.js'
-import { OUTPUT_FLAG, type OutputFormat, outputFormatOf } from './output-form.js'
+import { OUTPUT_FLAG, type OutputFormat, outputFormatOf } from './output-format.js'
 import { UsageError } from './usage-error.js'
 import type { Address } from './values.js'
 import { addressOf } from './values.js'

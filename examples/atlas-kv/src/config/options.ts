@@ -2,7 +2,7 @@
 // precedence, and validates them against each other. Does no disk or network I/O.
 import type { ReadConsistency } from 'helios-raft'
 import type { LogKind } from 'helios-raft/files'
-import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-forms.js'
+import { LOG_FORMATS, LOG_LEVELS, type LogFormat, type LogLevel } from '../log/line-format.js'
 import { oneLine } from '../log/one-line.js'
 import type { ConfigFile } from './config-file.js'
 import { type DataLimits, maxMemoryOf, maxValueOf } from './data-limits.js'
@@ -18,7 +18,7 @@ import {
   variableOf,
 } from './flags.js'
 import { applyNodeTable } from './node-table.js'
-import { checkRaftAddress, exposureWarnings } from './openings.js'
+import { checkRaftAddress, exposureWarnings } from './exposure.js'
 import { type PasswordSources, passwordSourcesOf, passwordWarnings } from './password-options.js'
 import { resolveJoin, resolvePeers } from './peer-options.js'
 import { configText } from './print-config.js'

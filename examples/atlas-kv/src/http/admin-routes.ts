@@ -3,11 +3,11 @@
 import type { MemberSpec } from 'helios-raft'
 import type { Context, Hono } from 'hono'
 import type { Administration } from '../admin/administration.js'
-import { FORWARDED_BY } from '../admin/ask-leader.js'
+import { FORWARDED_BY } from '../admin/forward-to-leader.js'
 import { addressesOf } from '../node/addresses.js'
 import type { HttpAppOptions } from './app-options.js'
 import { badRequest, HttpError } from '../admin/http-error.js'
-import { allowOnly } from './honours.js'
+import { allowOnly } from './allow-only.js'
 import { bodyOf } from './request-body.js'
 
 /** Maximum body size of an admin request. */

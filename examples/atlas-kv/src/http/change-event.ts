@@ -5,7 +5,7 @@ import type { ByteString } from '../state-machine/byte-string.js'
 import type { Change } from '../state-machine/changes.js'
 import type { ExpiryBranch } from '../state-machine/expiry-tree.js'
 import type { ChangedEntry } from './change-history.js'
-import { keyJson, valueJson } from './kv-answer.js'
+import { keyJson, valueJson } from './kv-json.js'
 
 /** Approximate size of a chunk. */
 const CHUNK_CHARACTERS = 64 * 1024

@@ -2,7 +2,7 @@
 // clients are answered in RESP, so that redis-cli shows what is wrong.
 import { type Server, STATUS_CODES } from 'node:http'
 import type { Socket } from 'node:net'
-import type { ClientFaults } from '../doors/client-faults.js'
+import type { ClientFaults } from '../net/client-faults.js'
 
 const RESP_REFUSAL = '-ERR this port speaks HTTP, not RESP: Redis clients have a port of their own\r\n'
 /** First byte of a TLS connection. */

@@ -4,13 +4,13 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { createAdaptorServer, type HttpBindings } from '@hono/node-server'
 import type { Address } from '../config/values.js'
-import type { TlsTerminator } from '../doors/door.js'
+import type { TlsTerminator } from '../net/tls-terminator.js'
 import type { HttpAppOptions } from './app-options.js'
 import { BACKLOG } from '../node/backlog.js'
 import { TurnBudget } from '../node/turn-budget.js'
 import { watchClientErrors } from './client-errors.js'
 import { createHttpApp } from './http-app.js'
-import { ConnectionSlots } from './places.js'
+import { ConnectionSlots } from './connection-slots.js'
 
 const HEADERS_TIMEOUT_MS = 10_000
 const REQUEST_TIMEOUT_MS = 30_000

@@ -6,7 +6,7 @@ import type { ByteString } from '../state-machine/byte-string.js'
 import type { KeyPart } from '../state-machine/key-table.js'
 import type { KvEntry } from '../state-machine/stored-value.js'
 import type { HttpAppOptions } from './app-options.js'
-import { keyJson, valueJson } from './kv-answer.js'
+import { keyJson, valueJson } from './kv-json.js'
 import { readOptionsOf } from './kv-request.js'
 
 export const LIST_PARAMETERS: readonly string[] = ['prefix', 'after', 'limit']

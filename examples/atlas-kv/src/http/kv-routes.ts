@@ -9,10 +9,10 @@ import { type DeleteCommand, isFailure, type SetCommand, type SetCondition } fro
 import { valueBytes } from '../state-machine/stored-value.js'
 import type { HttpAppOptions } from './app-options.js'
 import { etagOf, names } from './etag.js'
-import { allowOnly } from './honours.js'
+import { allowOnly } from './allow-only.js'
 import { idempotencyKeyOf, write } from './idempotent-write.js'
 import { LIST_PARAMETERS, listKeys } from './key-list.js'
-import { valueJson } from './kv-answer.js'
+import { valueJson } from './kv-json.js'
 import {
   conditionOf,
   isRawType,

@@ -5,9 +5,9 @@ import type { Context, Next } from 'hono'
 import type { Access } from '../access/access.js'
 import type { Identity } from '../access/rights.js'
 import { HttpError } from '../admin/http-error.js'
-import { SignatureVerifier, type Signer } from '../doors/gatekeeper.js'
-import { CHALLENGE_HEADER, SIGNATURE_HEADER, SIGNED } from '../doors/node-client.js'
-import { parseProof } from '../doors/signature.js'
+import { SignatureVerifier, type Signer } from '../net/signature-verifier.js'
+import { CHALLENGE_HEADER, SIGNATURE_HEADER, SIGNED } from '../net/node-client.js'
+import { parseProof } from '../net/signature.js'
 import { bodyOf } from './request-body.js'
 
 /** Only admin requests are signed, and their bodies are small. */

@@ -1,6 +1,6 @@
 // A logger that writes to standard output in the configured format. It never throws or blocks.
 import type { Logger } from 'helios-raft'
-import { formatLine, LOG_LEVELS, type LogFormat, type LogLevel } from './line-forms.js'
+import { formatLine, LOG_LEVELS, type LogFormat, type LogLevel } from './line-format.js'
 import { type LineWriter, lineWriter, makeNonBlocking } from './line-writer.js'
 
 interface TextLoggerOptions {

@@ -1,7 +1,7 @@
 // Runs scripts deterministically, so that every node gets the same result. Each run starts from the same memory image,
 // counts its steps, and sees only its arguments and the results of its calls. Memory is restored between runs, so a
 // script leaves no state behind.
-import { ScriptReplyReader } from './answer-reader.js'
+import { ScriptReplyReader } from './script-reply-reader.js'
 import type { Edition } from './edition.js'
 import { librariesOf } from './libraries/libraries.js'
 import { LuaHost, type ScriptCalls } from './lua-host.js'

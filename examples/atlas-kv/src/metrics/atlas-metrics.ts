@@ -2,10 +2,10 @@
 // maintains.
 import { Counter, Gauge, type Registry } from 'prom-client'
 import type { Access } from '../access/access.js'
-import type { ClientFaults } from '../doors/client-faults.js'
+import type { ClientFaults } from '../net/client-faults.js'
 import type { KvStateMachine } from '../state-machine/kv-state-machine.js'
 import type { RespHost } from '../resp/session.js'
-import type { CertificateExpiry } from '../doors/certificate-ends.js'
+import type { CertificateExpiry } from '../net/certificate-expiry.js'
 
 interface Sources {
   readonly resp: Pick<RespHost, 'counters' | 'sessions' | 'room'>

@@ -4,7 +4,7 @@
 // session if one is free. All connections share a small pool of sessions, because each session costs a log entry and a
 // record on every node.
 import { isRaftError, type Proposed, RaftError, type RaftNode, type Session } from 'helios-raft'
-import { returnsValue, bytesIn } from '../state-machine/answers.js'
+import { returnsValue, bytesIn } from '../state-machine/result-limits.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 
 /** Maximum number of sessions per node. When all are in use, writes share them. */

@@ -2,11 +2,11 @@
 // them through a session, so that it can resend them after a leader change without applying anything twice. A leader
 // doesn't need that overhead: if it loses leadership but stays up, it still learns the outcome of its writes.
 import { isRaftError, type Proposed, RaftError, type RaftNode } from 'helios-raft'
-import { returnsValue } from '../state-machine/answers.js'
+import { returnsValue } from '../state-machine/result-limits.js'
 import type { KvCommand, KvResult } from '../state-machine/command.js'
 import { commandSize } from '../state-machine/command-codec.js'
 import { Admission } from './admission.js'
-import { DataCapacity, NO_LIMITS } from './data-room.js'
+import { DataCapacity, NO_LIMITS } from './data-capacity.js'
 import { ForwardSessions } from './forward-sessions.js'
 import { growthOf } from './growth.js'
 import { SharedTurns } from './shared-turns.js'

@@ -1,5 +1,5 @@
 // Writes the description of a command for COMMAND: ten fields, as in Redis 7.
-import { categoriesOf, tipsOf } from './command-facts.js'
+import { categoriesOf, tipsOf } from './command-metadata.js'
 import { type KeySpec, keySpecsOf } from './command-keys.js'
 import type { CommandSpec } from './command-spec.js'
 import type { ReplyWriter } from './reply-writer.js'

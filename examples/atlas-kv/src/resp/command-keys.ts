@@ -1,7 +1,7 @@
 // Key positions of commands: the key specs that COMMAND reports, and extraction of the keys from a full command.
 import type { Arguments } from './arguments.js'
 import { argument, CommandError } from './arguments.js'
-import { keyUsesOf } from './command-facts.js'
+import { keyUsesOf } from './command-metadata.js'
 import type { CommandSpec } from './command-spec.js'
 
 type KeyedCommand = Pick<CommandSpec, 'name' | 'arity' | 'flags' | 'keys'>

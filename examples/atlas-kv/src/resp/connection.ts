@@ -4,7 +4,7 @@
 //
 //   RespServer → RespConnection → Batch → Inbox (bytes to steps), Writer and Reader (the node), Outbox (replies to bytes)
 import type { Socket } from 'node:net'
-import type { ClientFaults } from '../doors/client-faults.js'
+import type { ClientFaults } from '../net/client-faults.js'
 import { parseEndpoint } from '../node/addresses.js'
 import { Backlog, type OverloadDetector } from './backlog.js'
 import { type Backend, Batch, type Client } from './batch.js'

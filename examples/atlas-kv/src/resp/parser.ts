@@ -2,9 +2,9 @@
 // commands. It checks each length before trusting it (H91), and holds at most one command plus the bytes it was given.
 // An oversized command is read to its end and discarded, so that the connection's other commands still run. It doesn't
 // know what commands mean.
-import { countSimilarCommands } from './alike.js'
-import type { ClientFault } from '../doors/client-faults.js'
-import { GrowableBuffer } from './byte-gatherer.js'
+import { countSimilarCommands } from './similar-commands.js'
+import type { ClientFault } from '../net/client-faults.js'
+import { GrowableBuffer } from './growable-buffer.js'
 import { firstWord, splitInline } from './inline.js'
 import {
   ARGUMENT_COST,

@@ -1,7 +1,7 @@
 // A minimal RESP2 client for the demo: one connection, with replies in call order. In production, use ioredis or
 // node-redis, which reconnect.
 import type { Socket } from 'node:net'
-import { dial } from '../doors/outbound.js'
+import { dial } from '../net/outbound.js'
 import { type Reply, ReplyParser } from './reply-parser.js'
 
 export type { Reply }

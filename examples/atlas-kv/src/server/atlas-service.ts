@@ -5,7 +5,7 @@ import type { Logger } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import { serverStorage } from '../node/storage.js'
 import { AtlasServer, type AtlasServerOptions } from './atlas-server.js'
-import { waitingToJoinAdvice } from './cluster-of-one.js'
+import { waitingToJoinAdvice } from './single-node-warning.js'
 import { leaveCluster, authenticatesLeaders } from './unused-cluster.js'
 
 /** How long to wait for the other cluster to add this node, in ms. */

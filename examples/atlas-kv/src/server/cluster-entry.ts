@@ -5,7 +5,7 @@ import { isRaftError, type Logger, type RaftNode } from 'helios-raft'
 import type { AtlasOptions } from '../config/options.js'
 import type { Peer } from '../config/values.js'
 import { formatAddress, isWildcard, memberAddress } from '../config/values.js'
-import { type BootstrapRecord, readBootstrapRecord, writeBootstrapRecord } from './founding-record.js'
+import { type BootstrapRecord, readBootstrapRecord, writeBootstrapRecord } from './bootstrap-record.js'
 
 /** Retry delay after a failure to write the bootstrap record. */
 const RETRY_MS = 5_000

@@ -2,8 +2,8 @@
 // signed if the cluster has passwords. It is idempotent: an existing member is simply confirmed.
 import type { SigningKey } from '../access/access.js'
 import type { Address } from '../config/values.js'
-import { jsonIn, NodeClient } from '../doors/node-client.js'
-import { isPlainServer, isTlsOnly, tlsReason, type Trust } from '../doors/outbound.js'
+import { jsonIn, NodeClient } from '../net/node-client.js'
+import { isPlainServer, isTlsOnly, tlsReason, type Trust } from '../net/outbound.js'
 import { errorText } from '../log/error-text.js'
 import type { NodeAddresses } from '../node/addresses.js'
 import { requestOverResp, joinRequest } from '../resp/signed-requests.js'

@@ -12,7 +12,7 @@ import { isLoopback } from '../config/values.js'
 import { errorText } from '../log/error-text.js'
 import { existingStorage } from '../node/storage.js'
 import { kvCommandCodec } from '../state-machine/command-codec.js'
-import { BOOTSTRAP_FILE, readBootstrapRecord, syncDirectory } from './founding-record.js'
+import { BOOTSTRAP_FILE, readBootstrapRecord, syncDirectory } from './bootstrap-record.js'
 
 const PAGE_BYTES = 1024 * 1024
 /** The only entries that a node creates in its log directory. */

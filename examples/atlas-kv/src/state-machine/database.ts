@@ -3,7 +3,7 @@
 // readers from then on. Its memory is freed later and incrementally, which is not observable.
 import type { ByteString } from './byte-string.js'
 import type { ChangeListener } from './changes.js'
-import { checksumOf } from './entry-mark.js'
+import { checksumOf } from './entry-checksum.js'
 import { type ExpiryBranch, ExpiryTree } from './expiry-tree.js'
 import { type KeyPart, KeyTable } from './key-table.js'
 import { type KvEntry, type ChecksummedEntry, NEVER } from './stored-value.js'

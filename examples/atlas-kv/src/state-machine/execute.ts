@@ -1,7 +1,7 @@
 // A table of the effect of each log command on the data. A command behaves the same on its own, in a transaction and in
 // a script.
 import { sha1 } from '../lua/sha1.js'
-import { MAX_RESULT_BYTES, returnsValue, bytesIn } from './answers.js'
+import { MAX_RESULT_BYTES, returnsValue, bytesIn } from './result-limits.js'
 import {
   isFailure,
   type KvCommand,
@@ -13,7 +13,7 @@ import {
 } from './command.js'
 import { DATABASES } from './kv-state.js'
 import { countKeys, getMany, listKeys, setMany, setManyAbsent } from './many-keys.js'
-import type { ExecutionContext } from './place.js'
+import type { ExecutionContext } from './execution-context.js'
 import { resultOf, evaluateShortQuery } from './query.js'
 import { scan } from './scan.js'
 import { runScript } from './script.js'

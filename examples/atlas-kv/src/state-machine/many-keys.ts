@@ -1,9 +1,9 @@
 // Multi-key commands, which may take several event loop turns.
-import { MAX_RESULT_BYTES, bytesIn } from './answers.js'
+import { MAX_RESULT_BYTES, bytesIn } from './result-limits.js'
 import type { KvResult } from './command.js'
 import type { ByteString } from './byte-string.js'
 import { globPattern } from './glob.js'
-import type { ExecutionContext } from './place.js'
+import type { ExecutionContext } from './execution-context.js'
 import { allKeys, resultOf } from './query.js'
 import { NEVER, storedValue, valueBytes } from './stored-value.js'
 import type { Work } from './work.js'

@@ -5,7 +5,7 @@ import { editionOf } from '../lua/edition.js'
 import type { ScriptOutcome } from '../lua/lua-machine.js'
 import { luaMachine, luaProgram } from '../lua/lua-programs.js'
 import { ScriptLimitError, type ScriptReply } from '../lua/lua-values.js'
-import { MAX_RESULT_BYTES } from './answers.js'
+import { MAX_RESULT_BYTES } from './result-limits.js'
 import {
   isFailure,
   isOnceResult,
@@ -15,7 +15,7 @@ import {
   type PlainCommand,
   type ScriptCommand,
 } from './command.js'
-import type { ExecutionContext } from './place.js'
+import type { ExecutionContext } from './execution-context.js'
 import { type Arguments, argument, CommandError, databaseAt, wordAt } from './redis/arguments.js'
 import type { DataCommand } from './redis/data-command.js'
 import { DATA_COMMANDS } from './redis/data-commands.js'

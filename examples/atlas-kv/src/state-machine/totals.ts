@@ -1,6 +1,6 @@
 // Totals for a group of keys, so that the whole group can be dropped at once.
 import type { ByteString } from './byte-string.js'
-import { checksumOf } from './entry-mark.js'
+import { checksumOf } from './entry-checksum.js'
 import type { KvEntry, StoredValue } from './stored-value.js'
 
 // These constants determine when a script's writes are rejected, which must be the same on all nodes. Changing one

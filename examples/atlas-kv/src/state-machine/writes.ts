@@ -3,7 +3,7 @@ import type { ExpireCommand, ExpiryTime, KvResult, SetCommand, SimpleCommand } f
 import { MAX_EXPIRY_MS } from './command.js'
 import { addDecimal, stepsToAdd } from './decimal.js'
 import { addInteger, parseInteger } from './integer.js'
-import type { ExecutionContext } from './place.js'
+import type { ExecutionContext } from './execution-context.js'
 import { appended, type KvEntry, NEVER, storedValue, valueBytes } from './stored-value.js'
 
 type Command<Type extends SimpleCommand['type']> = Extract<SimpleCommand, { type: Type }>

@@ -10,7 +10,7 @@ import type { LogStore, SnapshotMeta, SnapshotSink, SnapshotStore } from 'helios
 import { isRaftError, restoreBackup } from 'helios-raft'
 import type { BackupCommand, RestoreCommand } from '../config/backup-options.js'
 import { StartError } from '../config/usage-error.js'
-import { tlsReason } from '../doors/outbound.js'
+import { tlsReason } from '../net/outbound.js'
 import { errorText } from '../log/error-text.js'
 import { storageFor } from '../node/storage.js'
 import { reasonOf } from '../node/start-error.js'

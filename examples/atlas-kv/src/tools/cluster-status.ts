@@ -5,7 +5,7 @@ import type { RaftStatus } from 'helios-raft'
 import { type Address, addressOf } from '../config/values.js'
 import { type FaultToleranceFields, faultToleranceOf } from './deprecated.js'
 import type { AdminClient, MemberRow, NodesResponse } from './admin-client.js'
-import { askForNodes } from './node-answer.js'
+import { askForNodes } from './node-response.js'
 import { askForNodesWithFallback } from './nodes-over-resp.js'
 
 /** Timeout after which a member counts as unresponsive. */

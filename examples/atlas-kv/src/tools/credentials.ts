@@ -4,7 +4,7 @@ import { readSecretFile } from '../access/secret-file.js'
 import type { Login } from '../config/login-options.js'
 import { PASSWORD_FILE_FLAG } from '../config/password-options.js'
 import { StartError } from '../config/usage-error.js'
-import type { Trust } from '../doors/outbound.js'
+import type { Trust } from '../net/outbound.js'
 import { reasonOf } from '../node/start-error.js'
 
 interface Credentials {

@@ -1,7 +1,7 @@
 // `atlasctl get`, `put` and `del`: one key, over HTTP.
 import type { DataCommand } from '../config/data-options.js'
 import { AdminClient } from './admin-client.js'
-import { askFor } from './node-answer.js'
+import { askFor } from './node-response.js'
 
 /** Runs the command. Returns the output, and whether the key existed. Rejects with StartError. */
 export async function accessData(command: DataCommand): Promise<{ text: Buffer; isThere: boolean }> {

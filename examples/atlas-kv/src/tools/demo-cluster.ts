@@ -1,7 +1,7 @@
 // The demo's Atlas KV cluster: its processes, a connection to each, and their statuses. Waits by polling INFO, like any
 // other client.
 import { setTimeout as wait } from 'node:timers/promises'
-import { dial } from '../doors/outbound.js'
+import { dial } from '../net/outbound.js'
 import type { LocalCluster, LocalNode } from './local-cluster.js'
 import { nodeFlags } from './local-cluster.js'
 import { NodeProcess } from './node-process.js'

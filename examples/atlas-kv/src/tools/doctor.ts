@@ -3,9 +3,9 @@
 import { diagnose, type Finding, type RaftStatus } from 'helios-raft'
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
-import type { Refusals } from '../doors/client-descriptors.js'
-import { toAtlasTerms } from '../log/raft-words.js'
-import type { DiskSpace } from '../node/disk-room.js'
+import type { Refusals } from '../net/client-descriptors.js'
+import { toAtlasTerms } from '../log/raft-log-adapter.js'
+import type { DiskSpace } from '../node/disk-space.js'
 import { type AdminClient, NO_RESPONSE } from './admin-client.js'
 import { RESPONSE_TIMEOUT_MS, askMembers, type ClusterResponses } from './cluster-status.js'
 

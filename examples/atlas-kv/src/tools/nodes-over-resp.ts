@@ -2,7 +2,7 @@
 import { StartError } from '../config/usage-error.js'
 import { type Address, formatAddress } from '../config/values.js'
 import { type AdminClient, STATUS_TIMEOUT_MS, type MemberRow, type NodesResponse, NO_RESPONSE } from './admin-client.js'
-import { askForNodes } from './node-answer.js'
+import { askForNodes } from './node-response.js'
 
 /**
  * Fetches the member list over HTTP. Falls back to RESP if the address turns out to be a RESP port, or if the

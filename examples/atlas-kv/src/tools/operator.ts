@@ -6,7 +6,7 @@ import { oneLine } from '../log/one-line.js'
 import { AdminClient } from './admin-client.js'
 import { clusterState } from './cluster-status.js'
 import { firstReachable, examine } from './doctor.js'
-import { askFor, askForNodes } from './node-answer.js'
+import { askFor, askForNodes } from './node-response.js'
 import { findingsText, membersText, statusText } from './status-text.js'
 
 /**

@@ -1,5 +1,5 @@
 // Formats the state of a cluster and its members as a table, as a few lines per node, or as JSON. Pure.
-import type { OutputFormat } from '../config/output-form.js'
+import type { OutputFormat } from '../config/output-format.js'
 import { oneLine, visibleJson } from '../log/one-line.js'
 import { findingWithDeprecatedNames, statusWithDeprecatedNames } from './deprecated.js'
 import type { NodesResponse } from './admin-client.js'

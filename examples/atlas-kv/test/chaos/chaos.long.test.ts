@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, onTestFinished, test } from 'vitest'
 import { FIXED_VOTES_RELEASE, hasRevision } from '../../../../test/integration/upgrade/release.mjs'
-import { readHistory } from './src/judge/history.js'
+import { readHistory } from './src/checker/history.js'
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url))
 const COMMAND = [

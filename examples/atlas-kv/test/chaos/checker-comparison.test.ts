@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest'
 import { SimulationRandom } from '../../../../src/testing/base/prng.js'
 import { correctHistory } from '../../../../test/tools/src/linearizability/bench-history.js'
-import { type Decision, ourDecision } from './src/judges/both-judges.js'
-import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './src/judges/changes.js'
-import { Comparison } from './src/judges/comparison.js'
+import { type Decision, ourDecision } from './src/cross-check/both-checkers.js'
+import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './src/cross-check/mutations.js'
+import { Comparison } from './src/cross-check/comparison.js'
 
 test.each(MUTATIONS.filter(({ isIllegal }) => isIllegal))('a single $name makes a valid history illegal', (change) => {
   for (let seed = 1n; seed <= 10n; seed++) {

@@ -1,7 +1,7 @@
 // Tests the history checker of `npm run chaos` on histories with known verdicts.
 import { expect, test } from 'vitest'
-import { type FinalData, checkHistory } from './src/judge/judge.js'
-import type { ChaosInput, ChaosOperation, ChaosOutput } from './src/judge/operations.js'
+import { type FinalData, checkHistory } from './src/checker/check-history.js'
+import type { ChaosInput, ChaosOperation, ChaosOutput } from './src/checker/operations.js'
 
 const NONE = { illegal: 0, lost: 0, undecided: 0 }
 

@@ -5,9 +5,9 @@ import { join } from 'node:path'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { writeHistory } from '../../../../test/tools/src/sim/history-file.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
-import type { ChaosInput, ChaosOutput } from './src/judge/operations.js'
-import { buildPorcupine, ourDecision } from './src/judges/both-judges.js'
-import type { Calls } from './src/judges/changes.js'
+import type { ChaosInput, ChaosOutput } from './src/checker/operations.js'
+import { buildPorcupine, ourDecision } from './src/cross-check/both-checkers.js'
+import type { Calls } from './src/cross-check/mutations.js'
 
 type Step = readonly [input: ChaosInput, told: ChaosOutput | typeof UNKNOWN | typeof REJECTED]
 const UNKNOWN = Symbol()

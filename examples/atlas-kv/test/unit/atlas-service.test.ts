@@ -6,7 +6,7 @@ import { type AtlasOptions, resolveAtlasOptions } from '../../src/config/options
 import { serverStorage } from '../../src/node/storage.js'
 import { RespClient } from '../../src/resp/resp-client.js'
 import { AtlasService } from '../../src/server/atlas-service.js'
-import { ObservedTransport } from '../../src/server/noticing-transport.js'
+import { ObservedTransport } from '../../src/server/observed-transport.js'
 import { freePorts, poll } from '../integration/atlas-process.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 import { accessOf } from './access.js'

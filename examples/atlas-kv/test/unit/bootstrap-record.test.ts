@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { readBootstrapRecord, writeBootstrapRecord } from '../../src/server/founding-record.js'
+import { readBootstrapRecord, writeBootstrapRecord } from '../../src/server/bootstrap-record.js'
 import { tempDirectory } from '../../../../test/support/temp-directory.js'
 
 describe('the bootstrap record', () => {

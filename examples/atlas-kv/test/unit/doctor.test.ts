@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { clusterView } from '../../src/admin/node-view.js'
 import { resolveAtlasctlOptions } from '../../src/config/atlasctl-options.js'
 import type { OperatorCommand } from '../../src/config/operator-options.js'
-import { diskSpaceOf } from '../../src/node/disk-room.js'
+import { diskSpaceOf } from '../../src/node/disk-space.js'
 import { runOperatorCommand } from '../../src/tools/operator.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 

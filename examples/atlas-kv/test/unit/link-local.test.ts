@@ -6,8 +6,8 @@ import { type AddressInfo, connect } from 'node:net'
 import type { PeerCertificate } from 'node:tls'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { peersOf } from '../../src/config/values.js'
-import { NodeClient } from '../../src/doors/node-client.js'
-import { tlsOptions } from '../../src/doors/outbound.js'
+import { NodeClient } from '../../src/net/node-client.js'
+import { tlsOptions } from '../../src/net/outbound.js'
 
 const target = { id: null, address: { host: 'fe80::1%br-0a1b', port: 8080 } }
 

@@ -1,6 +1,6 @@
 // The exact log lines of an Atlas KV node, because users search for them.
 import { expect, test } from 'vitest'
-import { raftLogAdapter } from '../../src/log/raft-words.js'
+import { raftLogAdapter } from '../../src/log/raft-log-adapter.js'
 import { textLogger } from '../../src/log/text-logger.js'
 import { TestCluster } from '../../../../test/support/test-cluster.js'
 

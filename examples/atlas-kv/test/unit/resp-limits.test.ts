@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { ClientDescriptors } from '../../src/doors/client-descriptors.js'
+import { ClientDescriptors } from '../../src/net/client-descriptors.js'
 import { BATCH_COMMANDS, SILENT_MS, STALLED_MS } from '../../src/resp/limits.js'
 import type { RespServer, RespServerOptions } from '../../src/resp/resp-server.js'
 import { set } from './commands.js'

@@ -1,7 +1,7 @@
 // Log lines: each event is one line, whatever the values are.
 import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import type { LogFormat, LogLevel } from '../../src/log/line-forms.js'
+import type { LogFormat, LogLevel } from '../../src/log/line-format.js'
 import { textLogger } from '../../src/log/text-logger.js'
 
 function lines(level: LogLevel, log: (logger: ReturnType<typeof textLogger>) => void): string[] {

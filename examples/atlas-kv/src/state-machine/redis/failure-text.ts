@@ -1,5 +1,5 @@
 // Redis's error texts for failures that are only detected when a command is applied.
-import { MAX_RESULT_BYTES } from '../answers.js'
+import { MAX_RESULT_BYTES } from '../result-limits.js'
 import type { KvFailed } from '../command.js'
 
 /**

@@ -7,9 +7,9 @@ import { fileURLToPath } from 'node:url'
 import { textOf } from '../../../../../dist/errors.js'
 import { parseCount, parseOptions, parseSeed, UsageError } from '../../../../../test/tools/dist/base/command-line.js'
 import { writeHistory } from '../../../../../test/tools/dist/sim/history-file.js'
-import { buildPorcupine, ourDecision } from './judges/both-judges.js'
-import { type Case, generatedCases, recordedCases } from './judges/cases.js'
-import { Comparison } from './judges/comparison.js'
+import { buildPorcupine, ourDecision } from './cross-check/both-checkers.js'
+import { type Case, generatedCases, recordedCases } from './cross-check/cases.js'
+import { Comparison } from './cross-check/comparison.js'
 
 const USAGE = `usage: npm run judges -- [--count N] [--seed S] [--histories DIR]
   --count N        how many histories (default 1000, or all with --histories)

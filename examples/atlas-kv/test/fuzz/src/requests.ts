@@ -1,6 +1,6 @@
 // Fuzz targets for parsing HTTP requests and their signatures.
 import { HttpError } from '../../../dist/admin/http-error.js'
-import { formatProof, parseProof } from '../../../dist/doors/signature.js'
+import { formatProof, parseProof } from '../../../dist/net/signature.js'
 import { idempotencyKeyOf } from '../../../dist/http/idempotent-write.js'
 import { conditionOf, keyOf, readOptionsOf, valueOf } from '../../../dist/http/kv-request.js'
 import { expectRoundTrip, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'

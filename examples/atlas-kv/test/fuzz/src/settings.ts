@@ -7,7 +7,7 @@ import { resolveAtlasctlOptions } from '../../../dist/config/atlasctl-options.js
 import { parseConfigFile } from '../../../dist/config/config-file.js'
 import { resolveAtlasOptions } from '../../../dist/config/options.js'
 import { StartError, UsageError } from '../../../dist/config/usage-error.js'
-import { readBootstrapRecord } from '../../../dist/server/founding-record.js'
+import { readBootstrapRecord } from '../../../dist/server/bootstrap-record.js'
 import { expect, type FuzzTarget } from '../../../../../test/fuzz/dist/harness/target.js'
 
 const SERVER = [

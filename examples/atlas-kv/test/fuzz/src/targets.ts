@@ -6,7 +6,7 @@ import { RESP_TARGETS } from './resp.js'
 import { SCRIPT_TARGETS } from './scripts.js'
 import { SETTING_TARGETS } from './settings.js'
 import { STATE_TARGETS } from './state.js'
-import { ARGUMENT_TARGETS } from './words.js'
+import { ARGUMENT_TARGETS } from './arguments.js'
 
 export const TARGETS: readonly FuzzTarget[] = withCorpus(new URL('../corpus/', import.meta.url), [
   ...RESP_TARGETS,

@@ -1,5 +1,5 @@
 // Node identities, addresses and credentials, shared by the clients and the fault injector.
-import type { Trust } from '../../../../dist/doors/outbound.js'
+import type { Trust } from '../../../../dist/net/outbound.js'
 
 export interface Member {
   readonly id: string

@@ -5,7 +5,7 @@ import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
 import { isMainThread } from 'node:worker_threads'
-import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './orders.js'
+import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './control-messages.js'
 
 const initialFaults = JSON.parse(
   process.env[INITIAL_FAULTS_VARIABLE] ?? '{"offsetMs":0,"detours":{},"forgetsMs":0}',

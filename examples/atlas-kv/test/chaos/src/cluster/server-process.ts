@@ -2,7 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
-import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './orders.js'
+import { INITIAL_FAULTS_VARIABLE, type InitialFaults, type ControlMessage } from './control-messages.js'
 
 const PROGRAM = fileURLToPath(new URL('../../../../bin/helios-atlasd.js', import.meta.url))
 const PRELOAD = new URL('./preload.js', import.meta.url).href

@@ -2,7 +2,7 @@
 import type { KvInput } from '../../../../../../dist/testing/index.js'
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { Reply } from '../../../../dist/resp/resp-client.js'
-import type { ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
+import type { ChaosInput, ChaosOutput, TransactionInput } from '../checker/operations.js'
 import { pickWeighted } from './client.js'
 import type { KeyGroup, RoundKeys } from './keys.js'
 

@@ -1,7 +1,7 @@
 // An HTTP workload client. Sends conditional and unconditional requests, and retries those with an Idempotency-Key
 // until they get a response.
 import { randomUUID } from 'node:crypto'
-import type { Answer, ChaosInput } from '../judge/operations.js'
+import type { Answer, ChaosInput } from '../checker/operations.js'
 import { pickWeighted, type Client, type ClientOptions, ClientState } from './client.js'
 import { type HttpResponse, HttpCaller, type HttpRequest } from './http-caller.js'
 import type { Round } from './round.js'

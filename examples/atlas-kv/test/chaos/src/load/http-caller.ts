@@ -1,7 +1,7 @@
 // An HTTP client for one node, with keep-alive connections, authentication and timeouts.
 import { Agent, request } from 'node:http'
 import { Agent as TlsAgent } from 'node:https'
-import { tlsOptions } from '../../../../dist/doors/outbound.js'
+import { tlsOptions } from '../../../../dist/net/outbound.js'
 import type { Login, Member } from '../cluster/member.js'
 
 const RESPONSE_TIMEOUT_MS = 8_000

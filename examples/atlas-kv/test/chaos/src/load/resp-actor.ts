@@ -1,6 +1,6 @@
 // A RESP workload client. Sends single commands, pipelines, transactions with and without WATCH, and scripts.
 import type { Reply } from '../../../../dist/resp/resp-client.js'
-import type { Answer, ChaosInput, ChaosOutput, TransactionInput } from '../judge/operations.js'
+import type { Answer, ChaosInput, ChaosOutput, TransactionInput } from '../checker/operations.js'
 import { pickWeighted, type Client, type ClientOptions, ClientState } from './client.js'
 import { argsOf, type Command, groupCommand, inputOf, list, singleCommand, transactionSteps } from './commands.js'
 import type { KeyGroup } from './keys.js'

@@ -1,8 +1,8 @@
 // A RESP connection to one node. Classifies each reply as ok, rejected or unknown.
-import { dial } from '../../../../dist/doors/outbound.js'
+import { dial } from '../../../../dist/net/outbound.js'
 import { type Reply, RespClient } from '../../../../dist/resp/resp-client.js'
 import type { Login, Member } from '../cluster/member.js'
-import type { Answer } from '../judge/operations.js'
+import type { Answer } from '../checker/operations.js'
 import { withTimeout } from './deadline.js'
 import type { Tally } from './tally.js'
 

@@ -1,6 +1,6 @@
 // One round of the workload: its keys, its history and its in-flight calls.
-import { History } from '../judge/history.js'
-import type { Answer, ChaosInput } from '../judge/operations.js'
+import { History } from '../checker/history.js'
+import type { Answer, ChaosInput } from '../checker/operations.js'
 import { keysOf, type RoundKeys } from './keys.js'
 import type { Tally } from './tally.js'
 

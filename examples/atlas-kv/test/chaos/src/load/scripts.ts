@@ -1,7 +1,7 @@
 // Transactions as a Lua script. The checkers treat a script as a transaction: it checks its conditions and runs its
 // steps atomically.
 import { createHash } from 'node:crypto'
-import type { TransactionInput } from '../judge/operations.js'
+import type { TransactionInput } from '../checker/operations.js'
 import { argsOf, type Command } from './commands.js'
 
 type Evaluation = NonNullable<TransactionInput['script']>

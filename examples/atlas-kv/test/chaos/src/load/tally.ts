@@ -1,5 +1,5 @@
 // Counts client outcomes and measures write availability.
-import type { Answer, ChaosInput } from '../judge/operations.js'
+import type { Answer, ChaosInput } from '../checker/operations.js'
 import { Pauses, type PauseSummary } from './pauses.js'
 
 /** Length of an availability slot. A slot counts as available if a write was acknowledged during it. */

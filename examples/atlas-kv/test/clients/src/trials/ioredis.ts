@@ -1,7 +1,7 @@
 // Trials of ioredis, in standalone and Redis Cluster mode.
 import { randomUUID } from 'node:crypto'
 import { Cluster, type ClusterOptions, Redis } from 'ioredis'
-import { countUnderKills } from '../counting.js'
+import { countUnderKills } from '../increment-checker.js'
 import { writeKeys } from '../key-writer.js'
 import { packageVersion } from '../package-version.js'
 import { expectEqual, type Trial } from '../trial.js'

@@ -1,6 +1,6 @@
 // Trials of node-redis, in standalone and Redis Cluster mode.
 import { createClient, createCluster, WatchError } from 'redis'
-import { countUnderKills } from '../counting.js'
+import { countUnderKills } from '../increment-checker.js'
 import { writeKeys } from '../key-writer.js'
 import { packageVersion } from '../package-version.js'
 import { expectEqual, type Trial } from '../trial.js'

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
-import { COUNTERS, IncrementChecker } from '../counting.js'
+import { COUNTERS, IncrementChecker } from '../increment-checker.js'
 import type { TrialCluster, KeyWriter } from '../trial-cluster.js'
 import { NotTried, type Trial } from '../trial.js'
 

@@ -3,7 +3,7 @@
 import type { NodeId } from 'helios-raft/core'
 import type { StateView, StepBody } from '../../../dist/testing/trace/format.js'
 import { textOf } from './entries.js'
-import { faultText } from './fault-words.js'
+import { faultText } from './fault-text.js'
 import type { NodeView, Narration, Tone } from './moment.js'
 
 export interface StepContext {

@@ -1,7 +1,7 @@
 // Users who intend one three-node cluster but start three single-node clusters get a warning.
 import { describe, expect, it } from 'vitest'
 import { resolveAtlasOptions } from '../../src/config/options.js'
-import { singleNodeWarning } from '../../src/server/cluster-of-one.js'
+import { singleNodeWarning } from '../../src/server/single-node-warning.js'
 
 const warning = (line: string, address = '127.0.0.1:8080'): readonly string[] =>
   singleNodeWarning(resolveAtlasOptions(line.split(' '), {}) as never, address)

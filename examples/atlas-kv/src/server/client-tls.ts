@@ -2,11 +2,11 @@
 import type { Logger } from 'helios-raft'
 import type { TcpCredentials } from 'helios-raft/tcp'
 import type { AtlasOptions } from '../config/options.js'
-import { type CertificateExpiry, certificateExpiry } from '../doors/certificate-ends.js'
-import { Certificates } from '../doors/certificates.js'
-import type { ClientFaults } from '../doors/client-faults.js'
-import { TlsTerminator } from '../doors/door.js'
-import type { Trust } from '../doors/outbound.js'
+import { type CertificateExpiry, certificateExpiry } from '../net/certificate-expiry.js'
+import { Certificates } from '../net/certificates.js'
+import type { ClientFaults } from '../net/client-faults.js'
+import { TlsTerminator } from '../net/tls-terminator.js'
+import type { Trust } from '../net/outbound.js'
 
 const RESP_REFUSAL = '-ERR this port takes TLS only: redis-cli --tls --cacert FILE\r\n'
 const HTTP_REFUSAL =

@@ -6,8 +6,8 @@ import type { TraceLine } from '../../../dist/testing/trace/trace-lines.js'
 import { dropOldEntries, entriesOf, restoredEntries } from './entries.js'
 import { cutsAfter } from './links.js'
 import type { SafetyViolation, Cuts, EntryView, Moment, NodeView, Narration } from './moment.js'
-import { SafetyChecker } from './rule-watch.js'
-import { narrate } from './words.js'
+import { SafetyChecker } from './safety-checker.js'
+import { narrate } from './narration.js'
 
 /** Steps that are consequences of the preceding event. */
 const FOLLOWING: ReadonlySet<string> = new Set([

@@ -1,5 +1,5 @@
 // Counts the verdicts of both checkers by kind of history and reports whether they agree.
-import type { Decision } from './both-judges.js'
+import type { Decision } from './both-checkers.js'
 import type { Case } from './cases.js'
 
 interface Decisions {

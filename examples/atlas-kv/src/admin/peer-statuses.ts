@@ -2,7 +2,7 @@
 // configured.
 import type { Member, RaftStatus } from 'helios-raft'
 import { addressOf } from '../config/values.js'
-import type { NodeClient } from '../doors/node-client.js'
+import type { NodeClient } from '../net/node-client.js'
 import { addressesOf } from '../node/addresses.js'
 
 interface StatusQuery {

@@ -2,7 +2,7 @@
 // verdict is known. The effect of the others is unpredictable, which exposes cases where the two checkers disagree.
 import type { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import type { KvOutput, Operation } from '../../../../../../dist/testing/index.js'
-import { type ChaosInput, type ChaosOutput, objectOf } from '../judge/operations.js'
+import { type ChaosInput, type ChaosOutput, objectOf } from '../checker/operations.js'
 
 type Call = Operation<ChaosInput, ChaosOutput>
 export type Calls = readonly Call[]

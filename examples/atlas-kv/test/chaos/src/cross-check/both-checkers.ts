@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { checkLinearizability } from '../../../../../../dist/testing/index.js'
 import { type CountOperation, countModel } from '../../../../../../test/tools/dist/sim/count-history.js'
-import { checkHistory } from '../judge/judge.js'
-import type { Calls } from './changes.js'
+import { checkHistory } from '../checker/check-history.js'
+import type { Calls } from './mutations.js'
 
 export interface Decision {
   readonly verdict: 'ok' | 'illegal' | 'undecided'

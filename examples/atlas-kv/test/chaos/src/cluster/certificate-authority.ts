@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { TLSSocket } from 'node:tls'
 import { fillDirectory } from '../../../../../certificates/dist/directory.js'
-import { dial, type Trust } from '../../../../dist/doors/outbound.js'
+import { dial, type Trust } from '../../../../dist/net/outbound.js'
 import type { Member } from './member.js'
 
 /** Certificate lifetime, longer than the longest run. */

@@ -5,8 +5,8 @@ import { LiveRun, type LiveSettings } from '../play/live-run.js'
 import { Player } from '../play/player.js'
 import type { RecordedRun } from '../play/recorded-run.js'
 import type { Narration } from '../story/moment.js'
-import type { ClusterAction } from '../world/deed.js'
-import { fragmentOf, parseFragment } from './address.js'
+import type { ClusterAction } from '../world/cluster-action.js'
+import { fragmentOf, parseFragment } from './fragment.js'
 
 /** A recorded run, and its file name or URL. */
 export interface Opened {

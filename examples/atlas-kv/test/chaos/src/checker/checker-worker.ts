@@ -2,7 +2,7 @@
 // between nodes.
 import { parentPort, workerData } from 'node:worker_threads'
 import { readHistory } from './history.js'
-import { type FinalData, checkHistory } from './judge.js'
+import { type FinalData, checkHistory } from './check-history.js'
 
 /** The `workerData` passed to the checker thread. */
 export interface CheckerTask {

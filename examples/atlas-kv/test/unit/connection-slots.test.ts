@@ -1,7 +1,7 @@
 // Which HTTP connection is closed when unread responses fill the memory, or all slots are taken.
 import { EventEmitter } from 'node:events'
 import { describe, expect, it } from 'vitest'
-import { ConnectionSlots } from '../../src/http/places.js'
+import { ConnectionSlots } from '../../src/http/connection-slots.js'
 
 const MIB = 1024 * 1024
 

@@ -1,7 +1,7 @@
 // The context in which a command is executed.
 import type { Database } from './database.js'
 import type { KvState } from './kv-state.js'
-import type { ScriptCache } from './known-scripts.js'
+import type { ScriptCache } from './script-cache.js'
 import type { Steps } from './work.js'
 
 /** The current time, in ms since the Unix epoch. */

@@ -6,8 +6,8 @@ import { UsageError } from '../../../../../../test/tools/dist/base/command-line.
 import { SimulationRandom } from '../../../../../../dist/testing/base/prng.js'
 import { correctHistory } from '../../../../../../test/tools/dist/linearizability/bench-history.js'
 import { runSeed } from '../../../../../../test/tools/dist/sim/run-seed.js'
-import { readHistory } from '../judge/history.js'
-import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './changes.js'
+import { readHistory } from '../checker/history.js'
+import { type Calls, MUTATIONS, mutateHistory, SCRIPT_MUTATION } from './mutations.js'
 
 export interface Case {
   /** Description of the history's source, detailed enough to reproduce it. */

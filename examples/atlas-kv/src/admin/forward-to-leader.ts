@@ -1,8 +1,8 @@
 // Forwards a leader-only request to the leader over HTTP, without retries, and rethrows an error response locally. The
 // request uses this node's credentials; the client's are not forwarded.
 import { addressOf } from '../config/values.js'
-import type { NodeClient } from '../doors/node-client.js'
-import { tlsReason } from '../doors/outbound.js'
+import type { NodeClient } from '../net/node-client.js'
+import { tlsReason } from '../net/outbound.js'
 import { type ErrorStatus, HttpError } from './http-error.js'
 
 /** Set on a forwarded request, so that it is not forwarded again. */

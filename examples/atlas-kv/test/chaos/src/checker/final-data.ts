@@ -2,7 +2,7 @@
 // client histories.
 import type { ChaosCluster } from '../cluster/chaos-cluster.js'
 import type { Member } from '../cluster/member.js'
-import type { FinalData } from './judge.js'
+import type { FinalData } from './check-history.js'
 
 interface Item {
   readonly key: string

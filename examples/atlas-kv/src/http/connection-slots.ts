@@ -3,7 +3,7 @@
 // so that a busy server never looks dead.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
-import type { ClientDescriptors } from '../doors/client-descriptors.js'
+import type { ClientDescriptors } from '../net/client-descriptors.js'
 
 /** Number of extra connections reserved for health probes. */
 const SPARE = 64

@@ -1,7 +1,7 @@
 // Members with conflicting settings get one warning.
 import type { Member } from 'helios-raft'
 import { expect, it } from 'vitest'
-import { memberMismatchWarner } from '../../src/server/unlike-members.js'
+import { memberMismatchWarner } from '../../src/server/member-mismatch.js'
 
 const member = (id: string, metadata: Record<string, string>): Member => ({
   ...{ id, address: `${id}:1`, suffrage: 'voter' },
