@@ -1,6 +1,7 @@
 // The gauges of helios-raft/prometheus. Each reads one number from a status; docs/how-to/watch-a-cluster.md lists them.
 import type { PeerStatus } from '../node/driver/peer-status.js'
 import type { RaftStatus } from '../node/driver/status.js'
+import { faultToleranceOf } from '../node/rules/deprecated.js'
 
 export interface Reading<Args extends readonly unknown[]> {
   readonly name: string
@@ -89,12 +90,12 @@ export const NODE_READINGS: readonly Reading<[RaftStatus]>[] = [
   {
     name: 'raft_fault_tolerance',
     help: 'On the leader, how many more voters may fail now; -1 without a quorum',
-    read: ({ faultTolerance = null }) => faultTolerance,
+    read: faultToleranceOf,
   },
   {
     name: 'raft_losses_borne',
     help: 'Deprecated: use raft_fault_tolerance',
-    read: ({ faultTolerance = null }) => faultTolerance,
+    read: faultToleranceOf,
   },
   {
     name: 'raft_standstill',

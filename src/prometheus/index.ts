@@ -44,8 +44,8 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
     [INTERNALS]: ({ transport }) => {
       attached.transport = transport
     },
-    count: (name, delta, labels) => metrics.events.count(name, delta, { ...labels, ...own }),
-    observe: (name, value, labels) => metrics.events.observe(name, value, { ...labels, ...own }),
+    count: (name, delta, labels) => metrics.told.count(name, delta, { ...labels, ...own }),
+    observe: (name, value, labels) => metrics.told.observe(name, value, { ...labels, ...own }),
   }
   return instrumentation
 }

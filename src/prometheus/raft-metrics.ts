@@ -20,9 +20,11 @@ interface Watched {
   readonly commits: Growth
 }
 
+/** Shared with other releases in the same process, through `processWide`. They call its public members by name. */
 export class RaftMetrics {
   readonly labelNames: readonly string[]
-  readonly events: EventMetrics
+  /** The metrics that nodes push as events happen. */
+  readonly told: EventMetrics
   readonly #registers: AnyRegistry[]
   /** The watched nodes, keyed by their label values. */
   readonly #watched = new Map<string, Watched>()
@@ -52,7 +54,7 @@ export class RaftMetrics {
       ),
     ]
     this.#makeRpcErrors()
-    this.events = new EventMetrics((name, help, own) => this.#shape(name, help, own))
+    this.told = new EventMetrics((name, help, own) => this.#shape(name, help, own))
   }
 
   /**
@@ -67,12 +69,12 @@ export class RaftMetrics {
     // Initialize to zero, because a counter that first appears with an event shows no rate for that event.
     for (const counter of this.#plainCounters()) counter.inc(labels, 0)
     for (const origin of ORIGINS) this.#snapshots.inc({ ...labels, origin }, 0)
-    this.events.begin(labels)
+    this.told.begin(labels)
     this.#listen(node, key, watched)
     return () => {
       if (this.#watched.get(key) !== watched) return
       this.#watched.delete(key)
-      this.events.forget(key, labels)
+      this.told.forget(key, labels)
       for (const counter of this.#plainCounters()) counter.remove(labels)
       for (const origin of ORIGINS) this.#snapshots.remove({ ...labels, origin })
     }
@@ -94,7 +96,7 @@ export class RaftMetrics {
     })
     node.on('configuration', ({ members, votersOutgoing }) => {
       const peers = [...members, ...votersOutgoing].flatMap(({ id }) => (id === node.id ? [] : id))
-      this.events.setPeers(key, labels, peers)
+      this.told.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
       // With a non-empty log, this event fires at startup, before any leader is known. Don't count the existing

@@ -245,3 +245,19 @@ describe('prometheusInstrumentation', () => {
     expect(() => prometheusInstrumentation(options as PrometheusOptions)).toThrow(message)
   })
 })
+
+test('another release in the same process can report through the shared metrics, by the names that it knows', async () => {
+  const register = new Registry()
+  prometheusInstrumentation({ register })
+  const shared = Reflect.get(globalThis, Symbol.for('helios-raft/metrics')).get(register)
+  const { leader } = await new TestCluster().start()
+  const { faultTolerance: _, ...olderStatus } = leader.status()
+  const olderNode = { id: 'old', status: () => olderStatus, on() {}, off() {} }
+  shared.watch(olderNode, { node: 'old' }, () => ({}))
+  shared.told.observe('raft_proposal_seconds', 0.1, { node: 'old' })
+  const samples = await read(register)
+  expect(shared.labelNames).toEqual([])
+  expect(shared.told.count).toBeTypeOf('function')
+  expect(samples.get('raft_proposal_seconds_count{node="old"}')).toBe(1)
+  expect(samples.get('raft_fault_tolerance{node="old"}')).toBe(1)
+})
