@@ -42,10 +42,10 @@ export function currentOptions<Options>(call: Call, given: Options): Options {
 /** `Health` with its current names only. */
 export type CurrentHealth = Omit<Health, 'bears'> & { readonly faultTolerance: number }
 
-export function withDeprecatedHealth(health: CurrentHealth): Health & CurrentHealth {
+export function withDeprecatedHealth(health: CurrentHealth): Health {
   return { ...health, bears: health.faultTolerance }
 }
 
-export function withDeprecatedSummary(summary: Required<Omit<QueueSummary, 'room'>>): Required<QueueSummary> {
+export function withDeprecatedSummary(summary: Required<Omit<QueueSummary, 'room'>>): QueueSummary {
   return { ...summary, room: summary.capacity }
 }

@@ -7,9 +7,6 @@ import type { Channel } from './channels/types.js'
 import type { AddedJob, AddOptions, Queue, QueueSummary } from './queues/types.js'
 import type { Frozen, IfPlain, Plain } from './value-types.js'
 
-// `queues` and `health` have two signatures each. Callers get the first, in which the renamed field is always present.
-// The compiler checks a stand-in only against the second, so one that has just the deprecated field still compiles.
-
 /**
  * An application's processes as one cluster. Each process opens it, and they share locks, roles, jobs, maps and queues.
  */
@@ -113,7 +110,6 @@ export interface Cluster extends AsyncDisposable {
    * Returns the queues that have a job, a worker or a schedule, or are paused, according to the local state and sorted
    * by name.
    */
-  queues<Fields = { readonly capacity: number }>(): readonly (QueueSummary & NoInfer<Fields>)[]
   queues(): readonly QueueSummary[]
   /**
    * Changes map keys and adds jobs atomically, in one log entry. Resolves with the jobs in the order they were added,
@@ -145,7 +141,6 @@ export interface Cluster extends AsyncDisposable {
    * Returns this process's current view of how many more failures the cluster can tolerate, and whether the process is
    * ready.
    */
-  health<Fields = { readonly faultTolerance: number }>(): Health & NoInfer<Fields>
   health(): Health
   /**
    * Waits for running queue jobs to finish, for up to their worker's `closeMs`. Then it aborts everything this process

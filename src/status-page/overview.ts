@@ -1,6 +1,6 @@
 // The content of the page as plain data: the statuses of all nodes that answered, combined member by member. Pure.
 import type { Member, NodeId } from '../core/types.js'
-import { diagnose } from '../node/diagnosis/diagnose.js'
+import { findingsOf } from '../node/diagnosis/diagnose.js'
 import { type Evidence, evidenceOf, isRunning } from '../node/diagnosis/evidence.js'
 import { duration, type CurrentFinding, formatIds } from '../node/diagnosis/finding.js'
 import { isAbsenceHarmless } from '../node/diagnosis/votes.js'
@@ -48,7 +48,7 @@ export function overviewOf(self: RaftStatus, answers: PollResult | null): Overvi
   const leader = evidence?.leader ?? null
   const nodes = [...(evidence?.nodes.values() ?? [])]
   const leaderId = leader?.id ?? nodes.filter(isRunning).find(({ quorumOk }) => quorumOk)?.leader?.id ?? null
-  const findings = diagnose(statuses)
+  const findings = findingsOf(statuses)
   const missed = findings.flatMap(({ kind, members }) => (kind === 'down' ? members : []))
   // Responses come in any order, so refusals can be attributed to members only if every unanswered request was refused.
   const unanswered = self.configuration.members.filter(({ id }) => !statuses.some((status) => status.id === id))

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { currentOptions } from '../../src/cluster/deprecated.js'
 import { hasTags, tagsOf, withTags } from '../../src/node/rules/member-tags.js'
 import { deferOf } from '../../src/stores/wal/deprecated.js'
-import { currentCredentials } from '../../src/transports/tcp/deprecated.js'
+import { revokedOf } from '../../src/transports/tcp/deprecated.js'
 import { Counter } from '../support/counter.js'
 
 const inMemory = () => ({ storage: memoryStorage(), transport: new MemoryNetwork().transport('a') })
@@ -52,8 +52,8 @@ describe('deprecated options', () => {
   })
 
   it('tls.withdrawn is read as tls.revoked, and may be given next to an equal list', () => {
-    expect(currentCredentials({ tls: { ...TLS, withdrawn: ['x'] } }).tls).toEqual({ ...TLS, revoked: ['x'] })
-    expect(currentCredentials({ tls: { ...TLS, withdrawn: ['x'], revoked: ['x'] } }).tls?.revoked).toEqual(['x'])
+    expect(revokedOf({ ...TLS, withdrawn: ['x'] })).toEqual(['x'])
+    expect(revokedOf({ ...TLS, withdrawn: ['x'], revoked: ['x'] })).toEqual(['x'])
   })
 
   it('LogFiles.inAWhile is used as defer', () => {

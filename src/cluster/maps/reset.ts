@@ -13,7 +13,7 @@ export interface MapContents {
   readonly entries: ReadonlyMap<string, unknown>
 }
 
-interface Grant {
+interface CachedContents {
   readonly table: MapTable
   readonly prefix: string
   readonly version: number
@@ -26,7 +26,7 @@ const MAX_CACHED = 8
 export class MapResets {
   readonly #clock: Clock
   /** Cached copies, newest last. */
-  #cached: readonly Grant[] = []
+  #cached: readonly CachedContents[] = []
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -76,7 +76,7 @@ export class MapResets {
   }
 }
 
-function isUsable({ table, version }: Grant): boolean {
+function isUsable({ table, version }: CachedContents): boolean {
   return version >= table.history.base
 }
 

@@ -43,7 +43,7 @@ export class ClusterQueues {
     engine.liveness.closeSignal.addEventListener('abort', () => this.#isClosing || queueMicrotask(() => this.leave()))
   }
 
-  summaries(): readonly Required<QueueSummary>[] {
+  summaries(): readonly QueueSummary[] {
     const all = [...this.link.engine.state.parts.queues.tables()].map(({ name, counts, workers, isPaused }) => {
       const capacity = [...workers].reduce((sum, { room }) => sum + room, 0)
       return withDeprecatedSummary({ name, counts: { ...counts }, capacity, isPaused })

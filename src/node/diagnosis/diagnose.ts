@@ -3,7 +3,7 @@ import type { RaftStatus } from '../driver/status.js'
 import { withDeprecatedFinding } from '../rules/deprecated.js'
 import { distantVoters, evenVoters, largeMessageFindings, leaderless, peerFindings } from './cluster-findings.js'
 import { evidenceOf } from './evidence.js'
-import type { Finding } from './finding.js'
+import type { CurrentFinding, Finding } from './finding.js'
 import { lostEntriesFindings } from './rollback-findings.js'
 import {
   clockFindings,
@@ -25,7 +25,11 @@ const SEVERITIES: readonly Finding['severity'][] = ['error', 'warning', 'advice'
  * const findings = diagnose([node.status()])
  * console.log(findings.filter(({ severity }) => severity === 'error')) // []
  */
-export function diagnose(statuses: readonly RaftStatus[]): readonly Required<Finding>[] {
+export function diagnose(statuses: readonly RaftStatus[]): readonly Finding[] {
+  return findingsOf(statuses).map(withDeprecatedFinding)
+}
+
+export function findingsOf(statuses: readonly RaftStatus[]): readonly CurrentFinding[] {
   const evidence = evidenceOf(statuses)
   if (evidence === null) return []
   const noLeader = leaderless(evidence)
@@ -41,5 +45,5 @@ export function diagnose(statuses: readonly RaftStatus[]): readonly Required<Fin
     ...waitingFindings(evidence, isExplained),
     ...[lostEntriesFindings, clockFindings, evenVoters, distantVoters].flatMap((find) => find(evidence)),
   ]
-  return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity)).map(withDeprecatedFinding)
+  return all.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity))
 }

@@ -100,7 +100,7 @@ export interface SimulationReport<SM extends AnyStateMachine, Query = never, Ans
    * a snapshot, and how many received one from another node.
    */
   readonly restored: { readonly restarts: number; readonly installs: number }
-  /** Describes what the run could not test or determine. Each item is also emitted once as a process warning. */
+  /** Describes what the run could not test or determine. Each item is also emitted once as a process warning. Always set. */
   readonly warnings?: readonly string[]
   /** @deprecated Use `warnings`. */
   readonly doubts: readonly string[]

@@ -49,7 +49,7 @@ const CALL_TIMEOUT_MS = 5_000
  */
 export async function simulate<SM extends AnyStateMachine, Query = never, Answer = never>(
   options: SimulationOptions<SM, Query, Answer>,
-): Promise<Required<SimulationReport<SM, Query, Answer>>> {
+): Promise<SimulationReport<SM, Query, Answer>> {
   const checked = checkSimulationOptions(options)
   const seed = resolveSeed(checked.seed)
   const simulation = new Simulation(checked, seed)
@@ -190,7 +190,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
       checkHistory(model, this.#operations(), cluster.invariants)
   }
 
-  report(): Required<SimulationReport<SM, Query, Answer>> {
+  report(): SimulationReport<SM, Query, Answer> {
     const { eventCount: events, nowMs: simulatedMs, trace, processes } = this.cluster
     const coverage = this.cluster.coverage.toRecord()
     const stateMachines = new Map(

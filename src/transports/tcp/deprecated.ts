@@ -1,11 +1,13 @@
 // The former names of `helios-raft/tcp`. They are translated here, so the rest of the code knows only the current ones.
-import { renameOptions } from '../../renamed-options.js'
-import type { TcpCredentials } from './security/credential-options.js'
+import { renamedValue } from '../../renamed-options.js'
+
+export const DEPRECATED_TLS_KEYS: readonly string[] = ['withdrawn']
 
 /**
- * Returns the credentials with the current names only.
- * @throws RaftError RAFT_INVALID_OPTION if an option is given under both names with different values
+ * Returns `tls.revoked`, under whichever name it was given. It reads the caller's own object, so a list that was
+ * assigned later takes effect when the credentials are reloaded.
+ * @throws RaftError RAFT_INVALID_OPTION if it is given under both names with different values
  */
-export function currentCredentials({ tls, secret, insecure }: TcpCredentials): TcpCredentials {
-  return { tls: renameOptions(tls, [{ from: 'withdrawn', to: 'revoked' }]), secret, insecure }
+export function revokedOf(tls: object): unknown {
+  return renamedValue(tls, { from: 'withdrawn', to: 'revoked' })
 }

@@ -3,7 +3,6 @@
 import { BlockList, isIP } from 'node:net'
 import { RaftError } from '../../errors.js'
 import { checkKeys } from '../../option-checks.js'
-import { currentCredentials } from './deprecated.js'
 import { CREDENTIAL_KEYS, checkCredentials, type TcpCredentials } from './security/credential-options.js'
 
 /** Options of `TcpTransport`. */
@@ -83,9 +82,8 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
  * RAFT_INVALID_OPTION
  */
 export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, listenText: string): TcpCredentials {
-  const current = currentCredentials(given)
-  checkCredentials(current)
-  const { tls, secret, insecure = false } = current
+  checkCredentials(given)
+  const { tls, secret, insecure = false } = given
   if (!isLoopback && !insecure && tls === undefined && secret === undefined) {
     const advice =
       'give it tls or a secret, listen on 127.0.0.1, or set insecure: true on a network that only trusted machines can reach'

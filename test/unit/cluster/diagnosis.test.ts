@@ -16,7 +16,7 @@ beforeEach(() => {
 afterEach(() => sim.stop())
 
 const statuses = (): readonly RaftStatus[] => [...sim.running.values()].map(({ node }) => node.status())
-const findings = (): readonly Required<Finding>[] => diagnose(statuses())
+const findings = (): readonly Finding[] => diagnose(statuses())
 const page = (): Promise<PageResult> => renderPage(sim.leader.node, { others: statuses })
 
 describe('a healthy cluster', () => {
@@ -79,7 +79,7 @@ describe('a healthy cluster', () => {
     ])
     // There is no finding between the third process joining and its promotion.
     const { node } = sim.leader
-    const meanwhile: (readonly Required<Finding>[])[] = []
+    const meanwhile: (readonly Finding[])[] = []
     node.on('configuration', ({ members }) => {
       if (members[2]?.suffrage === 'learner') meanwhile.push(diagnose([node.status()]))
     })
@@ -126,7 +126,7 @@ describe('a voter that is down', () => {
     await sim.bootstrap(['a', 'b', 'c', 'd', 'e'])
     await sim.add('f')
     await kill(2)
-    expect(findings().map(({ fix }) => fix.split(':')[0])).toEqual(
+    expect(findings().map(({ fix }) => fix!.split(':')[0])).toEqual(
       Array(2).fill("Only 'f' can take over, for 2 voters"),
     )
   })

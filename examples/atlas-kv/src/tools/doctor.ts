@@ -55,7 +55,10 @@ export async function examine(client: AdminClient, others: readonly Address[] = 
       if (!statuses.some(({ id }) => id === answer.id)) statuses.push(answer)
     }
   }
-  const found = [...diagnose(statuses).map((each) => withHint(each, cluster)), ...statuses.flatMap(disk)]
+  const found = [
+    ...diagnose(statuses).map(({ fix = '', ...each }) => withHint({ ...each, fix }, cluster)),
+    ...statuses.flatMap(disk),
+  ]
   const silent = cluster.nodes.flatMap(({ id, http, resp }, i): DoctorFinding[] => {
     const problem = problemOf(told[i])
     if (problem === null || found.some(({ members }) => members.includes(id))) return []

@@ -2,6 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { createSecureContext, type SecureContext } from 'node:tls'
 import { RaftError, textOf } from '../../../errors.js'
+import { revokedOf } from '../deprecated.js'
 import { type Claim, clusterIdOf, problemOfName } from './certificate-ids.js'
 import { fingerprintsOf, type TcpTlsOptions } from './credential-options.js'
 import { CERTIFICATE_PROTOCOL } from './protocols.js'
@@ -28,7 +29,7 @@ export class Certificates {
   readonly #nodeIds: TcpTlsOptions['nodeIds']
 
   /** @throws RaftError RAFT_INVALID_OPTION when a PEM is invalid, or the key doesn't match the certificate */
-  constructor({ revoked, nodeIds }: TcpTlsOptions, { key, cert, ca }: NonNullable<CredentialTexts['tls']>) {
+  constructor(tls: TcpTlsOptions, { key, cert, ca }: NonNullable<CredentialTexts['tls']>) {
     const [own, ...between] = certificatesIn('tls.cert', cert)
     checkPurpose(own)
     if (!isKeyOf(own, key)) {
@@ -37,9 +38,9 @@ export class Certificates {
     this.own = own
     this.clusterId = clusterIdOf(own)
     this.#authorities = certificatesIn('tls.ca', ca)
-    this.#revoked = fingerprintsOf(revoked)
+    this.#revoked = fingerprintsOf(revokedOf(tls))
     this.warning = this.#warningAbout(own, between)
-    this.#nodeIds = nodeIds
+    this.#nodeIds = tls.nodeIds
     // `ca` must never be empty, or Node would trust the system's authorities.
     this.pems = { key, cert, ca: this.#authorities.map((each) => each.toString()) }
     try {

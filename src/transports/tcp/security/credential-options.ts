@@ -3,6 +3,7 @@
 import type { X509Certificate } from 'node:crypto'
 import { checkFunction, checkKeys, isOptions, show } from '../../../option-checks.js'
 import { RaftError } from '../../../errors.js'
+import { DEPRECATED_TLS_KEYS, revokedOf } from '../deprecated.js'
 
 /**
  * A text, such as a PEM, or the path of a file that contains it. A file is read when the transport starts listening,
@@ -87,10 +88,10 @@ export function checkCredentials({ tls, secret, insecure }: TcpCredentials): voi
   }
   if (tls === undefined) return
   if (!isOptions(tls)) invalid('tls', `is ${show(tls)}: use an object with key, cert and ca`)
-  checkKeys(tls, TLS_KEYS, 'option of tls')
+  checkKeys(tls, TLS_KEYS, 'option of tls', DEPRECATED_TLS_KEYS)
   for (const name of ['key', 'cert', 'ca'] as const) checkSource(`tls.${name}`, tls[name])
   if (tls.nodeIds !== undefined) checkFunction('The TcpTransport option tls.nodeIds', tls.nodeIds, 'a function')
-  fingerprintsOf(tls.revoked)
+  fingerprintsOf(revokedOf(tls))
 }
 
 /** Validates fingerprints and normalizes them to Node's format. @throws RaftError RAFT_INVALID_OPTION */
