@@ -102,23 +102,8 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
       this.trace.writer?.record(this.timeline.nowMs, WORLD, 'violation', { ...found })
     this.history = new History(this.invariants)
     this.network = this.#createNetwork(random.fork('network'), settings)
-    const { timeline, network, invariants, history, trace, coverage } = this
-    const world: ProcessWorld = {
-      timeline,
-      network,
-      invariants,
-      history,
-      trace,
-      coverage,
-      onRole: (id, role) => this.#onRole(id, role),
-      onStep: (id, event, state) => {
-        if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
-        if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#fireTrigger('installed', id)
-        const trailingBytes = shape.options?.snapshot?.trailingBytes
-        if (event.type === 'snapshotTaken' && trailingBytes !== undefined)
-          invariants.snapshots.checkTrailingBytes(id, state, trailingBytes)
-      },
-    }
+    const { timeline, invariants, coverage } = this
+    const world = this.#createWorld(shape)
     const bootstrap = bootstrapOf(shape)
     this.#listed = bootstrap
     const {
@@ -299,6 +284,26 @@ export class Cluster<Command, Result, SM extends StateMachine<Command, Result>> 
     if (act === undefined) return
     this.#triggers.delete(moment)
     this.timeline.after(TRIGGER_DELAY_MS, () => act(id))
+  }
+
+  #createWorld(shape: ClusterShape): ProcessWorld {
+    const { timeline, network, invariants, history, trace, coverage } = this
+    return {
+      timeline,
+      network,
+      invariants,
+      history,
+      trace,
+      coverage,
+      onRole: (id, role) => this.#onRole(id, role),
+      onStep: (id, event, state) => {
+        if (event.type === 'snapshotReceived' && state.installing !== null) this.#fireTrigger('installing', id)
+        if (event.type === 'snapshotInstalled' && event.outcome === 'installed') this.#fireTrigger('installed', id)
+        const trailingBytes = shape.options?.snapshot?.trailingBytes
+        if (event.type === 'snapshotTaken' && trailingBytes !== undefined)
+          invariants.snapshots.checkTrailingBytes(id, state, trailingBytes)
+      },
+    }
   }
 
   #createNetwork(

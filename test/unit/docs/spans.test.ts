@@ -16,7 +16,7 @@ it('trace-a-write.md lists every span and attribute in the code, and no others',
   const named = [...source.matchAll(/'(raft\.[\w.]+)'/g)].map(([, name = '']) => name)
   const stages = /beginStage\(stage: ([^,]+),/.exec(source)?.[1] ?? ''
   const ofStages = [...stages.matchAll(/'(\w+)'/g)].map(([, stage]) => `raft.${stage}`)
-  const questions = source.slice(source.indexOf('function questionOf'), source.indexOf('function answeredBy'))
+  const questions = source.slice(source.indexOf('function requestKeyOf'), source.indexOf('function answeredBy'))
   const ofMessages = [...questions.matchAll(/case '(\w+)'/g)].map(([, type]) => `raft.${type}`)
   expect([named.length > 20, ofStages.length, ofMessages.length]).toEqual([true, 5, 11])
   const shown = [...read('docs/how-to/trace-a-write.md').matchAll(/`(raft\.[\w.]+)`/g)].map(([, name = '']) => name)

@@ -120,10 +120,9 @@ export async function runSeed(seed: bigint, options: SeedOptions = {}): Promise<
       : new PlannedWorkload(cluster, caller, plan)
   const injectors =
     plan === undefined ? drawFaultInjectors(cluster, settings, random) : [new PlannedFaults(cluster, plan)]
-  const sessions =
-    settings.sessions === undefined
-      ? []
-      : [new SessionClients(cluster, checker, settings.sessions, random.fork('sessions'))]
+  const sessions = settings.sessions
+    ? [new SessionClients(cluster, checker, settings.sessions, random.fork('sessions'))]
+    : []
   await runFaults(cluster, settings, random.fork('start'), [workload, ...injectors, ...sessions])
   recorder?.end()
   const { electionTimeoutMs, limits } = settings.shape.options
