@@ -143,7 +143,7 @@ describe('paused-vm', () => {
     expect(second.held?.token).toBeGreaterThan(first.held!.token)
     walCluster.heal()
     await walCluster.until(() => !first.isWorking, 1_000)
-    expect(first.machine.warnings).toContainEqual(expect.stringMatching(/heard nothing of this process/))
+    expect(first.machine.warnings).toContainEqual(expect.stringMatching(/received no heartbeat from this process/))
   })
 })
 

@@ -8,7 +8,7 @@ import { SETTLE_MS, ListWithDigest, IDS, WalCluster } from './wal-cluster.js'
 
 const SEGMENT = '0000000001.wal'
 const SECTOR_BYTES = 512
-const ROLLBACK_WARNING = expect.stringMatching(/forgotten/)
+const ROLLBACK_WARNING = expect.stringMatching(/has lost entr/)
 
 async function change(disk: string, edit: (segment: Buffer<ArrayBuffer>) => void): Promise<string> {
   const segment = await readFile(join(disk, SEGMENT))

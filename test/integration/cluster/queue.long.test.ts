@@ -99,7 +99,7 @@ test.skipIf(!hasRevision(EARLIER))(
     await fleet.ask('b', 'work', { file, jobMs: 0 })
     await expect(fleet.ask('a', 'add', { ids: ['early'] })).rejects.toMatchObject({
       code: 'RAFT_VERSION',
-      message: expect.stringContaining("knows them, and 'c' runs an older release"),
+      message: expect.stringContaining("supports them, and 'c' runs an older release"),
     })
     await upgrade('c')
     await fleet.ask('a', 'add', { ids: ['later'] })

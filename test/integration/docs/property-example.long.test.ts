@@ -24,7 +24,9 @@ describe('the property testing example', () => {
       /^LocksWithoutToken: found by simulate\n.*after `restore` the state differs: `lastToken` was 1 and is 0/,
     )
     expect(withoutToken?.match(/"lock"/g)).toHaveLength(1)
-    expect(lazily).toMatch(/^LocksReadLazily: found by testStateMachine\n.*whatever is applied while it is pulled/)
+    expect(lazily).toMatch(
+      /^LocksReadLazily: found by testStateMachine\n.*even if commands are applied while it streams/,
+    )
     expect(lazily).toMatch(/"before":\[\],"during":\[\{[^{]+\}\]/)
     expect(last).toBe('machines=4 found=3 mistaken=0')
   }, 360_000)

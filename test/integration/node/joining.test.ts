@@ -170,7 +170,7 @@ describe('joining a cluster', () => {
     const { node: a, address } = await bootstrapNode('a', { secret })
     const stranger = await startTcp('b', { join: address })
     await waitForExplanation(stranger, address)
-    await waitForExplanation(stranger, 'again and again:')
+    await waitForExplanation(stranger, 'and keeps retrying:')
     expect(a.status().configuration.members).toHaveLength(1)
     await waitUntilVoter(await startTcp('c', { join: address }, { secret }))
   })

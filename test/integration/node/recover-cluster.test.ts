@@ -72,7 +72,7 @@ describe('recoverCluster', () => {
   it.each([
     ['is lost', (snapshots: string) => rm(snapshots, { recursive: true }), /there is no snapshot/],
     ['has a damaged header', flipBitAt(20), /is damaged/],
-    ['fails its digest', flipBitAt(-1), /fails its SHA-256/],
+    ['fails its digest', flipBitAt(-1), /does not match its SHA-256/],
   ] as const)(
     'recoverCluster rejects a survivor whose snapshot %s and whose log was compacted',
     async (_, damage, found) => {

@@ -93,9 +93,9 @@ describe('TcpTransport credential updates', () => {
     const [yesterday, soon] = [-1, 1].map((days) => new Date(Date.now() + days * 86_400_000))
     const ended = await tlsFor('a', authority, { notBefore: new Date(0), notAfter: yesterday })
     const wrong: [TcpCredentials, RegExp][] = [
-      [{ tls: ended }, /tls\.cert ended on .*other nodes would refuse it now/],
+      [{ tls: ended }, /tls\.cert expired on .*other nodes would refuse it now/],
       [{ tls: await tlsFor('a', authority, { notBefore: soon }) }, /tls\.cert is not valid before .*set the clock/],
-      [{ tls: { ...A, key: B.key } }, /tls\.key is not the key of tls\.cert/],
+      [{ tls: { ...A, key: B.key } }, /tls\.key does not match tls\.cert/],
       [{ tls: B }, /tls\.cert is not for 'a'/],
       [{ tls: { ...A, ca: 'nothing' } }, /tls\.ca holds no certificate/],
       [{ tls: { ...A, key: { file: '/no/such/file' } } }, /tls\.key names the file '\/no\/such\/file'/],
@@ -172,7 +172,7 @@ describe('TcpTransport credential updates', () => {
     await write({ cert: A_OF_OTHER.cert })
     await until(() => a.warnings.length > 0, 'it is told')
     expect(a.warnings).toEqual([
-      expect.stringMatching(/not taken, the old ones stay in use: .* tls\.key is not the key/),
+      expect.stringMatching(/were rejected, and the old ones stay in use: .* tls\.key does not match/),
     ])
     expect(a.transport.counters.failedReloads).toBe(1)
     await write({ key: A_OF_OTHER.key, ca: A.ca + other.cert })

@@ -28,7 +28,7 @@ export async function intrudersOf(authority: KeyAndCertificate): Promise<readonl
   const expired = await tlsFor('b', authority, { notBefore: before, notAfter: now })
   const wrongSecret = { ...PSK, pskCallback: () => ({ identity: 'b', psk: Buffer.alloc(32) }) }
   const intruders: readonly Intruder[] = [
-    { kind: 'no certificate', counter, warning: /shows no certificate/, tls: { ca } },
+    { kind: 'no certificate', counter, warning: /presented no certificate/, tls: { ca } },
     {
       kind: 'another authority',
       counter,
@@ -42,7 +42,7 @@ export async function intrudersOf(authority: KeyAndCertificate): Promise<readonl
       tls: await tlsFor('b', authority, { cluster: 'd' }),
     },
     { kind: 'a wrong secret', counter: 'rejectedSecrets', warning: /does not know a secret/, tls: wrongSecret },
-    { kind: 'plain text', counter: 'rejectedPlain', warning: /without TLS/ },
+    { kind: 'plain text', counter: 'rejectedPlain', warning: /does not use TLS/ },
   ]
   // Create each secure context once, for all attempts.
   return intruders.map(({ tls, ...rest }) =>

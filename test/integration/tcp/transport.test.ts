@@ -67,7 +67,7 @@ describe('TcpTransport, listening', () => {
     cleanups.push(() => transport.stop())
     expect(transport.isInsecure).toBe(true)
     await transport.listen()
-    expect(warnings).toEqual([expect.stringMatching(/^0\.0\.0\.0:\d+ takes messages from every machine/)])
+    expect(warnings).toEqual([expect.stringMatching(/^0\.0\.0\.0:\d+ accepts messages from any machine/)])
   })
 
   it('warnings go to process.emitWarning when there is no onWarning', async () => {
@@ -76,7 +76,10 @@ describe('TcpTransport, listening', () => {
       const transport = new TcpTransport({ listen: '0.0.0.0:0', insecure: true })
       cleanups.push(() => transport.stop())
       await transport.listen()
-      expect(emitWarning).toHaveBeenCalledExactlyOnceWith(expect.stringMatching(/takes messages/), 'HeliosRaftWarning')
+      expect(emitWarning).toHaveBeenCalledExactlyOnceWith(
+        expect.stringMatching(/accepts messages/),
+        'HeliosRaftWarning',
+      )
     } finally {
       emitWarning.mockRestore()
     }

@@ -34,9 +34,9 @@ describe('a healthy cluster', () => {
       [...words.matchAll(/(\w+) State (?!Follows)(.*?) Follows/g)].map(([, id, state]) => `${id}: ${state}`),
     ).toEqual([
       'x: Leader voter preferred as leader keeps 3 voters',
-      'y: Follower voter seldom leads',
-      'z: Follower voter seldom leads',
-      'spare: Learner spare: gets a vote when one is needed seldom leads',
+      'y: Follower voter avoids leadership',
+      'z: Follower voter avoids leadership',
+      'spare: Learner spare: gets a vote when one is needed avoids leadership',
       'pod: Learner no disk: never votes',
       'reader: Learner never votes zone <b>north',
     ])

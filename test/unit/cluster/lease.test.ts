@@ -135,7 +135,10 @@ describe('a holder with a blocked event loop', () => {
     const signal = await signalOf((task) => holder.cluster.once('report', { forMs: 200 }, task))
     const other = await signalOf(lock)
     await computeFor(300)
-    expect([signal.reason?.message, other.aborted]).toEqual([expect.stringContaining('time of the job is over'), false])
+    expect([signal.reason?.message, other.aborted]).toEqual([
+      expect.stringContaining("the job's forMs has expired"),
+      false,
+    ])
   })
 
   it("on close, the first abort listener already sees the holder's other signals aborted with the same reason", async () => {

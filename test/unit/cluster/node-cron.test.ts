@@ -352,6 +352,6 @@ describe('lost runs', () => {
     }
     const coordinator = runCoordinator(all[1].cluster, { onLost })
     expect(await sim.settled(coordinator.shouldRun(keyOf(2), TTL_MS))).toBe(true)
-    expect(warnings).toEqual([expect.stringMatching(/was broken off.*onLost failed: .*no mail/)])
+    expect(warnings).toEqual([expect.stringMatching(/was interrupted.*onLost failed: .*no mail/)])
   })
 })

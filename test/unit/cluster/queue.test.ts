@@ -373,7 +373,7 @@ it.each<[string, () => unknown]>([
   ['queue takes only a name', () => (all[0]!.cluster as any).queue('mails', { attempts: 1 })],
   ['write watch({ signal })', () => a.watch(AbortSignal.abort() as never)],
   ['watch takes no function', () => a.watch((() => {}) as never)],
-  ['on which no process works', async () => sim.settled((await sim.settled(a.add(1))).result({ timeoutMs: 100 }))],
+  ['which has no worker', async () => sim.settled((await sim.settled(a.add(1))).result({ timeoutMs: 100 }))],
   ["unknown option of add 'delay': use delayMs", () => a.add(1, { delay: 5 } as never)],
   ['attempts is 0', () => a.add(1, { attempts: 0 })],
   ['delayMs is NaN', () => a.add(1, { delayMs: Number.NaN })],

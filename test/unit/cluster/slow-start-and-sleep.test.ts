@@ -46,7 +46,7 @@ describe('system sleep', () => {
     sim.warnings.length = 0
     sim.clock.jump(15_000)
     await sim.run(2 * ALIVE_MS)
-    expect(sim.warnings).toEqual(IDS.map(() => expect.stringContaining('this process stood still for 15 s')))
+    expect(sim.warnings).toEqual(IDS.map(() => expect.stringContaining('this process was paused for 15 s')))
     await sim.kill(sim.followers[0]!)
     sim.clock.jump(15_000)
     await sim.run(1.5 * ALIVE_MS)

@@ -123,7 +123,7 @@ describe('rateLimitStore', () => {
     expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 3_000])
     expect(await timed(a!.take('ada', { limit: 12, windowMs: HOUR }))).toMatchObject([{ allowed: true }, 0])
     expect(await passed([a!], 20, 12)).toBe(1)
-    expect(warnings.filter((line) => line.includes('counted in this process alone'))).toHaveLength(1)
+    expect(warnings.filter((line) => line.includes('counted locally in this process'))).toHaveLength(1)
     await sim.run(20_000)
     sim.heal(lost!)
     await sim.run(6_000)
@@ -210,7 +210,7 @@ describe('rateLimitStore', () => {
       store.resetKey('lovelace'),
     ])
     const told = inspect([await sim.settled(Promise.allSettled(calls)), warnings], { depth: null })
-    expect(told).toMatch(/the rate limit 'api' failed.*in this process alone/s)
+    expect(told).toMatch(/the rate limit 'api' failed.*locally in this process/s)
     expect(told).not.toContain('lovelace')
   })
 

@@ -227,7 +227,7 @@ describe('message codec, hostile input', () => {
   })
 
   it('decodeMessage rejects entries whose indexes do not follow prevLogIndex', () => {
-    expect(tampered((_, view) => view.setUint32(entryOffset + 4, 11))).toThrow(/at place 10 says that its index is 11/)
+    expect(tampered((_, view) => view.setUint32(entryOffset + 4, 11))).toThrow(/expected entry 10, found entry 11/)
   })
 
   it("decodeMessage rejects entry terms that decrease or exceed the message's term", () => {
@@ -273,7 +273,11 @@ describe('message codec, snapshots', () => {
   it.each([
     ['a chunk beyond the end', { sizeBytes: 18 }, /ends at 19 of 18 bytes/],
     ['an offset beyond the end', { offset: 2 ** 50, chunk: new Uint8Array(0) }, /of 20 bytes/],
-    ['a lastIncludedIndex of 0', { meta: { ...meta, lastIncludedIndex: 0, configurationIndex: 0 } }, /holds no entry/],
+    [
+      'a lastIncludedIndex of 0',
+      { meta: { ...meta, lastIncludedIndex: 0, configurationIndex: 0 } },
+      /covers no entries/,
+    ],
     [
       'a term above that of the message',
       { meta: { ...meta, lastIncludedTerm: 8 } },
@@ -377,7 +381,7 @@ describe('channelBatch', () => {
   it.each([
     [0, /not after the confirmed one/],
     [batch.confirmed, /not after the confirmed one/],
-    [Number.MAX_SAFE_INTEGER, /beyond 2\^53/],
+    [Number.MAX_SAFE_INTEGER, /exceed 2\^53/],
   ])('decodeMessage rejects a channelBatch that starts at %d (H102)', (first, why) => {
     expect(() => decodeMessage(withFirst(first))).toThrow(why)
   })

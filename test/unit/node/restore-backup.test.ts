@@ -134,7 +134,7 @@ describe('a corrupt backup', () => {
       [/record 2 is in its place/, [begin, two, end]],
       [/record 3 is in its place/, [begin, one, end]],
       [/record 1 is in its place/, [begin, one, one, two, end]],
-      [/fails the SHA-256/, [begin, other[1]!, two, end]],
+      [/does not match the SHA-256/, [begin, other[1]!, two, end]],
       [/has 1 chunks with 1 bytes, but its trailer says 1 with 2/, [begin, one, trailerOf(meta, configuration)]],
     ]
     const held = stores()

@@ -160,7 +160,9 @@ describe('a snapshot of a combined state machine', () => {
     const target = combine({ total, last })
     await expect(target.restore(streamOf(bytes), meta)).rejects.toThrow("part 'last': no room")
     const apply = () => target.apply({ part: 'total', command: { add: 1 } }, context)
-    expect(apply).toThrow("part 'total': a restore failed (part 'last': no room), and the state from before it")
+    expect(apply).toThrow(
+      "part 'total': a restore failed (part 'last': no room), and the previous state could not be rolled back",
+    )
     expect(() => target.snapshot({ index: 1, term: 1, signal })).toThrow('no way back')
   })
 

@@ -68,7 +68,7 @@ test('a closed log truncated at any point fails with RAFT_CORRUPTION and the fil
   for (const bytes of [0, 1, 700, 1_000, length - 200, length - 30, length - 1]) {
     const answer = await start(cutTo(bytes))
     expect(answer, `cut to ${bytes} of ${length} bytes`).toMatchObject({ code: 'RAFT_CORRUPTION' })
-    expect(String(answer)).toMatch(/000003\.log': its end is lost: the log had come to write 22,/)
+    expect(String(answer)).toMatch(/000003\.log': its end is lost: the log had reached write 22,/)
   }
 })
 

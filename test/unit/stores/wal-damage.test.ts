@@ -127,7 +127,7 @@ describe('corruption in a cleanly closed WAL', () => {
     const [first = '', ...more] = segmentsOf(files)
     for (const name of more) files.forget(name)
     files.overwrite(first, 0, other.bytesOf(first))
-    const message = expect.stringContaining('of another log')
+    const message = expect.stringContaining('belongs to a different log')
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 })
@@ -170,7 +170,7 @@ describe('corruption in a WAL after a crash', () => {
     const files = await openLog()
     const [name = ''] = files.names
     files.flip(name, { position: usedBytes(files.bytesOf(name)) - 24 - 4 * 52 - 1, bits: 1 })
-    const message = expect.stringMatching(/the batch at byte \d+ is not valid.* whole up to entry 0/)
+    const message = expect.stringMatching(/the batch at byte \d+ is not valid.* intact up to entry 0/)
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 

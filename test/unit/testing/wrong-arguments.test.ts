@@ -49,7 +49,11 @@ const CALLS: readonly (readonly [name: string, call: () => unknown, message: Reg
     /^unknown constraint of arbFaultPlan 'max'/,
   ],
   ['arbWorkload without arguments', () => loose(arbWorkload)(), /^the argument of arbWorkload is undefined/],
-  ['a command that is not an arbitrary', () => loose(arbWorkload)({ command: 5 }), /^command is 5: use an arbitrary/],
+  [
+    'a command that is not an arbitrary',
+    () => loose(arbWorkload)({ command: 5 }),
+    /^command is 5: use a fast-check arbitrary/,
+  ],
   [
     'a query that is not an arbitrary',
     () => loose(arbWorkload)({ command: fc.nat(), query: {} }),
@@ -82,7 +86,11 @@ const CALLS: readonly (readonly [name: string, call: () => unknown, message: Reg
   ['a missing log store factory', () => loose(testLogStore)(), /^factory is undefined/],
   ['an invalid snapshot store factory', () => loose(testSnapshotStore)({}), /^factory is an object/],
   ['an invalid transport factory', () => loose(testTransport)(5), /^factory is 5/],
-  ['a wallTime of NaN', () => new ManualClock({ wallTime: Number.NaN }), /^wallTime is NaN: use a number of ms/],
+  [
+    'a wallTime of NaN',
+    () => new ManualClock({ wallTime: Number.NaN }),
+    /^wallTime is NaN: use a non-negative number of ms/,
+  ],
 ]
 
 describe('the testing subpath', () => {

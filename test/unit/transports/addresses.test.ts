@@ -128,7 +128,7 @@ describe('ownAddressTowards', () => {
     names = { core: ['10.0.0.1'] }
     await vi.advanceTimersByTimeAsync(100)
     expect(await found).toBe('10.0.0.9:0')
-    expect(warnings).toEqual([expect.stringContaining('no way to core:7100')])
+    expect(warnings).toEqual([expect.stringContaining('no route to core:7100')])
   })
 
   it('ownAddressTowards fails after 30 s with an error that suggests a fix', async () => {

@@ -48,9 +48,9 @@ describe('certificate expiry warnings', () => {
   it("a certificate's expiry is warned about once a day, starting two weeks before", () => {
     const [year, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  1 00:00:00 2027 GMT'), new ExpiryWarner()]
     expect(expiry.warning(year, at('2026-12-17T23:59:59Z'))).toBeNull()
-    expect(expiry.warning(year, at('2026-12-18T00:00:00Z'))).toMatch(/ends on 2027-01-01T.*give it a new one/)
+    expect(expiry.warning(year, at('2026-12-18T00:00:00Z'))).toMatch(/expires on 2027-01-01T.*give it a new one/)
     expect(expiry.warning(year, at('2026-12-18T23:59:59Z'))).toBeNull()
-    expect(expiry.warning(year, at('2027-01-01T00:00:00Z'))).toMatch(/ended on 2027-01-01T/)
+    expect(expiry.warning(year, at('2027-01-01T00:00:00Z'))).toMatch(/expired on 2027-01-01T/)
     expiry.reset()
     expect(expiry.warning(year, at('2027-01-01T00:00:01Z'))).toMatch(/ended/)
   })
@@ -58,7 +58,7 @@ describe('certificate expiry warnings', () => {
   it("a one-day certificate's expiry is warned about in the last tenth of its lifetime", () => {
     const [day, expiry] = [certificate('Jan  1 00:00:00 2026 GMT', 'Jan  2 00:00:00 2026 GMT'), new ExpiryWarner()]
     expect(expiry.warning(day, at('2026-01-01T21:35:00Z'))).toBeNull()
-    expect(expiry.warning(day, at('2026-01-01T21:36:00Z'))).toMatch(/ends on/)
+    expect(expiry.warning(day, at('2026-01-01T21:36:00Z'))).toMatch(/expires on/)
   })
 })
 
@@ -99,7 +99,7 @@ describe('credentials of TcpTransport', () => {
     [{ tls: { ...tls, revoked: ['AB:CD'] } }, /tls\.revoked has 'AB:CD', which is not a SHA-256 fingerprint/],
     [{ tls: { ...tls, nodeIds: ['a'] } }, /tls\.nodeIds/],
     [{ secret: [] }, /secret is an empty list/],
-    [{ secret: 7 }, /secret is no text: use a string or/],
+    [{ secret: 7 }, /secret is not a string: use a string or/],
     [{ insecure: 'yes' }, /insecure is 'yes': use true or false/],
   ])('TcpTransport rejects the malformed credentials %j', (credentials, reason) => {
     expect(() => resolveOptions({ listen: '127.0.0.1:0', ...credentials })).toThrow(reason)

@@ -62,7 +62,9 @@ describe('options of TcpTransport', () => {
     expect(resolve(4096)).not.toThrow()
     expect(resolve(16 * 1024 * 1024)).not.toThrow()
     expect(resolve(16 * 1024 * 1024 + 1)).toThrow(/maxFrameBytes \(16777217\)/)
-    expect(resolve(8192, 8191)).toThrow(/maxQueuedBytes \(8191\) is not a whole number from maxFrameBytes \(8192\) on/)
+    expect(resolve(8192, 8191)).toThrow(
+      /maxQueuedBytes \(8191\) is not a whole number of at least maxFrameBytes \(8192\)/,
+    )
     expect(resolve(8192, 8192)).not.toThrow()
   })
 

@@ -20,7 +20,7 @@ import { applied } from './commands.js'
 export const STATUS = {
   id: 'node-1',
   clusterId: 'cluster',
-  foundingId: 'founding',
+  bootstrapId: 'founding',
   role: 'leader' as const,
   suffrage: 'voter' as const,
   ready: true,

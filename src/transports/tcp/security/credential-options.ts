@@ -71,7 +71,7 @@ export interface TcpCredentials {
 /** Names of the credential options. */
 export const CREDENTIAL_KEYS: readonly string[] = ['tls', 'secret', 'insecure']
 const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'revoked', 'nodeIds']
-const SOURCE_ADVICE = 'a text or { file: path }'
+const SOURCE_ADVICE = 'a string or { file: path }'
 
 /**
  * Validates the shape of the credentials. Errors never include a value that may be a secret. @throws RaftError
@@ -110,7 +110,8 @@ function fingerprintOf(text: unknown): string {
 
 function checkSource(option: string, source: unknown): void {
   if (typeof source === 'string' || ArrayBuffer.isView(source)) return
-  if (!isOptions(source)) invalid(option, `is ${source === undefined ? 'missing' : 'not a text'}: use ${SOURCE_ADVICE}`)
+  if (!isOptions(source))
+    invalid(option, `is ${source === undefined ? 'missing' : 'not a string'}: use ${SOURCE_ADVICE}`)
   checkKeys(source, ['file'], `part of the TcpTransport option ${option}`)
   const { file } = source as { readonly file?: unknown }
   if (typeof file !== 'string' || file === '') invalid(option, `has a wrong file, ${show(file)}: use a path`)

@@ -197,7 +197,7 @@ describe('@fastify/rate-limit', () => {
 describe('rateLimitStore', () => {
   const store = () => rateLimitStore(members[0]!, 'wrong')
   it.each([
-    [() => (store() as unknown as () => void)(), /no middleware.*rateLimit\({ store }\)/],
+    [() => (store() as unknown as () => void)(), /not a middleware.*rateLimit\({ store }\)/],
     [() => rateLimitStore(Promise.resolve() as never, 'api'), /first argument of rateLimitStore.*await openCluster/],
     [() => rateLimitStore(members[0]!, undefined as never), /name of the rate limit is undefined/],
     [() => rateLimitStore(members[0]!, 'api', { limit: 5 } as never), /unknown option of rateLimitStore 'limit'/],

@@ -103,7 +103,7 @@ it("restore takes log time and state version from the snapshot, then emits 'rest
 })
 
 it.each([
-  [['processes'], 'RAFT_CORRUPTION', /has no end/],
+  [['processes'], 'RAFT_CORRUPTION', /is truncated/],
   [['pigeons', 0], 'RAFT_VERSION', /'pigeons'.*start a newer one/],
   [['constructor', 0], 'RAFT_VERSION', /'constructor'/],
 ])('restore rejects a snapshot with the records %j and leaves the state unchanged', async (records, code, message) => {

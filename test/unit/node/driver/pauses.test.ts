@@ -29,7 +29,7 @@ describe('a node after a process pause', () => {
     await cluster.settled(proposal)
     await clock.run(1_000)
     expect(warnings.toSorted()).toEqual(
-      cluster.ids.map((id) => expect.stringMatching(`^${id}: .* this process stood still for 15 s: `)),
+      cluster.ids.map((id) => expect.stringMatching(`^${id}: .* this process was paused for 15 s: `)),
     )
     expect(leader.isLeader).toBe(true)
     network.local(leader.id).peerStatus(peer, 'reset')
@@ -44,7 +44,7 @@ describe('a node after a process pause', () => {
     await cluster.clock.run(10)
     cluster.clock.jump(15_000)
     await cluster.clock.run(2_000)
-    expect(warnings).toEqual([expect.stringContaining('stood still'), expect.stringContaining('Slow fsync, still')])
+    expect(warnings).toEqual([expect.stringContaining('was paused'), expect.stringContaining('Slow fsync, still')])
     await cluster.stop()
   })
 })
@@ -59,7 +59,7 @@ describe('a node that waits for its disk while it stops', () => {
     await cluster.clock.run(2 * LONG_PAUSE_MS)
     cluster.store('a').release()
     await cluster.settled(stopping)
-    expect(warnings.join()).not.toContain('stood still')
+    expect(warnings.join()).not.toContain('was paused')
   })
 })
 

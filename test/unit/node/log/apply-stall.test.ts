@@ -140,7 +140,7 @@ describe('a call made from inside apply', () => {
     expect(await cluster.settled(propose(leader, SLOW))).toBeNull()
     expect(await inner).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown' })
     expect(await errorOf(inner.then((error) => Promise.reject(error)))).toMatchObject({
-      message: expect.stringMatching(/made by an apply of this node that is still running/),
+      message: expect.stringMatching(/made from an apply on this node that is still running/),
     })
   })
 

@@ -49,7 +49,7 @@ describe('a leader whose disk hangs', () => {
     expect(leader.status().explanation).toMatch(
       /^A log write has been in progress for 3\d\d ms: .*not start an election/,
     )
-    expect(stalls()).toEqual([{ fields: { node: leader.id, tookMs: 300 }, message: 'Slow fsync, still under way' }])
+    expect(stalls()).toEqual([{ fields: { node: leader.id, tookMs: 300 }, message: 'Slow fsync, still in progress' }])
     const next = cluster.settled(cluster.leader.propose(bytes(2)))
     expect(await next).toMatchObject({ term: 2, result: 3 })
     await cluster.stop()
@@ -93,7 +93,9 @@ describe('a leader whose disk hangs', () => {
       await clock.run(1_000)
       expect(leader.status().role).toBe('leader')
       expect(leader.status().explanation).toMatch(explanation)
-      expect(stalls()).toMatchObject([{ message: expect.stringMatching(/nobody can take over from this leader$/) }])
+      expect(stalls()).toMatchObject([
+        { message: expect.stringMatching(/no other node can take over from this leader$/) },
+      ])
     },
   )
 

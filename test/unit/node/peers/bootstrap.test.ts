@@ -28,7 +28,7 @@ function createBootstrap(id: string, bootstrap: typeof LIST | null = LIST) {
     isFounded: false,
     storeId: `store-${id}`,
     heardOf: (peer: string) => heard.get(peer) ?? null,
-    get foundedPeers() {
+    get peersInCluster() {
       return [...heard].filter(([, { nonce }]) => nonce !== '').map(([peer]) => peer)
     },
   }

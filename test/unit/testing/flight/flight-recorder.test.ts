@@ -176,8 +176,8 @@ describe('replay of a recording', () => {
     const bent = Uint8Array.from(recording)
     const at = recording.length - 20
     bent[at] = (bent[at] as number) ^ 1
-    expect(await refusalOf(bent)).toMatch(/^RAFT_CORRUPTION: the recording is damaged at byte \d+: the checksum/)
-    expect(await refusalOf(recording.subarray(0, 100))).toMatch(/^RAFT_CORRUPTION: .* ends before its first whole/)
+    expect(await refusalOf(bent)).toMatch(/^RAFT_CORRUPTION: the recording is damaged at byte \d+: frame checksum/)
+    expect(await refusalOf(recording.subarray(0, 100))).toMatch(/^RAFT_CORRUPTION: .* ends before its first complete/)
     expect(await refusalOf(Buffer.concat([recording, Buffer.from('x')]))).toMatch(
       new RegExp(`damaged at byte ${recording.length}: unknown frame kind 120`),
     )

@@ -71,8 +71,8 @@ describe('user-defined models', () => {
       { step: (state, { value }, output) => value ?? (output === state && state) },
       /returned undefined or false.*return null/,
     ],
-    ['is async', { step: async (state) => state }, /step of the model returned a promise/],
-    ['has an async init', { init: async () => 0 }, /init of the model returned a promise/],
+    ['is async', { step: async (state) => state }, /step method of the model returned a promise/],
+    ['has an async init', { init: async () => 0 }, /init method of the model returned a promise/],
     [
       'is not deterministic',
       { step: () => Math.random() },

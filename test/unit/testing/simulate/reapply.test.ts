@@ -32,7 +32,7 @@ describe('simulate', () => {
     [Forgetful, /^after `restore` the state differs: `sum` was 3 and is 0$/],
     [
       Hidden,
-      /^after `restore` the state differs: `count` was 3 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
+      /^after `restore` the state differs: `count` was 3 and is 0 \(if this field is not state, use the `digest` option to define what is\)$/,
     ],
   ])('simulate detects the state that restore loses in %o', async (Machine, violation) => {
     const run = simulate({ stateMachine: () => new Machine(), workload, seed: 1, shrink: false })

@@ -33,7 +33,7 @@ const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
   [{ stateMachine: new Sum() }, /^stateMachine is an object: use a function/],
   [{ stateMachine: () => null }, /^what stateMachine\(\) returned is null/],
   [{ stateMachine: async () => new Sum() }, /^what stateMachine\(\) returned has no method 'apply'/],
-  [{ stateMachine: () => shared }, /^stateMachine\(\) returned one object twice/],
+  [{ stateMachine: () => shared }, /^stateMachine\(\) returned the same object twice/],
   [{ workloads: [] }, /^unknown option of simulate 'workloads': use stateMachine, seed/],
   [{ query: 'sum' }, /^query is 'sum'/],
   [{ invariant: 'sum' }, /^invariant is 'sum'/],
@@ -62,7 +62,7 @@ const REFUSED: readonly (readonly [wrong: object, message: RegExp])[] = [
     /unknown field of a crash in .* 'afterEffect': use .*afterEffects/,
   ],
   [withFault({ type: 'crash', node: 'n1', afterEffects: -1 }), /afterEffects is -1/],
-  [withFault({ type: 'heal', atMs: -5 }), /^faults.faults\[0\].atMs is -5: use a number of ms/],
+  [withFault({ type: 'heal', atMs: -5 }), /^faults.faults\[0\].atMs is -5: use a non-negative number of ms/],
   [withFault({ type: 'heal', atMs: Number.NaN }), /atMs is NaN/],
   [withFault({ type: 'heal', atMs: Number.POSITIVE_INFINITY }), /atMs is Infinity/],
   [withFault({ type: 'heal', atMs: '100' }), /atMs is '100'/],
@@ -156,7 +156,7 @@ describe('SimulatedCluster', () => {
     await expect(cluster.inject({ type: 'crash', node: 'n9' })).rejects.toThrow("inject.node is 'n9'")
     await expect(cluster.inject(undefined as never)).rejects.toThrow('inject is undefined')
     await expect(cluster.advance('5' as never)).rejects.toThrow("advance('5')")
-    await expect(cluster.settle(5 as never)).rejects.toThrow('settle(5): use a promise')
+    await expect(cluster.settle(5 as never)).rejects.toThrow('settle(5): pass a promise')
     await cluster[Symbol.asyncDispose]()
   })
 })

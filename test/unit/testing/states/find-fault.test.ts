@@ -163,17 +163,17 @@ describe('findFault on faulty state machines', () => {
     [
       'does not restore a number',
       () => new (also((self) => void self.count++, { count: 0 }))(),
-      /: `count` was 6 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
+      /: `count` was 6 and is 0 \(if this field is not state, use the `digest` option to define what is\)$/,
     ],
     [
       'does not restore a private field',
       () => new Hidden(),
-      /: `#count` was 6 and is 0 \(if that is no state, say what is by the option `digest`\)$/,
+      /: `#count` was 6 and is 0 \(if this field is not state, use the `digest` option to define what is\)$/,
     ],
     [
       'does not restore a map',
       () => new (also((self, { item, by }) => self.last.set(item, by), { last: new Map() }))(),
-      /: `last` was Map\(2\) .* and is empty \(if that is no state/,
+      /: `last` was Map\(2\) .* and is empty \(if this field is not state/,
     ],
     [
       'does not restore state held in a closure',
@@ -193,7 +193,7 @@ describe('findFault on faulty state machines', () => {
     [
       'treats each chunk as the whole snapshot',
       () => new WholeChunks(),
-      /^`restore` failed on what `snapshot` gave: .*JSON/,
+      /^`restore` failed on the output of `snapshot`: .*JSON/,
     ],
     [
       'depends on the order of a map',
@@ -203,7 +203,7 @@ describe('findFault on faulty state machines', () => {
     [
       'shares a module variable between instances',
       () => new Shared(),
-      /^two state machines that applied the same commands differ: .*a variable of the module\?$/,
+      /^two state machines that applied the same commands differ: .*a module-level variable\?$/,
     ],
     [
       'reads the clock',
@@ -275,7 +275,9 @@ describe('findFault on correct state machines', () => {
     const { fault, warnings } = await find(() => new squares())
     expect(fault).toBeNull()
     expect(warnings).toEqual([
-      expect.stringMatching(/^after `restore` the field `squares` doesn't hold what it held before: right for a cache/),
+      expect.stringMatching(
+        /^after `restore` the field `squares` doesn't hold what it held before: this is fine for a cache/,
+      ),
     ])
   })
 
@@ -293,7 +295,7 @@ describe('findFault on correct state machines', () => {
     const { fault, warnings } = await findFault({ create: () => new newest(), log, digest: null })
     expect({ fault, warnings }).toEqual({
       fault: null,
-      warnings: [expect.stringMatching(/`squares`.*right for a cache/)],
+      warnings: [expect.stringMatching(/`squares`.*this is fine for a cache/)],
     })
   })
 

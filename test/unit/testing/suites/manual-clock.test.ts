@@ -36,7 +36,7 @@ describe('ManualClock', () => {
     expect(await clock.settle(waited)).toBe('done')
     expect(clock.now()).toBe(30_000)
     await expect(clock.settle(Promise.reject(new Error('no')))).rejects.toThrow('no')
-    await expect(clock.settle(new Promise(() => {}))).rejects.toThrow(/still open after 30000 ms/)
+    await expect(clock.settle(new Promise(() => {}))).rejects.toThrow(/still pending after 30000 ms/)
     clock.schedule(clock.now() + 60_001, () => {})
     await expect(clock.settle(new Promise(() => {}))).rejects.toThrow(
       expect.objectContaining({ code: 'RAFT_TIMEOUT', outcome: 'unknown' }),

@@ -151,7 +151,7 @@ describe('testStateMachine on faulty state machines', { timeout: 360_000 }, () =
       )
     }
     const first = await attempt()
-    expect(first).toMatch(/^StateMachine: a snapshot holds the state of its call.*: /)
+    expect(first).toMatch(/^StateMachine: a snapshot holds the state at the time of the call.*: /)
     const seed = Number(/seed: (\d+)/.exec(first)?.[1])
     expect(await attempt(seed)).toBe(first)
   })
