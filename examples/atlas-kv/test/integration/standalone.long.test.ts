@@ -90,6 +90,11 @@ describe('adding --raft-peers after a standalone start', { timeout: 180_000 }, (
       nodes.map((node) => node.withPeers()),
     )
     expect(nodes.map((node) => node.setAside())).toEqual([1, 1, 1])
+    // Members publish their client addresses after they are ready, and atlasctl takes them from the node that it asks.
+    await poll(async () => {
+      const members = String(await ask(nodes[1].resp, 'RAFT', 'NODES'))
+      return nodes.every(({ resp }) => members.includes(` resp=127.0.0.1:${resp} `))
+    })
     const status = new AtlasProcess('atlasctl.js', ['status', `--addr=127.0.0.1:${nodes[1].resp}`])
     expect([(await status.exited).code, status.stdout]).toEqual([0, expect.stringContaining('healthy: all 3 members')])
   })
