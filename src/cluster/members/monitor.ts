@@ -90,7 +90,7 @@ export class MemberMonitor {
    */
   async nextChange(signal: AbortSignal): Promise<void> {
     const before = this.#changes
-    const wait = { what: 'news of the members', timeoutMs: this.engine.aliveMs / POLLS_PER_ALIVE, signal }
+    const wait = { what: 'a change of the members', timeoutMs: this.engine.aliveMs / POLLS_PER_ALIVE, signal }
     await this.#waiters.until(() => this.#changes !== before || undefined, wait).catch(() => {})
   }
 

@@ -41,7 +41,7 @@ export function failureOf(thrown: unknown): RunEnd & { readonly how: 'failed' } 
   } catch {
     // For example, an object without a prototype can't be stringified. That error would go uncaught, and the job would
     // stay running forever.
-    return { how: 'failed', error: 'what it threw has no text', stack: '', isFinal: false }
+    return { how: 'failed', error: 'the thrown value has no message', stack: '', isFinal: false }
   }
 }
 

@@ -43,7 +43,7 @@ export class QueueLink {
         const { process } = await liveness.registered({ ...FOREVER, signal })
         await begin(process)
         const isOver = (): true | undefined => state.processes.get(process) === undefined || undefined
-        await liveness.waiters.until(isOver, { what: 'the end of this life', signal })
+        await liveness.waiters.until(isOver, { what: 'the end of this incarnation', signal })
       } catch (error) {
         if (isRaftError(error, 'RAFT_VERSION') && !hasWarned) {
           logger.warn({ node: node.id, reason: error.message }, 'A worker waits until queues can be used')

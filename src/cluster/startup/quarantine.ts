@@ -70,7 +70,7 @@ export class Quarantine {
     logger.warn(
       { node: node.id },
       `The damaged data of this process is in ${aside}. It starts empty, creates no cluster, and waits until a majority of the ` +
-        `others admits it: with such a majority nothing needs to be done. To go back, stop it and put that folder in the place of ${folder}. If that majority is lost, use ` +
+        `others admits it: with such a majority nothing needs to be done. To go back, stop it and move that folder back to ${folder}. If that majority is lost, use ` +
         'recoverCluster on a process whose log is intact, or restore a backup',
     )
   }

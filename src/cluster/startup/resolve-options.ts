@@ -233,7 +233,7 @@ function tagsIn(
   }
   if (typeof votes !== 'boolean') refuse(`votes is ${show(votes)}: use true or false`)
   if (votes && isDiskless)
-    refuse('votes is true, and a process without a disk would forget its votes: give it a directory')
+    refuse('votes is true, and a process without a disk would lose its votes: give it a directory')
   if (!votes && isInitialMember)
     refuse(
       'votes is false, but a process that creates the cluster must vote: leave this process out of members, and give it join',

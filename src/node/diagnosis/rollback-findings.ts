@@ -6,7 +6,7 @@ import type { Evidence } from './evidence.js'
 import { type CurrentFinding, finding, formatIds } from './finding.js'
 
 const CHECK_THE_DISK =
-  'If nobody restored its machine or its directory, replace its disk: it loses writes that it has confirmed.'
+  'If neither its machine nor its directory was restored, replace its disk: it loses writes that it has confirmed.'
 
 /**
  * Reports members that lost entries. Most repairs finish before anyone runs a diagnosis, so a completed repair is still
@@ -20,7 +20,7 @@ export function lostEntriesFindings({ leader }: Evidence): readonly CurrentFindi
     if (lost.isRepaired) {
       return finding('lostEntries', 'advice', {
         cause: `'${id}' had lost ${entriesText(lost)} and is repaired: ${ROLLBACK_CAUSE}.`,
-        fix: `${CHECK_THE_DISK} This note stays as long as '${leader.id}' leads.`,
+        fix: `${CHECK_THE_DISK} This finding stays as long as '${leader.id}' leads.`,
         members,
       })
     }
@@ -54,7 +54,7 @@ export function findStandstill(running: readonly RaftStatus[]): StandstillFindin
   const lack = `${formatIds(lacking.map(({ id }) => id))} ${lacking.length === 1 ? 'lacks' : 'lack'}`
   const found = finding('standstill', 'error', {
     cause: `There is no leader: entries up to ${commitIndex} were committed, ${lack} some of them, and no node can be elected without them.`,
-    fix: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart forgets that they were committed.`,
+    fix: `${standstillAdvice(toldBy)} Don't restart ${formatIds(members)} meanwhile: a restart loses the record that they were committed.`,
     members,
   })
   return { found, isCertain: lacking.length === running.length }

@@ -8,7 +8,7 @@ import type { Standstill } from './standstill.js'
 export function standstillText({ commitIndex, toldBy }: Standstill): string {
   return (
     `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
-    `${standstillAdvice(toldBy)} Don't restart this node meanwhile: it would forget that they were committed`
+    `${standstillAdvice(toldBy)} Don't restart this node meanwhile: it would lose the record that they were committed`
   )
 }
 

@@ -28,7 +28,7 @@ function describeAddress({ ownAddress }: FixedOptions, own: Member | undefined):
 function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, dialled: string): void {
   const { address } = transport
   if (ownAddress !== null && ownAddress !== dialled && transport.answersAt !== undefined) {
-    const moved = `The members know this node at ${dialled}, and it was told that it is at ${ownAddress}`
+    const moved = `The members know this node at ${dialled}, but its own address is ${ownAddress}`
     logger.info(
       { node: id },
       `${moved}: that is changed when the leader reaches it there, and no longer at the old address`,

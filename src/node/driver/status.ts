@@ -346,7 +346,7 @@ function explainLostEntries(state: CoreView, facts: StatusFacts): string | null 
   const peers = peersWithoutEntries(state, facts.settings.electionTimeoutMs)
   const options = { id, electionTimeoutMs: facts.settings.electionTimeoutMs }
   if (peers.length === 0 || commitsWithout({ state, options, rules: RULES }, peers)) return null
-  return `${largeMessagesText(id, peers)} Nothing is committed. This leader hands over if the others can elect one of them. ${LARGE_MESSAGES_ADVICE}`
+  return `${largeMessagesText(id, peers)} Nothing is committed. This leader transfers leadership if the others can elect one of them. ${LARGE_MESSAGES_ADVICE}`
 }
 
 /** Explains a state divergence; null if none has been detected. */
@@ -380,7 +380,7 @@ function explainStall(state: CoreView, facts: StallFacts & { readonly now: numbe
   const write = `A log write has been in progress for ${Math.round(facts.now - since)} ms: the disk of this node hangs or is slow.`
   if (state.role !== 'leader')
     return `${write} Until it ends the node acknowledges nothing and does not start an election.`
-  if (!hasNoSuccessor(state, facts)) return `${write} This leader hands over to a voter whose disk is faster.`
+  if (!hasNoSuccessor(state, facts)) return `${write} This leader transfers leadership to a voter whose disk is faster.`
   const why = state.quorum.incoming.some((id) => id !== facts.id)
     ? 'it hears no voter that holds more of the log durably than itself, or no quorum without itself'
     : 'it is the only voter'

@@ -112,7 +112,7 @@ export class CloneCheck {
     }
     // Avoid RAFT_IDENTITY, which a program might mistake for a connection from another cluster and act on.
     if (this.#probeState === 'late')
-      throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which does no harm')
+      throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which is harmless')
     return this.#probeState === 'awaited' ? this.#itself : this.#node.accept(bytes)
   }
 

@@ -252,8 +252,8 @@ export class Identity {
     const [theirs, ours] = [nonceOf(peer), this.bootstrapId]
     if (differ(theirs, ours)) {
       throw identityError(
-        `peer '${peer.nodeId}' belongs to founding '${theirs}' of cluster '${own.clusterId}' and '${id}' to '${ours}': one of ` +
-          'them is of another cluster, or left over from before a recovery, and must be wiped and added again',
+        `peer '${peer.nodeId}' has bootstrap id '${theirs}' of cluster '${own.clusterId}' and '${id}' has '${ours}': one of ` +
+          'them belongs to another cluster, or is left over from before a recovery, and must be wiped and added again',
       )
     }
     const [digest, ownDigest] = [peer.bootstrapDigest, own.bootstrapDigest ?? '']

@@ -378,6 +378,6 @@ function undecided(directory: string, id: string): RaftError {
 function noLongerOwned(directory: string, reason: string): RaftError {
   const text = `The directory '${directory}' may belong to another process now, so nothing more is written there: ${reason}`
   const advice =
-    'That happens when this process was suspended for a few seconds and another node was started on the directory, or when somebody removed the file. Make sure that only one node runs there, and start it again'
+    'That happens when this process was suspended for a few seconds and another node was started on the directory, or when the file was removed. Make sure that only one node runs there, and start it again'
   return new RaftError('RAFT_LOCKED', `${text}. ${advice}.`, { outcome: 'unknown' })
 }

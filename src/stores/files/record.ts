@@ -76,9 +76,9 @@ export class RecordWriter {
 
   text(value: string): this {
     const bytes = ENCODER.encode(value)
-    if (bytes.byteLength > MAX_TEXT_BYTES) throw unstorable(`a text has ${bytes.byteLength} bytes`)
+    if (bytes.byteLength > MAX_TEXT_BYTES) throw unstorable(`a string has ${bytes.byteLength} bytes`)
     // A lone surrogate would not survive the round trip (H104).
-    if (DECODER.decode(bytes) !== value) throw unstorable('a text is not well-formed Unicode')
+    if (DECODER.decode(bytes) !== value) throw unstorable('a string is not well-formed Unicode')
     this.#view(2, (view) => view.setUint16(0, bytes.byteLength))
     this.#parts.push(bytes)
     return this

@@ -150,7 +150,7 @@ export class SnapshotFile {
 
   #damaged(reason: string): RaftError {
     const advice =
-      'It was left where it is. Put back an intact copy, or leave this node off: the majority continues without it'
+      'It was left where it is. Restore an intact copy, or leave this node off: the majority continues without it'
     return new RaftError('RAFT_CORRUPTION', `The snapshot '${this.#path}' is damaged: ${reason}. ${advice}.`)
   }
 }

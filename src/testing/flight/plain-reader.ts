@@ -134,7 +134,7 @@ export class PlainReader {
       if (known === undefined) throw new TypeError('a reference to an undefined string')
       return known
     }
-    if (tag !== TAG.newText && tag !== TAG.longText) throw new TypeError(`a text of the kind ${tag}`)
+    if (tag !== TAG.newText && tag !== TAG.longText) throw new TypeError(`a string with the unknown tag ${tag}`)
     const packed = this.#varint()
     const length = packed >>> 1
     const isNarrow = (packed & 1) === 1

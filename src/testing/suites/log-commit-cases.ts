@@ -25,7 +25,7 @@ function commitCase(
 export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
   commitCase('the last recorded position survives a restart, and nothing else changes', async (fixture, note) => {
     const before = await fixture.restart()
-    expectEqual(before.committed, undefined, 'committed before any note')
+    expectEqual(before.committed, undefined, 'committed before any noteCommitted')
     await note({ index: 2, term: 2 })
     await note({ index: 4, term: 2 })
     const noted = { ...before, committed: { index: 4, term: 2 } }
@@ -37,7 +37,7 @@ export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
     await note({ index: 4, term: 2 })
     await fixture.restart()
     await note({ index: 0, term: 0 })
-    expectEqual((await fixture.restart()).committed?.index ?? 0, 0, 'the index of a note that was taken back')
+    expectEqual((await fixture.restart()).committed?.index ?? 0, 0, 'the index of a position that was lowered')
   }),
   commitCase(
     'it may overlap a write, and the position survives later writes and a compaction',
@@ -46,7 +46,11 @@ export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
       await fixture.store.write({ entries: commands(7, 9, 2) })
       await fixture.store.compact(3)
       expectEqual((await fixture.restart()).committed, { index: 5, term: 2 }, 'committed')
-      expectEqual(await fixture.store.read(4, 9, 1_000), commands(4, 9, 2), 'the log after a note during a write')
+      expectEqual(
+        await fixture.store.read(4, 9, 1_000),
+        commands(4, 9, 2),
+        'the log after noteCommitted during a write',
+      )
     },
   ),
   commitCase('a crash leaves one of the recorded positions or none, never a mixture', async (fixture, note) => {
@@ -56,6 +60,6 @@ export const LOG_COMMIT_CASES: readonly ConformanceCase<LogFixture>[] = [
     await note({ index: far, term: far })
     const { index, term } = (await fixture.crash()).committed ?? { index: 0, term: 0 }
     const wasNoted = ['0 0', '4 2', `${far} ${far}`].includes(`${index} ${term}`)
-    expectThat(wasNoted, `after a crash committed is entry ${index} of term ${term}, which was never noted`)
+    expectThat(wasNoted, `after a crash committed is entry ${index} of term ${term}, which was never recorded`)
   }),
 ]

@@ -88,7 +88,7 @@ const durability: readonly Case[] = [
       expectEqual((await fixture.crash()).identity, IDENTITY, 'the identity after a crash')
       const founded: StoreIdentity = { clusterId: '', nonce: '', storeId: 's', bootCount: 0, leasePromiseMs: 0 }
       await fixture.store.write({ identity: founded })
-      expectEqual((await fixture.crash()).identity, founded, 'an identity of empty texts after a crash')
+      expectEqual((await fixture.crash()).identity, founded, 'an identity of empty strings after a crash')
     },
   },
   {

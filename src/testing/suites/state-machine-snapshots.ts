@@ -72,8 +72,8 @@ const snapshots: readonly StateMachineCase[] = [
       // aborted one.
       const twin = await fixture.applied(log)
       const results = [await replica.applyAll(next), await twin.applyAll(next)] as const
-      fixture.expectEqual('after a snapshot was given up: the list of results of what followed', ...results)
-      await fixture.expectSame('after a snapshot was given up', replica, { replica: twin })
+      fixture.expectEqual('after a snapshot was abandoned: the list of results of what followed', ...results)
+      await fixture.expectSame('after a snapshot was abandoned', replica, { replica: twin })
     },
   }),
 ]

@@ -52,7 +52,7 @@ describe('certificate expiry warnings', () => {
     expect(expiry.warning(year, at('2026-12-18T23:59:59Z'))).toBeNull()
     expect(expiry.warning(year, at('2027-01-01T00:00:00Z'))).toMatch(/expired on 2027-01-01T/)
     expiry.reset()
-    expect(expiry.warning(year, at('2027-01-01T00:00:01Z'))).toMatch(/ended/)
+    expect(expiry.warning(year, at('2027-01-01T00:00:01Z'))).toMatch(/expired/)
   })
 
   it("a one-day certificate's expiry is warned about in the last tenth of its lifetime", () => {

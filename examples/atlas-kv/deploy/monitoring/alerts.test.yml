@@ -165,7 +165,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-2", severity: warning }
             exp_annotations:
               summary: "node-2 of atlas has lost entries that it had acknowledged: its disk was rolled back or loses writes."
-              fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
               page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
       - eval_time: 70m
         alertname: RaftMemberLostEntries
@@ -173,7 +173,7 @@ tests:
           - exp_labels: { job: atlas, node: "node-1", peer: "node-3", severity: warning }
             exp_annotations:
               summary: "node-3 of atlas has lost entries that it had acknowledged: its disk was rolled back or loses writes."
-              fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+              fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
               page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
       - eval_time: 70m
         alertname: RaftMemberBehind

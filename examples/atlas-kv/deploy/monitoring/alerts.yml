@@ -77,7 +77,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.peer }} of {{ $labels.job }} has lost entries that it had acknowledged: its disk was rolled back or loses writes."
-          fix: "The leader repairs it. If nobody restored its machine or its directory, replace its disk."
+          fix: "The leader repairs it. If neither its machine nor its directory was restored, replace its disk."
           page: docs/how-to/change-the-members.md#a-member-whose-disk-was-put-back
 
       - alert: RaftSlowDisk

@@ -60,12 +60,12 @@ describe('atlasctl recover', () => {
     const old = [cluster.startNode('node-2'), cluster.startNode('node-3')]
     await set(two.resp, 'theirs')
     expect(await call(two.resp, 'GET', 'new')).toBeNull()
-    await survivor.waitForOutput(/Peer refused.*founding.*must be wiped and added again/)
+    await survivor.waitForOutput(/Peer refused.*bootstrap id.*must be wiped and added again/)
     // The node that is dialled does the refusing, so node-2 must be a member for the survivor to dial it.
     const at = `http://127.0.0.1:${one.http}/admin/nodes`
     const learner = JSON.stringify({ id: 'node-2', address: `127.0.0.1:${two.raft}`, suffrage: 'learner' })
     expect((await fetch(at, { method: 'POST', body: learner })).ok).toBe(true)
-    await old[0]?.waitForOutput(/Peer refused.*peer 'node-1' belongs to founding/)
+    await old[0]?.waitForOutput(/Peer refused.*peer 'node-1' has bootstrap id/)
     expect((await fetch(`${at}/node-2`, { method: 'DELETE' })).ok).toBe(true)
     expect(await call(one.resp, 'GET', 'theirs')).toBeNull()
     expect(await cluster.status('node-1')).toMatchObject({ role: 'leader', currentTerm: before.currentTerm })

@@ -116,7 +116,7 @@ describe("a hello with this node's own store id", () => {
 
   test('a hello claiming to be this node is refused if its nonce, store id or node id differs', () => {
     const { greet } = createNodeWithPeer()
-    expect(() => greet({ auth, nonce: 'recovered' })).toThrow(/founding 'recovered'/)
+    expect(() => greet({ auth, nonce: 'recovered' })).toThrow(/bootstrap id 'recovered'/)
     expect(() => greet({ auth, storeId: 'other' })).toThrow(/store 'other'|calls itself/)
     expect(() => greet({ auth, nodeId: 'c' })).toThrow(/has the store of 'a'/)
   })

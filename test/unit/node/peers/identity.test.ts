@@ -103,7 +103,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
   test('a peer from another bootstrap of the same cluster is refused, with both nonces in the error (H120)', () => {
     const refused = refusal(identityOf(memberIdentity), { ...member, nonce: 'second' })
     expect(refused?.code).toBe('RAFT_IDENTITY')
-    expect(refused?.message).toMatch(/founding 'second' of cluster 'blue' and 'a' to 'first'.*must be wiped/)
+    expect(refused?.message).toMatch(/bootstrap id 'second' of cluster 'blue' and 'a' has 'first'.*must be wiped/)
   })
 
   test('a nonce that was only offered for a bootstrap does not cause a refusal', () => {

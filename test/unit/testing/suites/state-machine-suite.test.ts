@@ -112,7 +112,7 @@ const WRONG: readonly [name: string, found: string, message: RegExp][] = [
   ['ReusesBuffer', CHUNKS, /chunk 1, looked at when the snapshot was over, is/],
   ['TextChunks', CHUNKS, /snapshot gave a chunk that is a string, not a Uint8Array/],
   ['ChangesBySnapshot', 'taking snapshots changes nothing', /the result of command 1 after a snapshot is/],
-  ['LockedBySnapshot', 'an aborted snapshot leaves the state unchanged', /after a snapshot was given up/],
+  ['LockedBySnapshot', 'an aborted snapshot leaves the state unchanged', /after a snapshot was abandoned/],
   ['ChunkIsLine', 'restore accepts chunks of any size', /JSON/],
   ['NothingForNothing', 'the snapshot of a new state machine can be restored', /the snapshot ends within a line/],
   ['Throws', SAME, /apply threw 'a note needs a text', which stops the node: to refuse a command, return a value/],
