@@ -14,8 +14,8 @@ const END = '<!-- end of results -->'
 const OTHERS: Readonly<Record<string, string>> = { store: 'npm run bench:store', peers: 'npm run bench:peers' }
 
 /**
- * Renders the results and returns the files written. @throws UsageError if there are no results, or the page has no
- * markers
+ * Renders the results and returns the files written.
+ * @throws UsageError if there are no results, or the page has no markers
  */
 export function renderResults({ directory, page }: OptionsOf<'render'>): readonly string[] {
   const reports = [...Object.keys(OTHERS), ...Object.keys(BENCHMARKS)].flatMap((name) => {

@@ -64,7 +64,7 @@ export interface ClusterOptions {
   zone?: string | undefined
   /**
    * Leadership preference. A leader transfers leadership to a voter set to `prefer`, and a leader set to `avoid`
-   * transfers it to any other voter.
+   * transfers it to any other voter. The target must have been healthy for `aliveMs`.
    * @defaultValue no preference
    */
   leadership?: 'prefer' | 'avoid' | undefined

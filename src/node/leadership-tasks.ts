@@ -33,8 +33,8 @@ export class LeadershipTasks {
   }
 
   /**
-   * Registers a task. Returns a function that cancels it: its signal aborts, and it never starts again. @throws
-   * RaftError RAFT_OVERLOADED
+   * Registers a task. Returns a function that cancels it: its signal aborts, and it never starts again.
+   * @throws RaftError RAFT_OVERLOADED
    */
   add(task: LeadershipTask): () => void {
     if (this.#registered.size >= MAX_LEADERSHIP_TASKS) {

@@ -14,7 +14,8 @@ export interface PartCommand<Part extends string = string, Command = unknown> {
   readonly command: Command
   /**
    * The versions of all parts from this command onward. The node adds them once every member runs a newer program. A
-   * custom codec must preserve them. @defaultValue the active versions
+   * custom codec must preserve them.
+   * @defaultValue the active versions
    */
   readonly versions?: Readonly<Record<string, number>> | undefined
 }

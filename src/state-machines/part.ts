@@ -48,8 +48,8 @@ export class Part {
   }
 
   /**
-   * Activates `version`, unless a newer one is already active. @throws RaftError RAFT_VERSION if this program doesn't
-   * support it
+   * Activates `version`, unless a newer one is already active.
+   * @throws RaftError RAFT_VERSION if this program doesn't support it
    */
   raise(version: number, index: LogIndex): void {
     if (version > this.newestVersion) throw this.tooOldError(version, `entry ${index}`)

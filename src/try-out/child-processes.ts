@@ -118,8 +118,8 @@ export class ChildProcesses {
 }
 
 /**
- * Checks once that the program exists, so that each copy doesn't print its own stack trace. @throws Error if node
- * wouldn't find it either
+ * Checks once that the program exists, so that each copy doesn't print its own stack trace.
+ * @throws Error if node wouldn't find it either
  */
 function checkExists(program: string): void {
   try {

@@ -18,8 +18,8 @@ export interface Program extends Help {
   /** Runs the program and resolves with the exit code. */
   readonly run: (args: readonly string[]) => Promise<number>
   /**
-   * Whether the process received a termination signal. Failures caused by the signal are not printed. @defaultValue
-   * never
+   * Whether the process received a termination signal. Failures caused by the signal are not printed.
+   * @defaultValue never
    */
   readonly isInterrupted?: () => boolean
 }

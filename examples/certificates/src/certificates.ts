@@ -38,8 +38,8 @@ export interface AuthorityOptions extends Validity {
 
 export interface CertificateOptions extends Validity {
   /**
-   * Cluster id, embedded as `raft://<cluster>/<node>`. @defaultValue the authority's cluster; without one, the DNS name
-   * identifies the node
+   * Cluster id, embedded as `raft://<cluster>/<node>`.
+   * @defaultValue the authority's cluster; without one, the DNS name identifies the node
    */
   readonly cluster?: string | undefined
   /** Names and addresses that clients use to reach the node, in addition to its id and this machine's own names. */

@@ -31,11 +31,11 @@ export interface RateLimitStore {
   increment(key: string): Promise<{ totalHits: number; resetTime: Date }>
   decrement(key: string): Promise<void>
   get(key: string): Promise<{ totalHits: number; resetTime: Date } | undefined>
-  /** Constructor signature for @fastify/rate-limit. */
+  /** Constructor signature for `@fastify/rate-limit`. */
   new (options: object): RouteLimitStore
 }
 
-/** The object that @fastify/rate-limit constructs from a `RateLimitStore`. */
+/** The object that `@fastify/rate-limit` constructs from a `RateLimitStore`. */
 export interface RouteLimitStore {
   incr(key: string, done: RouteLimitCallback, windowMs: number, limit: number): void
   read(key: string, done: RouteLimitCallback): void
@@ -43,10 +43,10 @@ export interface RouteLimitStore {
   child(options: object): RouteLimitStore
 }
 
-/** The callback through which @fastify/rate-limit receives a count. */
+/** The callback through which `@fastify/rate-limit` receives a count. */
 export type RouteLimitCallback = (error: Error | null, result?: { current: number; ttl: number }) => void
 
-/** The @fastify/rate-limit settings that this store reads. */
+/** The `@fastify/rate-limit` settings that this store reads. */
 interface RouteSettings {
   readonly continueExceeding?: boolean
   readonly exponentialBackoff?: boolean

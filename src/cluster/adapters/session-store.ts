@@ -18,7 +18,7 @@ const RENEWAL_THRESHOLD = 0.1
 const CLEAR_CONCURRENCY = 256
 
 /**
- * Creates a store for express-session and @fastify/session. Every process sees a session as it was last saved.
+ * Creates a store for express-session and `@fastify/session`. Every process sees a session as it was last saved.
  * @throws RaftError RAFT_INVALID_OPTION
  * @example
  * import { MemoryNetwork, memoryStorage } from 'helios-raft'

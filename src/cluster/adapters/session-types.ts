@@ -4,7 +4,7 @@ import type { OutageOptions } from './circuit-breaker.js'
 
 /** Options of `sessionStore`. */
 export interface SessionStoreOptions<Base> extends OutageOptions {
-  /** express-session's `session.Store`, which its stores must extend. Omit it for @fastify/session. */
+  /** express-session's `session.Store`, which its stores must extend. Omit it for `@fastify/session`. */
   readonly Store?: (abstract new () => Base) | undefined
   /** The map that holds the sessions. @defaultValue 'sessions' */
   readonly map?: string | undefined

@@ -134,8 +134,8 @@ export interface WorkOptions {
   /** @deprecated Use `concurrency`. */
   readonly atOnce?: number | undefined
   /**
-   * Maximum concurrent jobs across all processes. The value of the most recently started worker applies. @defaultValue
-   * no limit
+   * Maximum concurrent jobs across all processes. The value of the most recently started worker applies.
+   * @defaultValue no limit
    */
   readonly globalConcurrency?: number | undefined
   /** @deprecated Use `globalConcurrency`. */

@@ -65,8 +65,8 @@ export class ReplicaCounts {
   }
 
   /**
-   * Resolves with the number of voters that have the entry: at least `count`, or fewer on timeout. @throws RaftError
-   * RAFT_OVERLOADED
+   * Resolves with the number of voters that have the entry: at least `count`, or fewer on timeout.
+   * @throws RaftError RAFT_OVERLOADED
    */
   wait(index: LogIndex, count: number, options: ResolvedCallOptions): Promise<number> {
     if (this.#waiting.size >= MAX_PENDING_COUNTS) {

@@ -53,7 +53,8 @@ export class Transfers {
   }
 
   /**
-   * Resolves when `to` (or any other node, if null) becomes the leader. @throws RaftError when the transfer can't begin
+   * Resolves when `to` (or any other node, if null) becomes the leader.
+   * @throws RaftError when the transfer can't begin
    */
   transfer(to: NodeId | null, options: ResolvedCallOptions): Promise<void> {
     if (this.#runtime.state.role !== 'leader') throw this.#refusal('notLeader', to)

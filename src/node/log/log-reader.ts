@@ -39,8 +39,8 @@ export class LogReader {
   }
 
   /**
-   * Discards the entries up to `index`. If a compaction is already queued, this one is merged into it. @throws what the
-   * store throws
+   * Discards the entries up to `index`. If a compaction is already queued, this one is merged into it.
+   * @throws what the store throws
    */
   async compact(index: LogIndex): Promise<void> {
     const waits = this.#compactTo > 0

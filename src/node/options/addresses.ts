@@ -37,8 +37,8 @@ export function ownAddressIn(
 }
 
 /**
- * Returns the addresses to contact for joining a running cluster; empty if none is given. @throws RaftError
- * RAFT_INVALID_OPTION
+ * Returns the addresses to contact for joining a running cluster; empty if none is given.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function resolveJoin(
   join: string | readonly string[] | undefined,

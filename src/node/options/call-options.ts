@@ -39,12 +39,14 @@ export interface SessionOptions extends CallOptions {
   id?: string | undefined
   /**
    * `openedAt` of the session to resume, together with its `id`. Fails with RAFT_SESSION_EXPIRED if that session has ended.
-   * Without this option a new session is opened instead, and a command of unknown outcome could run again. @defaultValue none
+   * Without this option a new session is opened instead, and a command of unknown outcome could run again.
+   * @defaultValue none
    */
   openedAt?: LogIndex | undefined
   /**
    * The session expires after this much log time without a command or an `openSession` call, ms. Set when it is opened; ignored when it is
-   * resumed. @defaultValue 3,600,000, an hour
+   * resumed.
+   * @defaultValue 3,600,000, an hour
    */
   ttlMs?: number | undefined
   /**
@@ -74,7 +76,8 @@ export interface ReadOptions extends CallOptions {
   minIndex?: LogIndex | undefined
   /**
    * Maximum staleness of a `local` read, in ms. Rejects with RAFT_STALE if the state may be older, or its age is
-   * unknown. @defaultValue any age
+   * unknown.
+   * @defaultValue any age
    */
   maxStalenessMs?: number | undefined
 }

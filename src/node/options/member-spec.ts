@@ -61,7 +61,8 @@ export interface MemberUpdate {
 }
 
 /**
- * Converts the update to a member, in which an empty address means "unchanged". @throws RaftError RAFT_INVALID_OPTION
+ * Converts the update to a member, in which an empty address means "unchanged".
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function resolveUpdate(id: NodeId, changes: MemberUpdate): Member {
   const named = namedMember(id, 'updateMember')

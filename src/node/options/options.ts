@@ -53,7 +53,8 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   bootstrap?: readonly MemberSpec[] | undefined
   /**
    * Current addresses of members by id, which may include this node: `{ 'node-2': '10.0.0.9:7000' }`. They are tried in addition to the
-   * addresses that the cluster knows, for members that have moved. @defaultValue those in `bootstrap`
+   * addresses that the cluster knows, for members that have moved.
+   * @defaultValue those in `bootstrap`
    */
   addresses?: Readonly<Record<NodeId, string>> | undefined
   /**
@@ -68,7 +69,8 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   joinAs?: JoinAs | undefined
   /**
    * 1 to 64 of `A-Z a-z 0-9 . _ -`. Nodes refuse peers from another cluster. Once stored, it can't change: `start` rejects a different id
-   * with RAFT_IDENTITY. @defaultValue a digest of the bootstrap list
+   * with RAFT_IDENTITY.
+   * @defaultValue a digest of the bootstrap list
    */
   clusterId?: string | undefined
   /** Encodes commands; use `bytesCodec` if they are plain Uint8Arrays. @defaultValue msgpackCodec */
@@ -77,18 +79,21 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   resultCodec?: Codec<NoInfer<Result>> | undefined
   /**
    * How much faster one node's clock may run than another's, as a ratio from 0 to 1. Leases are shortened by it; nothing else
-   * uses it. No lease is granted until a client reads with `lease`. @defaultValue 0.25
+   * uses it. No lease is granted until a client reads with `lease`.
+   * @defaultValue 0.25
    */
   maxClockDriftRatio?: number | undefined
   /**
    * Whether a follower forwards proposals to the leader, and to the next leader if the first reports that it appended
-   * nothing. With `false`, it rejects them with RAFT_NOT_LEADER. @defaultValue true
+   * nothing. With `false`, it rejects them with RAFT_NOT_LEADER.
+   * @defaultValue true
    */
   forwardProposals?: boolean | undefined
   /**
    * What this node does when a majority has a different state after the same entries, according to `stateMachine.digest`. `report`: it
    * keeps running, and reports this in log lines, the `diverged` event and `status().explanation`. `stop`: it also stops, although the
-   * majority may be the side that is wrong. @defaultValue 'report'
+   * majority may be the side that is wrong.
+   * @defaultValue 'report'
    */
   onDivergence?: 'report' | 'stop' | undefined
   /** The time source; override it in tests. @defaultValue the clocks and timers of the platform */
@@ -96,8 +101,8 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   /** Seed for the random election timeouts, an integer. Nodes with the same seed still get different timeouts. @defaultValue random */
   seed?: number | undefined
   /**
-   * Receives the node's log lines, for example `consoleLogger()`. @defaultValue only errors that would otherwise go unnoticed, on stderr;
-   * `consoleLogger('silent')` drops them too
+   * Receives the node's log lines, for example `consoleLogger()`.
+   * @defaultValue only errors that would otherwise go unnoticed, on stderr; `consoleLogger('silent')` drops them too
    */
   logger?: Logger | undefined
   /** Instruments that watch this node, such as `flightRecorder()`. @defaultValue none */

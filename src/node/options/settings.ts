@@ -17,7 +17,8 @@ export type SettingChanges = {
   heartbeatIntervalMs?: number | undefined
   /**
    * Maximum duration of a log write, in ms. Beyond it, a leader transfers leadership to a voter with a faster disk, and
-   * a follower doesn't campaign. @defaultValue 2 × electionTimeoutMs
+   * a follower doesn't campaign.
+   * @defaultValue 2 × electionTimeoutMs
    */
   storageStallMs?: number | undefined
   /** When the node takes snapshots of its state, and how much of the log it keeps afterwards. */
@@ -26,7 +27,8 @@ export type SettingChanges = {
   limits?: Limits | undefined
   /**
    * The newest state machine version that the cluster may switch to while this node is a member. Use it to hold back a newer version that
-   * every program already supports. It never reverts a version that is already active. @defaultValue `stateMachine.version`
+   * every program already supports. It never reverts a version that is already active.
+   * @defaultValue `stateMachine.version`
    */
   maxVersion?: number | undefined
 }

@@ -14,7 +14,8 @@ export interface SnapshotPolicy {
   everyBytes?: number | undefined
   /**
    * Time since the last snapshot, ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t), so that the nodes don't
-   * all take theirs at the same time. @defaultValue none
+   * all take theirs at the same time.
+   * @defaultValue none
    */
   everyMs?: number | undefined
   /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */

@@ -199,8 +199,8 @@ export class Identity {
   }
 
   /**
-   * Validates a peer's hello and returns its id. @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when
-   * the peer can't be trusted
+   * Validates a peer's hello and returns its id.
+   * @throws RaftError RAFT_IDENTITY, RAFT_VERSION or RAFT_CORRUPTION when the peer can't be trusted
    */
   accept(bytes: Uint8Array): NodeId {
     const peer = decodeHello(bytes)

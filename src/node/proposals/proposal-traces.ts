@@ -52,7 +52,8 @@ export class ProposalTraces {
   }
 
   /**
-   * Starts the trace of a client proposal. @param parent - a span of this node; undefined for the currently active span
+   * Starts the trace of a client proposal.
+   * @param parent - a span of this node; undefined for the currently active span
    */
   begin(commandCount: number, parent: Span | undefined): Span {
     const whole = this.#spans.begin('raft.propose', { 'raft.commands': commandCount }, parent)

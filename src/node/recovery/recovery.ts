@@ -96,8 +96,8 @@ function storedCommitIndex(
 }
 
 /**
- * Verifies all entries after the snapshot, since `open` checks only the end of the log. @throws RaftError
- * RAFT_CORRUPTION if one is damaged
+ * Verifies all entries after the snapshot, since `open` checks only the end of the log.
+ * @throws RaftError RAFT_CORRUPTION if one is damaged
  */
 async function readAfter(
   snapshot: SnapshotMeta | null,

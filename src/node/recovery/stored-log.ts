@@ -81,7 +81,8 @@ export function checkBeginning({ firstIndex, lastIndex }: RestoredLog, configura
 }
 
 /**
- * Rejects stores left by an interrupted `restoreBackup`, which have a boot count of 0. @throws RaftError RAFT_IDENTITY
+ * Rejects stores left by an interrupted `restoreBackup`, which have a boot count of 0.
+ * @throws RaftError RAFT_IDENTITY
  */
 export function checkRestoreEnded({ identity }: RestoredLog): void {
   if (identity === null || identity.bootCount > 0) return

@@ -68,8 +68,8 @@ export class ReplicatedState implements StateMachine<unknown, unknown> {
   }
 
   /**
-   * Returns the value to log for a command proposed on this node. @throws the error with which the state machine
-   * rejects it
+   * Returns the value to log for a command proposed on this node.
+   * @throws the error with which the state machine rejects it
    */
   beforePropose(command: unknown): unknown {
     const { stateMachine } = this.#parts

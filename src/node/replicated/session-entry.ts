@@ -63,8 +63,8 @@ export function encodeSessionId(id: string): Uint8Array {
 }
 
 /**
- * Validates and encodes the entry. An undecodable entry would stop every node that applies it. @throws RaftError
- * RAFT_INVALID_OPTION
+ * Validates and encodes the entry. An undecodable entry would stop every node that applies it.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function encodeSessionEntry(entry: SessionEntry): Uint8Array {
   const id = encodeSessionId(entry.id)

@@ -54,8 +54,8 @@ export class SessionQueue implements SessionStepOwner {
   }
 
   /**
-   * Checks that another call fits. Call it before assigning the call's sequence. @throws RaftError RAFT_OVERLOADED,
-   * RAFT_TOO_LARGE, RAFT_STOPPED
+   * Checks that another call fits. Call it before assigning the call's sequence.
+   * @throws RaftError RAFT_OVERLOADED, RAFT_TOO_LARGE, RAFT_STOPPED
    */
   checkCapacity(sizeBytes: number): void {
     if (this.calls.refusesNew)

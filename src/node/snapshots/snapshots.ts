@@ -48,7 +48,8 @@ export class Snapshots implements Component {
   }
 
   /**
-   * Resolves with a durable snapshot that covers at least everything applied so far. @throws RaftError RAFT_OVERLOADED
+   * Resolves with a durable snapshot that covers at least everything applied so far.
+   * @throws RaftError RAFT_OVERLOADED
    */
   take(options: ResolvedCallOptions): Promise<SnapshotMeta> {
     return this.#snapshotter.take(options)

@@ -18,8 +18,8 @@ export interface StatusPageQueue {
 const STATES = { Waiting: 'waiting', Delayed: 'delayed', Running: 'running', Done: 'done', Failed: 'failed' } as const
 
 /**
- * Renders the queues table; null if there are no queues. @param isCurrent - whether this process is in contact with a
- * leader
+ * Renders the queues table; null if there are no queues.
+ * @param isCurrent - whether this process is in contact with a leader
  */
 export function queuesTable(queues: readonly StatusPageQueue[], isCurrent: boolean): Markup | null {
   const rows = queues.map((queue) => {

@@ -31,7 +31,8 @@ export interface WalLogStoreOptions {
   /** Size of each segment file, 4 KiB to 1 GiB. A log usually has two or more. @defaultValue 16 MiB */
   readonly segmentBytes?: number | undefined
   /**
-   * A file system to use instead of the real one, for example in a simulator. @defaultValue the files in `directory`
+   * A file system to use instead of the real one, for example in a simulator.
+   * @defaultValue the files in `directory`
    */
   readonly files?: LogFiles | undefined
 }

@@ -55,7 +55,8 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly random: SimulationRandom
   /**
    * Maximum difference between the rates of two clocks. The default of ±10% is the most that Linux lets a time service
-   * slew. @defaultValue 0.2
+   * slew.
+   * @defaultValue 0.2
    */
   readonly maxClockDriftRatio?: number | undefined
   readonly carry?: VirtualNetworkOptions['carry']

@@ -22,8 +22,8 @@ export interface LinearizabilityModel<State, Input, Output> {
    */
   step(state: State, input: Input, output: Output | undefined): State | null
   /**
-   * Returns the key of an operation. Operations on different keys are independent. @defaultValue all operations are on
-   * one object
+   * Returns the key of an operation. Operations on different keys are independent.
+   * @defaultValue all operations are on one object
    */
   key?(input: Input): string
   /**
@@ -35,7 +35,8 @@ export interface LinearizabilityModel<State, Input, Output> {
   describe?(input: Input, output: Output | undefined): string
   /**
    * An optimization hint that never changes the verdict: reads are placed immediately, and unknown writes that no read
-   * observed are skipped. Any value other than `depends` must hold in every state. @defaultValue `depends`
+   * observed are skipped. Any value other than `depends` must hold in every state.
+   * @defaultValue `depends`
    */
   effect?(input: Input, output: Output | undefined): Effect
   /**

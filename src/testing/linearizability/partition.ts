@@ -15,8 +15,8 @@ export interface Partition<Input, Output> {
 }
 
 /**
- * Returns one partition per key, in order of first appearance. @throws RaftError RAFT_INVALID_OPTION for invalid times
- * and outcomes
+ * Returns one partition per key, in order of first appearance.
+ * @throws RaftError RAFT_INVALID_OPTION for invalid times and outcomes
  */
 export function partitionByKey<State, Input, Output>(
   model: LinearizabilityModel<State, Input, Output>,

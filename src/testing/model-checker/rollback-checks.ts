@@ -25,8 +25,8 @@ interface Missing {
 }
 
 /**
- * Returns the second failure that a step of the rolled-back node constitutes, or null. @param after - the node after
- * the step
+ * Returns the second failure that a step of the rolled-back node constitutes, or null.
+ * @param after - the node after the step
  */
 export function secondFailureOfStep(after: NodeState, sent: readonly Packet[]): SecondFailure | null {
   const { node, core, ghost } = after

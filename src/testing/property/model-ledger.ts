@@ -71,7 +71,8 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 
   /**
-   * Checks a state that includes all acknowledged commands. @throws the error of `check` if it rejects every candidate
+   * Checks a state that includes all acknowledged commands.
+   * @throws the error of `check` if it rejects every candidate
    */
   observed(what: string, check: (model: Model) => void): void {
     this.#narrow(what, (model) => {

@@ -27,8 +27,8 @@ export interface RaftCommandsOptions<Command, Result, Model extends object> {
   /** Throws unless the state machine agrees with the model. Must not modify either. */
   check(model: Model, actual: StateMachine<Command, Result>): void
   /**
-   * The fault types to inject; an empty list disables faults. @defaultValue crash, restart, partition, heal, pause,
-   * link
+   * The fault types to inject; an empty list disables faults.
+   * @defaultValue crash, restart, partition, heal, pause, link
    */
   faults?: readonly Fault['type'][] | undefined
   /** Nodes that faults, proposals and reads may target besides `leader`. @defaultValue n1, n2, n3 */

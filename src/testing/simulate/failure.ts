@@ -21,7 +21,8 @@ export class SimulationFailure extends Error {
   declare readonly script: string
 
   /**
-   * @param failure.command - @defaultValue a call of `simulate`
+   * @param failure.command -
+   * @defaultValue a call of `simulate`
    * @param failure.isDecided - false if a second run of the same seed ended differently
    */
   constructor(failure: {

@@ -63,7 +63,8 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
     | undefined
   /**
    * Whether to check recovery after the faults. A random quorum is healed and must serve linearizable reads. Then its
-   * leader crashes, all nodes are healed, and all of them must serve reads too. @defaultValue true
+   * leader crashes, all nodes are healed, and all of them must serve reads too.
+   * @defaultValue true
    */
   liveness?: boolean | undefined
   /** Maximum number of events before the faults end. @defaultValue 1,000,000 */

@@ -32,8 +32,8 @@ export interface ConformanceCase<Subject> {
 }
 
 /**
- * Validates a suite's arguments first, so that a wrong call isn't mistaken for a contract violation. @throws RaftError
- * RAFT_INVALID_OPTION
+ * Validates a suite's arguments first, so that a wrong call isn't mistaken for a contract violation.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkSuite(factory: unknown, run: unknown): void {
   checkFunction('factory', factory, 'a function that makes what is tested')

@@ -14,7 +14,8 @@ import { randomLogCase } from './log-store-random.js'
  * @param factory - creates the factory for one case; nothing is shared between cases
  * @param run - `test` from vitest or node:test. Without it, the cases run immediately, one after another, and the
  * promise rejects on the first failure, naming the case
- * @param options.seed - seed of the random case; a failure prints it. @defaultValue random
+ * @param options.seed - seed of the random case; a failure prints it.
+ * @defaultValue random
  * @example
  * import { MemoryLogStore } from 'helios-raft'
  * import { testLogStore } from 'helios-raft/testing'

@@ -16,8 +16,8 @@ export interface StateMachineTest<SM extends AnyStateMachine> {
   /** Generates the commands. */
   command: Arbitrary<CommandOf<NoInfer<SM>>>
   /**
-   * Returns a value that must be structurally equal on all replicas. @defaultValue the fields of the state machine, and
-   * the bytes of a snapshot
+   * Returns a value that must be structurally equal on all replicas.
+   * @defaultValue the fields of the state machine, and the bytes of a snapshot
    */
   digest?: ((stateMachine: NoInfer<SM>) => unknown) | undefined
   /** Codec used to copy commands, as the log does. @defaultValue structuredClone */

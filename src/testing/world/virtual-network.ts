@@ -206,7 +206,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * @internal Returns the node that `from` reaches at this address, or null. @throws if either node rejects the other
+   * @internal Returns the node that `from` reaches at this address, or null.
+   * @throws if either node rejects the other
    */
   reachedAt(from: VirtualTransport, address: string): NodeId | null {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)

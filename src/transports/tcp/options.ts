@@ -78,8 +78,8 @@ export function resolveOptions(options: TcpTransportOptions): ResolvedTcpOptions
 }
 
 /**
- * Validates the credentials, which are required if other machines can reach the port. @throws RaftError
- * RAFT_INVALID_OPTION
+ * Validates the credentials, which are required if other machines can reach the port.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function resolveCredentials(given: TcpCredentials, isLoopback: boolean, listenText: string): TcpCredentials {
   checkCredentials(given)

@@ -5,8 +5,8 @@ import { type LineWriter, lineWriter, makeNonBlocking } from './line-writer.js'
 
 interface TextLoggerOptions {
   /**
-   * Minimum level to log. A function is called for every line, so that the level can change at runtime. @defaultValue
-   * 'info'
+   * Minimum level to log. A function is called for every line, so that the level can change at runtime.
+   * @defaultValue 'info'
    */
   readonly level?: LogLevel | (() => LogLevel) | undefined
   /** Returns the log format. Called for every line. @defaultValue text */

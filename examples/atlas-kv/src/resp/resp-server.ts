@@ -50,7 +50,8 @@ export interface RespServerOptions {
   /** @defaultValue 10,000 */
   readonly maxConnections?: number
   /**
-   * How long the first command that needs a newer data version may wait for the upgrade, in ms. @defaultValue UPGRADE_WAIT_MS
+   * How long the first command that needs a newer data version may wait for the upgrade, in ms.
+   * @defaultValue UPGRADE_WAIT_MS
    */
   readonly riseMs?: number
   /** Receives client faults. @defaultValue not reported */

@@ -39,8 +39,8 @@ interface JoinLoopOptions {
   readonly joiner: Joiner
   readonly logger: Logger
   /**
-   * How long to wait for the leader to make contact after being told that this node is already a member. @defaultValue
-   * 5000
+   * How long to wait for the leader to make contact after being told that this node is already a member.
+   * @defaultValue 5000
    */
   readonly settleMs?: number | undefined
   /** How long to wait for a member's response before also asking the next one. @defaultValue 2000 */

@@ -45,8 +45,8 @@ interface RaftAtlasOptions {
   /** Whether each write has a trace of its own. @defaultValue false */
   readonly isTraced?: boolean
   /**
-   * Whether to wait to be added to a cluster instead of bootstrapping one, regardless of the options. @defaultValue
-   * false
+   * Whether to wait to be added to a cluster instead of bootstrapping one, regardless of the options.
+   * @defaultValue false
    */
   readonly isWaiting?: boolean
   /**

@@ -38,8 +38,8 @@ export interface TcpTlsOptions {
   /** @deprecated Use `revoked`. */
   withdrawn?: readonly string[] | undefined
   /**
-   * Returns the ids of the nodes that a certificate is valid for, replacing the rule above. @defaultValue the rule
-   * above
+   * Returns the ids of the nodes that a certificate is valid for, replacing the rule above.
+   * @defaultValue the rule above
    */
   nodeIds?: ((certificate: X509Certificate) => readonly string[]) | undefined
 }
@@ -74,8 +74,8 @@ const TLS_KEYS: readonly string[] = ['key', 'cert', 'ca', 'revoked', 'nodeIds']
 const SOURCE_ADVICE = 'a string or { file: path }'
 
 /**
- * Validates the shape of the credentials. Errors never include a value that may be a secret. @throws RaftError
- * RAFT_INVALID_OPTION
+ * Validates the shape of the credentials. Errors never include a value that may be a secret.
+ * @throws RaftError RAFT_INVALID_OPTION
  */
 export function checkCredentials({ tls, secret, insecure }: TcpCredentials): void {
   if (insecure !== undefined && typeof insecure !== 'boolean') {
