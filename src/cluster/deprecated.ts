@@ -1,12 +1,12 @@
 // The former names of `helios-raft/cluster`. They are translated here, so the rest of the code knows only the current ones.
 import { type Rename, renameOptions } from '../renamed-options.js'
 import type { QueueSummary, Worker } from './queues/types.js'
-import type { Grant, Health, Role } from './types.js'
+import type { Grant, Health, RoleHandle } from './types.js'
 
 /** @deprecated Use `Grant`. */
 export type Held = Grant
-/** @deprecated Use `Role`. */
-export type Standing = Role
+/** @deprecated Use `RoleHandle`. */
+export type Standing = RoleHandle
 /** @deprecated Use `Worker`. */
 export type Working = Worker
 /** @deprecated Use `T[]`. */

@@ -39,7 +39,7 @@ export type {
   Lock,
   LockOptions,
   ReplicatedMap,
-  Role,
+  RoleHandle,
   SetOptions,
   WatchOptions,
   Writes,

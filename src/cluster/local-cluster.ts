@@ -29,7 +29,7 @@ import type {
   JobRun,
   Lock,
   ReplicatedMap,
-  Role,
+  RoleHandle,
   Writes,
 } from './types.js'
 import { write } from './write.js'
@@ -115,7 +115,7 @@ export class LocalCluster implements Cluster {
     return this.#locks.lock(checkName('the name of the lock', name))
   }
 
-  lead(role: string, task: (held: Grant) => Promise<void> | void): Role {
+  lead(role: string, task: (held: Grant) => Promise<void> | void): RoleHandle {
     checkFunction('the second argument of lead', task, 'the function to run while this process has the role')
     return new RoleCandidate(this.#roles, checkName('the role', role), task)
   }

@@ -62,7 +62,7 @@ export interface Cluster extends AsyncDisposable {
    * await role.stop()
    * console.log(cluster.leaderOf('mailer')) // null
    */
-  lead(role: string, task: (held: Grant) => Promise<void> | void): Role
+  lead(role: string, task: (held: Grant) => Promise<void> | void): RoleHandle
   /** Returns the id of the process that holds the role according to the local state, or null if there is none. */
   leaderOf(role: string): string | null
   /**
@@ -233,7 +233,7 @@ export interface JobRun {
 }
 
 /** A candidacy for a role, returned by `lead`. */
-export interface Role {
+export interface RoleHandle {
   /**
    * Releases the role, or withdraws the request for it. Resolves when the task has ended and others can take the role.
    */

@@ -46,7 +46,7 @@ const recorders = new WeakMap<PageNode, Recorder>()
  * @throws RaftError RAFT_INVALID_OPTION
  */
 export function statusPage(
-  source: PageNode | StatusPageCluster | PageCluster,
+  source: PageNode | StatusPageCluster,
   options: StatusPageOptions = {},
 ): (request: PageRequest, response: PageResponse) => Promise<void> {
   const cluster = isOptions(source) && 'queues' in source ? source : null

@@ -5,13 +5,13 @@ import { reportError } from '../../node/platform/fallback-logger.js'
 import type { Engine } from '../engine/engine.js'
 import type { RoleStagger } from './role-stagger.js'
 import type { Holding, Tickets } from './tickets.js'
-import type { Grant, Role } from '../types.js'
+import type { Grant, RoleHandle } from '../types.js'
 
 /** Backoff after a failed task, in ms. It doubles with each consecutive failure. */
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 60_000
 
-export class RoleCandidate implements Role {
+export class RoleCandidate implements RoleHandle {
   readonly #engine: Engine
   readonly #tickets: Tickets
   readonly #stagger: RoleStagger

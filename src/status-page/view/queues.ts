@@ -9,8 +9,8 @@ export interface StatusPageQueue {
   readonly name: string
   /** How many jobs are in each state. */
   readonly counts: Readonly<Record<'waiting' | 'delayed' | 'running' | 'done' | 'failed', number>>
-  /** How many jobs its workers can run at a time. */
-  readonly capacity: number
+  /** How many jobs its workers can run at a time. @defaultValue 0 */
+  readonly capacity?: number | undefined
   /** Whether the queue is paused, so that no job starts. */
   readonly isPaused: boolean
 }
@@ -30,7 +30,7 @@ export function queuesTable(queues: readonly StatusPageQueue[], isCurrent: boole
   return rows.length === 0 ? null : table('queues', title, ['Queue', 'Workers', ...Object.keys(STATES)], rows)
 }
 
-function workersOf({ capacity, isPaused, counts }: StatusPageQueue): Markup {
+function workersOf({ capacity = 0, isPaused, counts }: StatusPageQueue): Markup {
   if (isPaused) return html`<b class="stuck">paused</b><small>until a process calls resume()</small>`
   if (capacity > 0) return html`${counted(capacity, 'job', 'jobs')} at a time`
   return counts.waiting === 0

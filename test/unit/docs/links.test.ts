@@ -159,7 +159,7 @@ function fieldsOf(file: string, name: string): readonly string[] {
   const start = new RegExp(`^export (?:interface|type) ${name}\\b[^]*?\\{$`, 'm').exec(source)
   if (start === null) throw new Error(`${file} has no interface or type ${name}`)
   const body = source.slice(start.index + start[0].length)
-  const own = body.slice(0, body.indexOf('\n}'))
+  const own = body.slice(0, body.indexOf('\n}')).replace(/@deprecated .*\n.*/g, '')
   const fields = [...own.matchAll(/^ {2}(?:readonly )?(\w+)\??:/gm)].map(([, field]) => field ?? '')
   expect(fields.length).toBeGreaterThan(1)
   return fields

@@ -3,10 +3,13 @@ import { prometheusInstrumentation } from 'helios-raft/prometheus'
 import { Registry } from 'prom-client'
 import { expect, it } from 'vitest'
 
-it('watch-a-cluster.md has a row for each metric, and no others', () => {
+it('watch-a-cluster.md has a row for each metric that is not deprecated, and no others', () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
-  const names = register.getMetricsAsArray().map(({ name }) => name)
+  const names = register
+    .getMetricsAsArray()
+    .filter(({ help }) => !help.startsWith('Deprecated'))
+    .map(({ name }) => name)
   const page = readFileSync(new URL('../../../docs/how-to/watch-a-cluster.md', import.meta.url), 'utf8')
   const cells = [...page.matchAll(/^\| (`raft_[^|]+) \|/gm)].map(([, cell = '']) => cell)
   const rows = cells.flatMap((cell) => [...cell.matchAll(/`(\w+)`/g)].map(([, name = '']) => name))
