@@ -30,10 +30,13 @@ export function failOnWarning(level, log) {
  * output `folder`. Other uses of `import.meta` would change meaning after bundling, so they fail the build.
  */
 export function movedTo(folder) {
-  const handler = (code, file) => {
+  function handler(code, file) {
     if (code.replaceAll(RELATIVE_URL, '').replaceAll('createRequire(import.meta.url)', '').includes('import.meta'))
       throw new Error(`${file} is moved by the bundler: use import.meta only as new URL('./file.js', import.meta.url)`)
-    const moved = code.replaceAll(RELATIVE_URL, (_, path) => {
+    const expressions = startsOfNew(this.parse(code))
+    const moved = code.replaceAll(RELATIVE_URL, (text, path, start) => {
+      // The same text also occurs in messages, as advice to users.
+      if (!expressions.includes(start)) return text
       const target = relative(folder, join(dirname(file), path)).replaceAll(sep, '/')
       return `new URL('${target}${path.endsWith('/') ? '/' : ''}', import.meta.url)`
     })
@@ -41,6 +44,12 @@ export function movedTo(folder) {
     return { code: moved, map: null }
   }
   return { name: 'moved', transform: { filter: { code: 'import.meta.' }, handler } }
+}
+
+/** Returns the offsets of all `new` expressions in a syntax tree. */
+function startsOfNew(node) {
+  if (typeof node !== 'object' || node === null) return []
+  return [...(node.type === 'NewExpression' ? [node.start] : []), ...Object.values(node).flatMap(startsOfNew)]
 }
 
 /** Returns an entry point and its transitive static imports. Dynamic `import()` is not followed. */
