@@ -42,11 +42,7 @@ export async function runRounds(
 ): Promise<Run> {
   const { rounds, seconds, warmUpSeconds, directory } = options
   const names = systemsOf(comparisons)
-  const taken = names.flatMap((system) =>
-    workloadsOf(system, comparisons).map(
-      (workload): WorkloadResults => ({ system, workload, rounds: [], systemCalls: null, why: null }),
-    ),
-  )
+  const taken = names.flatMap((system) => emptyResultsOf(system, comparisons))
   const left = new TimeLeft(planOf(options, names.length, taken.length))
   const [anchors, fresh]: [Baselines[], ColdStart[]] = [[], []]
   const attempts = new FailureTracker(progress)
@@ -97,6 +93,16 @@ export async function runRounds(
   const { failures } = attempts
   const hasSucceeded = ({ system }: { readonly system: SystemName }) => !failures.has(system)
   return { anchors, fresh: fresh.filter(hasSucceeded), taken: taken.filter(hasSucceeded), failures }
+}
+
+function emptyResultsOf(system: SystemName, comparisons: readonly Comparison[]): WorkloadResults[] {
+  return workloadsOf(system, comparisons).map((workload) => ({
+    system,
+    workload,
+    rounds: [],
+    systemCalls: null,
+    why: null,
+  }))
 }
 
 function planOf({ rounds, seconds, warmUpSeconds }: PeersOptions, systems: number, loads: number) {
