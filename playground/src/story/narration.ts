@@ -19,12 +19,12 @@ export interface StepContext {
 }
 
 type Fields = Readonly<Record<string, unknown>>
-type Narrator = (context: StepContext) => Narration | null
+type StepDescriber = (context: StepContext) => Narration | null
 
 const major = (tone: Tone, text: string): Narration => ({ text, tone, isMinor: false })
 const detail = (tone: Tone, text: string): Narration => ({ text, tone, isMinor: true })
 
-const NARRATORS: Readonly<Record<string, Narrator>> = {
+const DESCRIBERS: Readonly<Record<string, StepDescriber>> = {
   start: (context) =>
     number(context.body, 'incarnation') > 1
       ? restart(context)
@@ -68,7 +68,7 @@ const NARRATORS: Readonly<Record<string, Narrator>> = {
 
 /** Returns the narration for a step; empty for steps that only interest experts. */
 export function narrate(context: StepContext): readonly Narration[] {
-  const told = Object.hasOwn(NARRATORS, context.body.step) ? NARRATORS[context.body.step]?.(context) : null
+  const told = Object.hasOwn(DESCRIBERS, context.body.step) ? DESCRIBERS[context.body.step]?.(context) : null
   return told === null || told === undefined ? [] : [told]
 }
 
