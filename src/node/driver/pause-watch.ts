@@ -24,7 +24,7 @@ export class PauseWatch {
     this.#expectTurn(Math.max(nowMs, this.#wokeAt))
   }
 
-  /** Time since the last pause, ms; Infinity if there was none. */
+  /** Time since the last pause, in ms; Infinity if there was none. */
   awakeMs(nowMs: number): number {
     const pausedMs = nowMs - this.#dueAt
     if (pausedMs >= LONG_PAUSE_MS) {

@@ -21,7 +21,7 @@ export interface PeerStatus {
   readonly matchIndex: LogIndex
   /** Number of unanswered AppendEntries messages. */
   readonly inflight: number
-  /** Time since the peer was last heard from in this term, ms; null if never. */
+  /** Time since the peer was last heard from in this term, in ms; null if never. */
   readonly lastContactMs: number | null
   /**
    * The newest state machine version that the peer accepts; null if it hasn't reported one. The leader asks only while its own program
@@ -30,7 +30,7 @@ export interface PeerStatus {
   readonly stateVersion: number | null
   /** Whether the peer has been silent for two election timeouts, counting from when this node became leader. */
   readonly silent?: boolean | undefined
-  /** A lower bound on how long the peer has been missing a committed entry, ms; 0 while it keeps up. */
+  /** A lower bound on how long the peer has been missing a committed entry, in ms; 0 while it keeps up. */
   readonly behindMs?: number | undefined
   /** Why this node refuses the peer's connections; null if it doesn't. */
   readonly refusal?: string | null | undefined

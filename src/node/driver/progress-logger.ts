@@ -6,7 +6,7 @@ import type { LogIndex, NodeId } from '../../core/types.js'
 import type { Logger } from '../../interfaces/logger.js'
 import type { LogThrottle } from '../platform/logger.js'
 
-/** Interval between checks, ms. */
+/** Interval between checks, in ms. */
 const CHECK_INTERVAL_MS = 100
 /** Interval between heartbeat log lines, in ms. They are repetitive, so they are logged less often. */
 const HEARTBEAT_MS = 1_000

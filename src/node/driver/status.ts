@@ -40,7 +40,7 @@ export interface RaftStatus {
   readonly ready: boolean
   /** On the leader: a quorum answered within an election timeout. On other nodes: a leader was heard from within an election timeout. */
   readonly quorumOk: boolean
-  /** Time since the leader was last heard from, ms; 0 on the leader itself, null if never. */
+  /** Time since the leader was last heard from, in ms; 0 on the leader itself, null if never. */
   readonly leaderContactMs: number | null
   /** The current leader as far as this node knows; null if unknown. */
   readonly leader: Member | null
@@ -86,9 +86,9 @@ export interface RaftStatus {
   readonly address?: string | null | undefined
   /** The node's wall clock, in ms since the Unix epoch. */
   readonly wallTimeMs?: number | undefined
-  /** The duration of the slowest log write in the last minute, ms. A write that is still in progress counts too. */
+  /** The duration of the slowest log write in the last minute, in ms. A write that is still in progress counts too. */
   readonly slowestWriteMs?: number | undefined
-  /** On the leader: the median time from appending an entry until a majority has it, over the last few seconds, ms; otherwise null. */
+  /** On the leader: the median time from appending an entry until a majority has it, over the last few seconds, in ms; otherwise null. */
   readonly commitMs?: number | null | undefined
   /** Nodes that this node is connected to. */
   readonly connected?: readonly NodeId[] | undefined

@@ -12,7 +12,7 @@ import { isThenable } from '../platform/promises.js'
 import type { LogRuntime } from '../runtime/runtime.js'
 import type { LogBudget } from './log-budget.js'
 
-/** How long one slice of work may block the event loop, ms. */
+/** How long one slice of work may block the event loop, in ms. */
 export const SLICE_MS = 8
 /** Maximum payload per read from the store, in bytes. */
 const PAGE_BYTES: number = 1024 * 1024

@@ -9,7 +9,7 @@ import { Queue } from '../platform/queue.js'
 const ENTRY_CACHE_BYTES: number = 16 * 1024 * 1024
 /** Size limit for settled entries, which are applied locally and replicated to every up-to-date peer, in bytes. */
 const SETTLED_BYTES = 256 * 1024
-/** Approximate memory overhead of an entry, bytes. */
+/** Approximate memory overhead of an entry, in bytes. */
 const ENTRY_COST_BYTES = 128
 
 export class EntryCache {

@@ -38,7 +38,7 @@ export class WriteLatency {
   }
 }
 
-/** Interval between the starts of two measurements, ms. */
+/** Interval between the starts of two measurements, in ms. */
 const MEASURE_EVERY_MS = 50
 /** Maximum age of a measurement before it is ignored as stale, in ms. */
 const WINDOW_MS = 10_000
@@ -102,7 +102,7 @@ export class CommitTimes {
     if (this.#samples.length > MAX_SAMPLES) this.#samples = this.#samples.filter((_, number) => number % 2 === 0)
   }
 
-  /** A lower bound on how long the entry has been committed, ms; 0 if it isn't committed. */
+  /** A lower bound on how long the entry has been committed, in ms; 0 if it isn't committed. */
   ageMs(index: LogIndex, nowMs: number): number {
     const sample = this.#samples.find((each) => each.index >= index)
     return sample === undefined ? 0 : Math.max(0, nowMs - sample.atMs)

@@ -24,7 +24,7 @@ type Watch = Pick<StorageWatch, 'began' | 'ended'>
  */
 const MAX_BATCH_BYTES = 1024 * 1024
 
-/** Approximate storage overhead of an entry, bytes. */
+/** Approximate storage overhead of an entry, in bytes. */
 const ENTRY_COST_BYTES = 256
 
 /** Everything in one write, merged from one or more Outputs. */

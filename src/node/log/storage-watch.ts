@@ -36,7 +36,7 @@ export class StorageWatch {
     this.#runtime.options.meter?.observe('raft_log_write_seconds', tookMs / 1_000)
   }
 
-  /** How long the slowest write of the last minute took, ms. */
+  /** How long the slowest write of the last minute took, in ms. */
   slowestMs(nowMs: number): number {
     return this.#latency.slowestMs(nowMs)
   }

@@ -8,7 +8,7 @@ export interface CallOptions {
   /** Rejects the call with RAFT_ABORTED; the error's `outcome` says whether a command may still be applied. */
   signal?: AbortSignal | undefined
   /**
-   * Deadline for the whole call, ms; `Infinity` for none.
+   * Deadline for the whole call, in ms; `Infinity` for none.
    * @defaultValue 5,000; none for `ready`, `writable`, `waitFor`, `takeSnapshot`, `backup` and membership changes
    */
   timeoutMs?: number | undefined
@@ -100,7 +100,7 @@ export interface ReadResult<T> {
   readonly index: LogIndex
 }
 
-/** Default deadline of `propose`, `read` and most other calls, ms. */
+/** Default deadline of `propose`, `read` and most other calls, in ms. */
 export const DEFAULT_CALL_TIMEOUT_MS = 5_000
 
 /** A call's options with its defaults filled in. */

@@ -9,11 +9,11 @@ import { type ResolvedSnapshotPolicy, resolveSnapshotPolicy, type SnapshotPolicy
 /** The options that `node.reconfigure` can change. An option that is omitted or undefined keeps its value. */
 export type SettingChanges = {
   /**
-   * A node campaigns after this long without a leader, ms. Each timeout is drawn from [t, 2t). At least 3 × heartbeatIntervalMs.
+   * A node campaigns after this long without a leader, in ms. Each timeout is drawn from [t, 2t). At least 3 × heartbeatIntervalMs.
    * @defaultValue 500
    */
   electionTimeoutMs?: number | undefined
-  /** How often a leader sends heartbeats, ms. @defaultValue 100 */
+  /** How often a leader sends heartbeats, in ms. @defaultValue 100 */
   heartbeatIntervalMs?: number | undefined
   /**
    * Maximum duration of a log write, in ms. Beyond it, a leader transfers leadership to a voter with a faster disk, and
@@ -82,13 +82,13 @@ export class Settings implements SettingValues {
     return this.#values.heartbeatIntervalMs
   }
 
-  /** How long a write of the log may take, ms. */
+  /** How long a write of the log may take, in ms. */
   get storageStallMs(): number {
     return this.#values.storageStallMs ?? 2 * this.#values.electionTimeoutMs
   }
 
   /**
-   * How long an entry may take to be applied before the node counts as stuck, ms. Ten election timeouts, so that a change of leader is
+   * How long an entry may take to be applied before the node counts as stuck, in ms. Ten election timeouts, so that a change of leader is
    * worth its cost.
    */
   get applyStallMs(): number {

@@ -10,10 +10,10 @@ import { checkKeys, refuse, show } from '../../option-checks.js'
 export interface SnapshotPolicy {
   /** Entries applied since the last snapshot; `Infinity` turns it off. @defaultValue 10,000, more for a large state */
   everyEntries?: number | undefined
-  /** Payload applied since the last snapshot, bytes; `Infinity` turns it off. @defaultValue 64 MiB, more for a large state */
+  /** Payload applied since the last snapshot, in bytes; `Infinity` turns it off. @defaultValue 64 MiB, more for a large state */
   everyBytes?: number | undefined
   /**
-   * Time since the last snapshot, ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t), so that the nodes don't
+   * Time since the last snapshot, in ms; `Infinity` turns it off. Each wait is drawn from [0.75 t, 1.25 t), so that the nodes don't
    * all take theirs at the same time.
    * @defaultValue none
    */
@@ -21,7 +21,7 @@ export interface SnapshotPolicy {
   /** Entries that the log keeps after a snapshot, for followers that lag a little; `Infinity` keeps all. @defaultValue 10,000 */
   trailingEntries?: number | undefined
   /**
-   * Maximum payload of those entries, bytes; `Infinity` for no limit.
+   * Maximum payload of those entries, in bytes; `Infinity` for no limit.
    * @defaultValue 64 MiB, or the size of the snapshot if that is more; no limit if `trailingEntries` is above its default
    */
   trailingBytes?: number | undefined

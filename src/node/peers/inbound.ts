@@ -65,7 +65,7 @@ export class Inbound {
     return refusal === undefined || this.#runtime.clock.now() - refusal.at > withinMs ? null : refusal
   }
 
-  /** A peer's shortest recent heartbeat round trip, ms; null for none. */
+  /** A peer's shortest recent heartbeat round trip, in ms; null for none. */
   roundTripMs(peer: NodeId): number | null {
     return this.#heartbeatLatency.shortestMs(peer, this.#runtime.clock.now())
   }

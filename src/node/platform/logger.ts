@@ -17,7 +17,7 @@ export function guardedLogger(logger: Logger): Logger {
   return { debug: guard('debug'), info: guard('info'), warn: guard('warn'), error: guard('error') }
 }
 
-/** Shortest time between two lines of the same kind, ms. */
+/** Shortest time between two lines of the same kind, in ms. */
 const REPEAT_MS = 5_000
 /** Maximum number of line kinds tracked; the oldest is evicted. */
 const MAX_KINDS = 256

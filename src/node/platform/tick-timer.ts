@@ -44,7 +44,7 @@ export class TickTimer {
     this.#deadline = Number.POSITIVE_INFINITY
   }
 
-  /** How late a timer may be before the process counts as having been paused, ms. */
+  /** How late a timer may be before the process counts as having been paused, in ms. */
   get #lateMs(): number {
     return this.#settings.heartbeatIntervalMs / 2
   }

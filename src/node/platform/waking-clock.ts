@@ -3,7 +3,7 @@
 
 /** The time sources of `wakingClock`. */
 interface Sources {
-  /** Monotonic, ms; may stop while the machine is suspended. */
+  /** Monotonic, in ms; may stop while the machine is suspended. */
   readonly now: () => number
   /** Wall clock, in ms since the Unix epoch. */
   readonly wallTime: () => number

@@ -65,7 +65,7 @@ export class Admission {
   }
 }
 
-/** Size of a message that sends `count` commands with that total payload to the leader, bytes. */
+/** Size of a message that sends `count` commands with that total payload to the leader, in bytes. */
 export function forwardBytes(count: number, sizeBytes: number): number {
   return messageOverheadBytes + count * entryOverheadBytes + sizeBytes
 }

@@ -7,7 +7,7 @@ import type { Meter } from '../options/meter.js'
 import type { ProposalStage } from '../rules/node-rules.js'
 import type { NodeRuntime } from '../runtime/runtime.js'
 
-/** Minimum interval between the starts of two timed calls, ms. */
+/** Minimum interval between the starts of two timed calls, in ms. */
 const TIMED_EVERY_MS = 10
 
 /**

@@ -84,7 +84,7 @@ export class LiveSession implements SessionRecord {
   }
 }
 
-/** Rough size of a session in memory without its answers, bytes. */
+/** Rough size of a session in memory without its answers, in bytes. */
 const RECORD_BYTES = 256
 /** Rough size of an answer without its data, bytes. */
 const ANSWER_BYTES = 64

@@ -4,7 +4,7 @@
 /** Initial and minimum chunk size, in bytes. */
 export const MIN_CHUNK_BYTES: number = 4 * 1024
 
-/** How long the bytes of one chunk should keep the link busy, ms. */
+/** How long the bytes of one chunk should keep the link busy, in ms. */
 const CHUNK_MS = 100
 
 /** Maximum growth factor of a chunk over the last acknowledged one. */

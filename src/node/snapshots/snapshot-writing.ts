@@ -70,7 +70,7 @@ export class SnapshotWriting {
     this.#first.catch(ignore)
   }
 
-  /** The longest time that the state machine has taken for a chunk, ms. */
+  /** The longest time that the state machine has taken for a chunk, in ms. */
   get longestWaitMs(): number {
     return this.#longestWaitMs
   }
