@@ -171,7 +171,7 @@ describe('a process with a corrupt log', () => {
     expect(await readdir(join(directory, 'node-b.damaged-1'))).toEqual([])
   })
 
-  it('a corrupt process without peers fails to start, and does not bootstrap next to a quarantined directory', async () => {
+  it('a process with a corrupt log and no peers fails to start, and does not bootstrap while a quarantined directory exists', async () => {
     await (await start('a')).sync()
     await stop('a')
     await cut('node-a')
@@ -209,7 +209,7 @@ describe('a process with custom states', () => {
     await stop('b')
   }
 
-  it('a process with custom states recovers from a corrupt snapshot', async () => {
+  it('a process with application-defined state machines recovers from a corrupt snapshot', async () => {
     await stopWithSnapshot()
     const path = await newest('node-b', 'snapshots')
     await flip(path, (await readFile(path)).length - 1)
@@ -221,7 +221,7 @@ describe('a process with custom states', () => {
     expect(await b.state<number, number>('sum').propose(1, PATIENT)).toBe(6)
   })
 
-  it('a process must be restarted if its custom states were restored before the corruption was detected', async () => {
+  it("openCluster asks for a restart if it finds log corruption after restoring the application's state machines", async () => {
     await stopWithSnapshot()
     await stop('a', 'c')
     vi.spyOn(WalLogStore.prototype, 'read').mockRejectedValue(new RaftError('RAFT_CORRUPTION', 'an entry is damaged'))

@@ -107,7 +107,7 @@ describe('openCluster', () => {
     expect(again.map('any').get('key')).toBe(1)
   })
 
-  it("openCluster runs the application's state machines alongside its own", async () => {
+  it("openCluster runs the application's state machines alongside the built-in one", async () => {
     let sum = 0
     const machine = {
       apply: (by: number) => (sum += by),

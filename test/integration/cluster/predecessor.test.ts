@@ -55,7 +55,7 @@ describe('starting while the previous process is still shutting down', () => {
     expect(said).not.toContain('Start failed')
   })
 
-  it('openCluster stops waiting if the directory is quarantined meanwhile, to avoid bootstrapping an empty cluster', async () => {
+  it('openCluster stops waiting for a locked data directory once it is quarantined, so it never bootstraps an empty cluster', async () => {
     const { logStore } = walStorage({ directory: join(directory, 'node-a') })
     await logStore.open()
     onTestFinished(() => logStore.close())
@@ -67,7 +67,7 @@ describe('starting while the previous process is still shutting down', () => {
 })
 
 describe('a second instance with the same settings', () => {
-  it('a second instance gets RAFT_LOCKED with advice to set id and members; with those, a job runs only once', async () => {
+  it('a second instance on one directory gets RAFT_LOCKED and advice to set id and members; so configured, a job runs once', async () => {
     const first = await startOther()
     const refused = start({ aliveMs: 1_000 })
     await expect(refused).rejects.toMatchObject({ code: 'RAFT_LOCKED' })
@@ -103,7 +103,7 @@ describe('a second openCluster in one process', () => {
     await (await start()).sync()
   })
 
-  it("openCluster attributes a busy port to another process once this process's earlier node has stopped", async () => {
+  it("openCluster blames a port in use on another process if this process's earlier node on that port has stopped", async () => {
     const [listen] = await freeAddresses(1)
     await (await start({ listen })).node.stop()
     await startOther({ listen })

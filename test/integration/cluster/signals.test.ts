@@ -46,7 +46,7 @@ describe.skipIf(process.platform === 'win32')('signals: true', () => {
     expect(printed.match(/^(finished|. is closed)$/gm)).toEqual(['finished', 'a is closed', 'b is closed'])
   })
 
-  it('two signals in quick succession count as one', async () => {
+  it('SIGINT and SIGTERM in quick succession start one graceful shutdown instead of forcing an exit', async () => {
     const { child, ended } = await started()
     // Both signals stay pending while the process is paused, and are delivered together.
     for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT'] as const) child.kill(signal)

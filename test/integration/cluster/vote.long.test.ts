@@ -71,7 +71,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     await machines.vote.waitForOutput(new RegExp(`none may fail\\. Missing: '${killed}'`))
   })
 
-  it('helios-raft vote refuses to join a cluster with custom states, and names them', async () => {
+  it('helios-raft vote refuses to join a cluster that has application-defined state machines, and names them', async () => {
     await startServers(TWO, 'orders')
     const { configuration } = await statusOf('a')
     const { code, output } = await machines.vote.run(JOIN)
@@ -83,7 +83,7 @@ describe.runIf(hasMachines)('helios-raft vote', { timeout: 240_000 }, () => {
     expect((await statusOf('a')).configuration.members).toEqual(configuration.members)
   })
 
-  it('a tiebreaker bootstraps with the servers, keeps voting while they gain custom states one by one, then leaves', async () => {
+  it('a tiebreaker keeps voting while the servers add an application state machine one by one, then leaves the cluster', async () => {
     const members = { ...TWO, vote: 'vote:7100' }
     const ended = machines.vote.run(BOOTSTRAP)
     await startServers(members)

@@ -65,7 +65,7 @@ describe('Learn Raft here', () => {
   })
 
   it.each(['2-log.md', '3-safety.md'])(
-    'tutorial chapter %s: with the rule disabled, the model checker finds the documented violation',
+    'tutorial chapter %s: with a Raft safety rule disabled, the model checker finds the documented violation',
     async (name) => {
       const page = join(FOLDER, name)
       const command = commandsOf(page).find((text) => text.startsWith(MODEL_CHECK)) ?? ''

@@ -13,9 +13,12 @@ const commands = readdirSync(join(root, FOLDER))
 afterEach(cleanUp)
 
 describe('Learn Raft here', () => {
-  it.each(commands.filter((command) => command.startsWith('npx vitest')))('%s passes', async (command) => {
-    expect(await outputOf(command)).toMatch(/Tests +1 passed/)
-  })
+  it.each(commands.filter((command) => command.startsWith('npx vitest')))(
+    "the tutorial's test command `%s` passes",
+    async (command) => {
+      expect(await outputOf(command)).toMatch(/Tests +1 passed/)
+    },
+  )
 
   it('npx vitest run -t TestRaft runs the four tests and no other', async () => {
     expect(await outputOf('npx vitest run -t TestRaft')).toMatch(/Tests +4 passed \(4\)/)

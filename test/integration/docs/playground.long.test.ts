@@ -124,7 +124,7 @@ describe.skipIf(CHROMIUM === null)('the playground in Chromium', { timeout: 360_
     expect(await page.getByRole('button', { name: 'Send to n1' }).isEnabled()).toBe(true)
   })
 
-  it('the playground shows placeholder text in empty panels, and describes a scene with its rule on and off', async () => {
+  it('the playground shows placeholders in empty panels, and explains a scenario with its Raft safety rule on and off', async () => {
     const { page } = await playground('#scene=figure-8')
     expect(await page.locator('.story').innerText()).toContain('Elections, commits and failures will be listed here')
     expect(await page.locator('.about').innerText()).toMatch(/still doesn’t commit[^]*Rule on:[^]*Switch the rule off/)

@@ -111,7 +111,7 @@ async function listen(address = '127.0.0.1:0'): Promise<Omit<Process, 'node'>> {
 }
 
 describe('a cloned member', () => {
-  it('a clone that reaches the original fails with RAFT_IDENTITY before sending anything; the original continues', async () => {
+  it('a node on a cloned disk that reaches the original node fails with RAFT_IDENTITY before sending, and the original runs on', async () => {
     const machines = await Machines.bootstrap()
     const copy = await machines.createOnNewPort('copy')
     const send = vi.spyOn(copy.transport, 'send')
@@ -127,7 +127,7 @@ describe('a cloned member', () => {
     expect(await machines.node('b').propose(2, PATIENT)).toMatchObject({ result: 3 })
   })
 
-  it('a clone stops with RAFT_IDENTITY if the original responds only after start() has resolved', async () => {
+  it('a node on a cloned disk stops with RAFT_IDENTITY if the original node responds only after start() has resolved', async () => {
     const machines = await Machines.bootstrap()
     const { node, transport } = await machines.createOnNewPort('copy')
     const whoIsAt = transport.whoIsAt.bind(transport)
@@ -141,7 +141,7 @@ describe('a cloned member', () => {
     expect(await failure).toMatchObject({ code: 'RAFT_IDENTITY', message: expect.stringContaining('already runs at') })
   })
 
-  it('a clone that cannot reach the original is refused by the other members and never votes', async () => {
+  it('a node on a cloned disk that cannot reach the original node is refused by the other members and never votes', async () => {
     const machines = await Machines.bootstrap()
     // Now b is connected to both peers, and sends to one of them only in reply to a request.
     await machines.node('a').transferLeadership('b', PATIENT)

@@ -66,7 +66,7 @@ describe('joining a cluster', () => {
     expect(members.find(({ id }) => id === 'b')?.metadata).toEqual({ zone: 'z' })
   })
 
-  it('a node joins with the suffrage and metadata in joinAs, and again on rejoin() after making requests as a member', async () => {
+  it('a node joins with the suffrage and metadata given in joinAs, and can rejoin() with that suffrage after removing itself', async () => {
     const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address, joinAs: { suffrage: 'learner', metadata: { rack: '7' } } })
     await b.ready()
@@ -182,7 +182,7 @@ describe('joining a cluster', () => {
     expect(a.status().configuration.members).toHaveLength(1)
   })
 
-  it('a member that rejoins after losing its disk is not added, and its status explains the fix', async () => {
+  it('a member that tries to rejoin after losing its disk is not added, and its status says to remove it first', async () => {
     const { node: a, address } = await bootstrapNode('a')
     const b = await startTcp('b', { join: address })
     await waitUntilVoter(b)

@@ -78,7 +78,7 @@ afterEach(async () => {
 describe.each(['wal', 'level'])('a %sStorage directory shared by two machines', (storage) => {
   beforeEach(() => writeFile(join(directory, 'node.mjs'), program(storage)))
 
-  test('the first machine holds the directory lock until its process dies, then another can acquire it', async () => {
+  test('a machine holds the lock on a shared directory until its process dies, and then another machine can acquire it', async () => {
     const first = new Node()
     expect(await first.nextLine()).toBe('open 0')
     expect(await first.write()).toBe('wrote 1')

@@ -105,7 +105,7 @@ describe('TcpTransport, with one connection for both lanes', () => {
     await until(() => messagesOf(second) === 1, 'the peer has confirmed the first, and gets the second')
   })
 
-  it('a lane does not wait for confirmation on a fallback connection that has closed', async () => {
+  it('bulk messages move to their own connection without waiting once the control connection that carried them has closed', async () => {
     const [a, silent] = [await started('a'), await silentServer()]
     const [first, to] = [await accepted(a, 'b', 'control'), { id: 'b', address: silent.address }]
     a.transport.send(to, bulk(1, 10))
@@ -146,7 +146,7 @@ describe('TcpTransport and half-open connections', () => {
     await until(() => messagesOf(second) === 1, 'it is spoken to')
   })
 
-  it('a connection that a peer opens long after ours replaces ours, which is presumed half-open (H95)', async () => {
+  it('a connection that a peer opens long after this node dialled it replaces the older, presumably half-open one (H95)', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
     const [a, server] = [await started('a'), await RawServer.answering('b')]
     cleanups.push(() => server.close())

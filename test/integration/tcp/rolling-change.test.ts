@@ -20,22 +20,25 @@ describe('rolling credential changes under writes', () => {
     ['from plain connections to certificates', [() => ({}), (id) => ({ ...tls(id), insecure: true }), tls]],
     ['from plain connections to a secret', [() => ({}), () => ({ ...secret, insecure: true }), () => secret]],
     ['from a secret to certificates', [() => secret, (id) => ({ ...secret, ...tls(id) }), tls]],
-  ])('a cluster under writes moves %s without a leader change or a lost write', async (_, [first, ...steps]) => {
-    cluster = await ClusterUnderWrites.start(first!)
-    const { term, members } = cluster
-    for (const credentialsOf of steps) {
-      for (const { id, transport } of members) {
-        await transport.updateCredentials(credentialsOf(id))
-        await cluster.writes(5)
+  ])(
+    'a cluster under write load switches its authentication %s without a leader change or a lost write',
+    async (_, [first, ...steps]) => {
+      cluster = await ClusterUnderWrites.start(first!)
+      const { term, members } = cluster
+      for (const credentialsOf of steps) {
+        for (const { id, transport } of members) {
+          await transport.updateCredentials(credentialsOf(id))
+          await cluster.writes(5)
+        }
       }
-    }
-    const { acknowledged, failed, held } = await cluster.end()
-    expect(failed).toEqual([])
-    expect(held).toEqual(IDS.map(() => acknowledged))
-    expect(cluster.term).toBe(term)
-    // Connections opened in the old security mode have been closed.
-    expect(new Set(members.flatMap(({ transport }) => transport.lost))).toEqual(LOST)
-  })
+      const { acknowledged, failed, held } = await cluster.end()
+      expect(failed).toEqual([])
+      expect(held).toEqual(IDS.map(() => acknowledged))
+      expect(cluster.term).toBe(term)
+      // Connections opened in the old security mode have been closed.
+      expect(new Set(members.flatMap(({ transport }) => transport.lost))).toEqual(LOST)
+    },
+  )
 
   it('a cluster under writes rotates its certificates without losing a connection', async () => {
     cluster = await ClusterUnderWrites.start(tls)

@@ -342,7 +342,7 @@ describe('TcpTransport, announcing', () => {
     expect([b.statuses, b.received]).toEqual([['a up'], []])
   })
 
-  it("the next dial uses TLS again after an announcement's connection is cut", async () => {
+  it('TcpTransport dials with TLS again, not in plaintext, after a connection opened by announceTo is cut', async () => {
     const a = await started('a', { secret: 'a secret of more than sixteen characters', insecure: true })
     const isTls: boolean[] = []
     const server = createServer((socket) => {

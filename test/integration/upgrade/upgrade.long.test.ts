@@ -15,7 +15,7 @@ async function release(revision: string): Promise<{ directory: string; earlier: 
 
 // A shallow clone doesn't have the first release.
 describe.skipIf(!hasRevision(FIRST_RELEASE))('a cluster on the first release', { timeout: 360_000 }, () => {
-  test('a first-release cluster is upgraded in either order and rolled back, with no lost or duplicated write', async () => {
+  test('a cluster on the first release is upgraded leader first or last, then rolled back, with no lost or duplicated write', async () => {
     const run = await upgrade({ ...(await release(FIRST_RELEASE)), secondsEach: 0.5 })
     expect(run.writes).toBeGreaterThan(100)
     expect(run).toMatchObject(NOTHING_WRONG)

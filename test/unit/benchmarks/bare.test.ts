@@ -58,14 +58,17 @@ describe('bare-node', () => {
     [0, 1],
     [2, 0],
     [1, 2],
-  ] as const)('the bare node responds only after a majority has written: nodes %i and %i', async (first, second) => {
-    const { disks, answered, send } = bareCluster()
-    await send('one')
-    await disks[first].finish()
-    expect(answered).toEqual([])
-    await disks[second].finish()
-    expect(answered).toEqual(['one'])
-  })
+  ] as const)(
+    "the benchmark's baseline replication program responds only after a majority has written: nodes %i and %i",
+    async (first, second) => {
+      const { disks, answered, send } = bareCluster()
+      await send('one')
+      await disks[first].finish()
+      expect(answered).toEqual([])
+      await disks[second].finish()
+      expect(answered).toEqual(['one'])
+    },
+  )
 
   it('every bare node batches the commands of one event loop turn, and those that arrive during a write', async () => {
     const { disks, answered, send } = bareCluster()
@@ -95,7 +98,7 @@ describe('bare-node', () => {
   })
 })
 
-it('the bare server answers each request once, whether it is pipelined or split', async () => {
+it("the benchmark's baseline server answers each request once, even if requests are pipelined or split across chunks", async () => {
   const answers: string[] = []
   const socket = socketTo((chunk) => answers.push(String(chunk)))
   answerOk(socket)

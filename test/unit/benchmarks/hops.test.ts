@@ -17,7 +17,7 @@ it('hopsOf traces a command through the follower that responds first, and skips 
   expect(hopsOf(leader, [slower, faster], 256)).toEqual([[10, 20, 30, 40, 50, 60, 70]])
 })
 
-it('hopsOf omits a call that was answered before its last hop, or never answered', () => {
+it('hopsOf omits a write from the latency breakdown if it was answered before its last network hop, or never answered', () => {
   const early = moments('call 0', 'sent 10 300', 'answer 120', 'received 210 60')
   expect(hopsOf(early, [slower, faster], 256)).toEqual([])
   expect(hopsOf(moments('call 0', 'sent 10 300', 'received 210 60'), [slower, faster], 256)).toEqual([])

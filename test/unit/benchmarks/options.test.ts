@@ -65,7 +65,7 @@ describe('benchmark command line', () => {
     expect(parseCommandLine(['core', '--directory', '/d']).options).toMatchObject({ json: '/d/core.json' })
   })
 
-  it('catch-up takes single values for its options, and rejects a list for --proposers', () => {
+  it('the catch-up benchmark takes one value per option, and rejects a list for --proposers', () => {
     const given = [
       '--store',
       'memory',

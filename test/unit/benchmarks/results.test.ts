@@ -35,7 +35,7 @@ const report: Report = {
 }
 
 describe('benchmark statistics', () => {
-  it('summarize returns medians, together with the lowest and highest round', () => {
+  it('summarize returns the median rate and latencies across benchmark rounds, plus the lowest and highest rate', () => {
     const rounds = [5, 1, 9].map((perSecond) => ({ perSecond, p50Us: perSecond * 2, p99Us: perSecond * 3 }))
     expect(summarize(rounds)).toEqual({ perSecond: 5, p50Us: 10, p99Us: 15, spread: [1, 9], rounds })
     expect(median([4, 2, 8, 6])).toBe(5)
@@ -60,7 +60,7 @@ describe('benchmark statistics', () => {
     expect([1, 2, 3].map((round) => orderForRound(['a', 'b'], round).join(''))).toEqual(['ab', 'ba', 'ab'])
   })
 
-  it('Loads produces one row per variant, in the order of the first round', () => {
+  it('the Loads table has one row per benchmark variant, in the order in which the variants were first measured', () => {
     const loads = new Loads('Title', ['store', 'callers'])
     const taken = [
       { cells: ['b', 1], rates: load(5) },

@@ -6,7 +6,7 @@ function reached(firstLine: number, loaded: number, opened: number, answered: nu
   return { firstLine, loaded, opened, answered, cpuMs: answered / 10, leader: 'a' }
 }
 
-it('startTable breaks startup down into the steps of the process whose first call completed last', () => {
+it('startTable reports the duration of each startup phase for the slowest process', () => {
   const processes = [
     reached(1_090, 1_400, 1_410, 1_500),
     reached(1_040, 1_240, 1_300, 1_700),

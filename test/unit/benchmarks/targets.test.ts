@@ -44,7 +44,7 @@ describe('benchmark targets', () => {
     expect(targetLine(evaluateTarget(stall, 9, 'a long hash'))).toBe('GOAL stall-ms 9 20 10')
   })
 
-  it('a known reason is added to the measured one only if the floor is met and the value is near the known value', () => {
+  it('a missed benchmark goal cites its known cause only if the result meets the hard limit and is near the known value', () => {
     const explained: Target = { ...stall, known: { at: 15, why: 'a shared disk' } }
     const reasonAt = (figure: number) => evaluateTarget(explained, figure, 'a busy thread').reason
     const both = 'a shared disk; a busy thread'

@@ -159,7 +159,7 @@ describe('closing a busy worker without a majority', () => {
     return { cut, job, closed: worker.close() }
   }
 
-  it('close() of a partitioned busy worker resolves once the other nodes may consider it dead', async () => {
+  it('close() of a busy, partitioned worker resolves once enough time has passed for the cluster to declare it dead', async () => {
     const { closed } = await closeAlone()
     await expect(sim.settled(closed, 6_000)).resolves.toBeUndefined()
     expect(errors).toEqual([])

@@ -84,7 +84,7 @@ describe('channels', () => {
     expect(heard).toEqual([fromA(1)])
   })
 
-  it('a channel sends nothing while idle, one batch per event loop turn, and nothing more after the ack', async () => {
+  it('a channel sends nothing while idle, batches the messages of one event loop turn, and goes quiet once they are acked', async () => {
     const { stage: sim, news } = await three()
     await sim.run(1_000)
     expect(batchesTo(sim, 'b')).toEqual([])
@@ -128,7 +128,7 @@ describe('channels', () => {
     expect(heard.map(({ message }) => (message as Uint8Array).length)).toEqual([messageBytes - 5])
   })
 
-  it('with low node limits, send rejects a message larger than a peer has to accept (H124)', async () => {
+  it("channel.send rejects a message above the size that peers accept when the node's size limits are lowered (H124)", async () => {
     const { a, news } = await three()
     a.node.reconfigure({ limits: { commandBytes: 4_000, snapshotChunkBytes: 4_000 } })
     expect(() => news.send(new Uint8Array(4_000))).toThrow(/carries up to 3992/)
@@ -143,7 +143,7 @@ describe('channels', () => {
 })
 
 describe('lost messages', () => {
-  it("lost messages are reported with the channel's next message, or on their own if none follows", async () => {
+  it("a listener learns of lost messages with the channel's next message, or in a separate notice if no message follows", async () => {
     const { stage: sim, a, b, news } = await three()
     const [heard, other] = [receivedBy(b), receivedBy(b, 'other')]
     loseBatches(sim)
@@ -215,7 +215,7 @@ describe('lost messages', () => {
 })
 
 describe('flow control per peer', () => {
-  it('a peer that never acknowledges gets one window plus periodic probes, and does not block other peers', async () => {
+  it('a peer that never acks gets one flow-control window of messages, then only probes, and does not block other peers', async () => {
     const { stage: sim, a, b, c, news } = await three()
     const [atB, atC] = [receivedBy(b), receivedBy(c)]
     sim.network.isLost = ({ to, message }) => to === 'b' && message.type === 'channelBatch'
@@ -234,15 +234,18 @@ describe('flow control per peer', () => {
   it.each([
     [0, 0],
     [1, 1],
-  ])('a burst up to the buffer limit loses nothing: %d more messages drop the %d oldest', async (beyond, missed) => {
-    const { stage: sim, b, news } = await three()
-    const heard = receivedBy(b)
-    const size = 2 * batchBytes - weightOf(new Uint8Array(0))
-    const count = waitingBytes / (2 * batchBytes)
-    for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at), { to: 'b' })
-    await sim.run(90)
-    expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
-  })
+  ])(
+    'a channel buffers a burst up to its limit without loss, and %d messages beyond the limit drop the %d oldest',
+    async (beyond, missed) => {
+      const { stage: sim, b, news } = await three()
+      const heard = receivedBy(b)
+      const size = 2 * batchBytes - weightOf(new Uint8Array(0))
+      const count = waitingBytes / (2 * batchBytes)
+      for (let at = 0; at < count + beyond; at++) news.send(ofSize(size, at), { to: 'b' })
+      await sim.run(90)
+      expect([heard.length, heard[0]?.missed, (heard[0]!.message as Uint8Array)[0]]).toEqual([count, missed, missed])
+    },
+  )
 
   it('a disconnected peer is dialled, and then receives the messages queued for less than three seconds', async () => {
     const { stage: sim, b, news } = await three()

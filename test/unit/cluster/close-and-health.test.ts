@@ -22,7 +22,7 @@ describe('close', () => {
   })
 
   it.each(['an earlier write', 'the bye command'])(
-    'close passes the vote to a spare promptly even if %s was lost in transit',
+    'a closing voter is promptly replaced by a spare non-voter even if %s was lost in transit',
     async (lost) => {
       await sim.bootstrap(['a', 'b', 'c'])
       await sim.add('spare')
@@ -41,7 +41,7 @@ describe('close', () => {
     },
   )
 
-  it("close notifies the cluster even if the process's `hello` command is still unacknowledged", async () => {
+  it('close deregisters the process from the cluster even if its registration is still unacknowledged', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const opens = vi.spyOn(RaftNode.prototype, 'openSession')
     opens.mockImplementationOnce(async function (this: RaftNode, options) {

@@ -96,7 +96,7 @@ describe('a voter that is down', () => {
     return ids
   }
 
-  it('diagnose names the spare that will replace a failed voter, and reports nothing after the replacement', async () => {
+  it('diagnose names the spare non-voter that will replace a failed voter, and reports no problem after the replacement', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('d')
     const [id] = await kill(1)
@@ -111,7 +111,7 @@ describe('a voter that is down', () => {
     expect([findings(), sim.leader.node.status().faultTolerance]).toEqual([[], 1])
   })
 
-  it('diagnose asks for a process with a directory if no non-voter can replace a failed voter', async () => {
+  it('diagnose advises starting a process with a data directory if no non-voter can replace a failed voter', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('pod', DISKLESS)
     await sim.add('d')

@@ -65,19 +65,19 @@ describe('a lock holder whose messages are dropped', () => {
     expect(await worstOf({ delayMs: 450 })).toBeLessThan(0)
   })
 
-  it("holders would overlap if the lease started at the heartbeat's ack instead of its send time", async () => {
+  it('two processes would hold a lock at once if the lease started when a heartbeat is acked instead of when it is sent', async () => {
     expect(await isLate({ delayMs: 450, rules: { leaseBegins: ({ answeredAt }) => answeredAt } })).toBe(true)
   })
 
-  it('an isolated holder stops in time even with the slowest permitted clock', async () => {
+  it('a partitioned lock holder stops before the next holder starts, even with the slowest permitted clock', async () => {
     expect(await worstOf({ speeds: [0.81, 1, 1] })).toBeLessThan(0)
   })
 
-  it('holders would overlap on a slow clock if the lease lasted the full aliveMs', async () => {
+  it("two processes would hold a lock at once if the lease lasted the full aliveMs and the holder's clock ran slow", async () => {
     expect(await isLate({ speeds: [0.81, 1, 1], rules: { leaseMs: (aliveMs) => aliveMs } })).toBe(true)
   })
 
-  it('holders would overlap if the leader declared a process dead after half of aliveMs', async () => {
+  it('two processes would hold a lock at once if the leader declared a process dead after half of aliveMs', async () => {
     const isSilent: ClusterRules['isSilent'] = ({ heardAt, now, aliveMs }) => now - heardAt >= aliveMs / 2
     expect(await isLate({ rules: { isSilent } })).toBe(true)
   })
@@ -125,13 +125,13 @@ describe('a holder with a blocked event loop', () => {
     ['throwIfAborted', (signal) => signal.throwIfAborted()],
     ['reason', (signal) => Promise.reject(signal.reason)],
     ['fetch', (signal) => fetch('data:,written', { signal })],
-  ])('a blocked holder also detects the expired lease through %s', async (_, ask) => {
+  ])('a lock holder whose event loop was blocked past its lease detects the expiry through %s', async (_, ask) => {
     const signal = await signalOf(lock)
     await computeFor(5_000)
     await expect((async () => ask(signal))()).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
   })
 
-  it('a blocked holder sees that its once job has expired while its lease is still valid', async () => {
+  it("a once() job's signal aborts if the event loop was blocked past forMs, even though the process's lease is still valid", async () => {
     const signal = await signalOf((task) => holder.cluster.once('report', { forMs: 200 }, task))
     const other = await signalOf(lock)
     await computeFor(300)
@@ -141,7 +141,7 @@ describe('a holder with a blocked event loop', () => {
     ])
   })
 
-  it("on close, the first abort listener already sees the holder's other signals aborted with the same reason", async () => {
+  it("on close, all of a process's lock and job signals read as aborted with RAFT_STOPPED in the first abort listener", async () => {
     const [first, second] = [await signalOf(lock), await signalOf(job)]
     let reason: unknown
     first.addEventListener('abort', () => (reason = second.reason))

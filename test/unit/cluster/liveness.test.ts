@@ -27,7 +27,7 @@ describe('Liveness', () => {
     expect(cluster.lock('door').holder).toBeNull()
   })
 
-  it('a restarted process registers immediately, which releases the locks of its previous incarnation', async () => {
+  it('a restarted process registers with the cluster immediately, which releases the locks that it held before the restart', async () => {
     await sim.settled(all[0]!.cluster.lock('door').tryAcquire())
     const waiting = all[1]!.cluster.lock('door').run({}, () => sim.clock.now())
     await sim.run(100)

@@ -126,7 +126,7 @@ describe('locks', () => {
     expect(await sim.settled(again)).toBeGreaterThan(next.token)
   })
 
-  it('a lock stays with its holder when the leader changes and log time jumps by a year', async () => {
+  it("a lock stays with its holder when the leader changes and the new leader's clock is a year ahead", async () => {
     const { held } = await hold(sim.followers[0]!)
     sim.clock.wallOffset += 31_536_000_000
     await sim.kill(sim.leader)
@@ -184,7 +184,7 @@ describe('failing to acquire a lock', () => {
     warn.mockRestore()
   })
 
-  it("a run started, but not awaited, inside the same lock's task acquires the lock after that task", async () => {
+  it('a nested lock.run on the same lock that is not awaited acquires the lock after the outer task ends', async () => {
     const lock = a!.cluster.lock('door')
     const { later } = await sim.settled(lock.run(() => ({ later: lock.run(() => 7) })))
     expect(await sim.settled(later)).toBe(7)

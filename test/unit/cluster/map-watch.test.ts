@@ -87,7 +87,7 @@ describe('watch', () => {
     expect(await closed).toEqual(['end'])
   })
 
-  it('a slow watcher gets a reset with the full contents, followed by later changes', async () => {
+  it("a map watcher that falls too far behind gets a 'reset' event with the whole map, followed by later changes", async () => {
     const { map } = await one()
     const slow = [map.watch(), map.watch()]
     const large = 'x'.repeat(900_000)
@@ -177,7 +177,7 @@ describe('watch', () => {
     ])
   })
 
-  it('watch yields a reset after a backup is restored if from is a later version of the old cluster', async () => {
+  it("map.watch yields a 'reset' event after a backup is restored if its `from` version was written after the backup", async () => {
     const { process, map } = await one()
     await map.set('in the backup', 1)
     const backup: Uint8Array[] = []
@@ -204,7 +204,7 @@ describe('watch', () => {
     expect(await next(map.watch({ from: 1_000 }), 1)).toEqual([['reset', ['key', 1]]])
   })
 
-  it('watch waits for a quorum before concluding that from belongs to another cluster', async () => {
+  it('map.watch on a partitioned node waits for a quorum instead of resetting when `from` is newer than its local version', async () => {
     const sim = new EngineCluster()
     onTestFinished(() => sim.stop())
     const all = await sim.startAll()

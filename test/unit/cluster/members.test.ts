@@ -95,16 +95,19 @@ describe('voters', () => {
     expect(sim.warnings).toEqual([])
   })
 
-  it.each(['leads', 'follows'])('a voter that %s passes its vote to a spare before close resolves', async (role) => {
-    await sim.bootstrap(['a', 'b', 'c'])
-    await sim.add('spare')
-    const id = role === 'leads' ? sim.leader.node.id : sim.followers[0]!
-    const beganAt = sim.clock.now()
-    await sim.close(id)
-    expect(sim.clock.now() - beganAt).toBeLessThan(200)
-    expect(sim.voters).toEqual(['a', 'b', 'c', 'spare'].filter((each) => each !== id))
-    await sim.until(() => sim.leader.health().faultTolerance === 1, 100)
-  })
+  it.each(['leads', 'follows'])(
+    'a closing voter that %s is replaced by a spare non-voter before close resolves',
+    async (role) => {
+      await sim.bootstrap(['a', 'b', 'c'])
+      await sim.add('spare')
+      const id = role === 'leads' ? sim.leader.node.id : sim.followers[0]!
+      const beganAt = sim.clock.now()
+      await sim.close(id)
+      expect(sim.clock.now() - beganAt).toBeLessThan(200)
+      expect(sim.voters).toEqual(['a', 'b', 'c', 'spare'].filter((each) => each !== id))
+      await sim.until(() => sim.leader.health().faultTolerance === 1, 100)
+    },
+  )
 
   it('a closing voter stays up until its demotion is committed, since an election may still need its vote', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
@@ -127,7 +130,7 @@ describe('voters', () => {
     await sim.settled(closed)
   })
 
-  it('a closing voter passes its vote to the next spare if the first has just failed', async () => {
+  it('a closing voter is replaced by another spare non-voter if the preferred spare has just become unreachable', async () => {
     await sim.bootstrap(['a', 'b', 'c'], () => ({ voters: 3 }))
     for (const id of ['next', 'first']) await sim.add(id, { voters: 3 })
     const [id = ''] = sim.followers
@@ -138,7 +141,7 @@ describe('voters', () => {
     expect(sim.clock.now() - beganAt).toBeLessThan(ALIVE_MS)
   })
 
-  it('a voter that closed without a spare remains a voter until a spare joins', async () => {
+  it('a closed voter stays in the configuration as a voter until another process joins to replace it', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.close('c')
     await sim.run(LONG_GONE_MS + ALIVE_MS)
@@ -179,7 +182,7 @@ describe('voters', () => {
     await sim.until(() => sim.members.includes(id))
   })
 
-  it('five voters shrink to three only after two have been down for a long time', async () => {
+  it('the cluster shrinks from five voters to three only after two killed voters have been down for a long time', async () => {
     await sim.bootstrap([...'abcde'])
     const gone = sim.followers.slice(0, 2)
     for (const id of gone) await sim.kill(id)
@@ -200,7 +203,7 @@ describe('voters', () => {
     expect(sim.voters).toEqual(['a', 'b', 'c'])
   })
 
-  it('a voter that returns without its disk is replaced by a spare immediately and rejoins as a new member', async () => {
+  it('a voter that restarts with an empty disk is immediately replaced by a spare non-voter, and rejoins as a new member', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.add('spare')
     const [id = ''] = sim.followers
@@ -249,7 +252,7 @@ describe('rolling deployments with new process ids', () => {
     ['start one, then stop one', [1, -1, 1, -1, 1, -1]],
     ['stop one, then start one', [-1, 1, -1, 1, -1, 1]],
     ['start all, then stop all', [1, 1, 1, -1, -1, -1]],
-  ])('a rolling deployment (%s) fails no write and leaves no stale members', async (_, steps) => {
+  ])('a rolling deployment (%s) causes no failed write and leaves no stale members', async (_, steps) => {
     await sim.bootstrap(['a', 'b', 'c'])
     let serial = 0
     for (let round = 0; round < 6; round++) {
@@ -264,7 +267,7 @@ describe('rolling deployments with new process ids', () => {
     expect(sim.warnings).toEqual([])
   })
 
-  it('a finished rollout leaves three voters, so the next one can begin by stopping a process', async () => {
+  it('a finished rollout leaves three voters, so the next rollout can safely begin by stopping a process', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     for (const id of ['d', 'e', 'f']) await sim.add(id)
     for (const id of ['a', 'b', 'c']) await sim.close(id)
@@ -300,7 +303,7 @@ describe('diskless processes', () => {
     expect(sim.members).toEqual(['a'])
   })
 
-  it('a diskless process drops an unresponsive leader as a voter does, and holds its proposals for the next', async () => {
+  it('a diskless process stops following an unresponsive leader, and queues its proposals until it has a leader again', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     const { node } = await sim.add('pod', DISKLESS)
     sim.cutOff('pod')

@@ -109,7 +109,7 @@ describe('node-cron runs', () => {
     expect([all[1].cluster.runOf(keyOf(1)), await late.run(1)]).toEqual([null, false])
   })
 
-  it('the coordinator remembers the last 64 runs of a task', async () => {
+  it("the node-cron coordinator remembers a task's last 64 runs and refuses to repeat them", async () => {
     const [one] = servers()
     const past = Array.from({ length: 64 }, (_, at) => (at + 1) * MINUTE_MS)
     await sim.settled(all[0].cluster.map<Runs>('node-cron').set('billing', { open: [], nextAt: null, past }))
@@ -121,14 +121,14 @@ describe('node-cron runs', () => {
     ])
   })
 
-  it('a cron run starts even if the maps are full, unless the task has noOverlap', async () => {
+  it('a cron run starts even if the replicated maps are too full to record it, unless the task has noOverlap', async () => {
     const update = () => Promise.reject(new RaftError('RAFT_OVERLOADED', 'full'))
     const full = changed(all[0], { map: () => ({ get: () => undefined, update }) as never })
     expect(await new Server(full).run(1)).toBe(true)
     await expect(new Server(full, { noOverlap: true }).run(2)).rejects.toThrow('full')
   })
 
-  it('the coordinator interoperates with an older release that uses only once and two record fields', async () => {
+  it('the node-cron coordinator works alongside an older release that claims runs with once() and stores fewer fields', async () => {
     const [old] = all
     const [, one] = servers({ noOverlap: true })
     void old.cluster.once(keyOf(1), { forMs: MINUTE_MS }, () => new Promise(() => {}))
@@ -178,7 +178,7 @@ describe('while close() waits for a queue job', () => {
     expect(cluster.health()).toMatchObject({ ready: false, isClosing: true, faultTolerance: 1 })
   })
 
-  it('a closing process rejects once with RAFT_STOPPED and leaves the job to other processes', async () => {
+  it('cluster.once() rejects with RAFT_STOPPED in a closing process, and another process can run the job', async () => {
     const ask = ({ cluster }: Process) => sim.settled(cluster.once('report', { forMs: MINUTE_MS }, () => {}))
     void all[0].cluster.close()
     await expect(ask(all[0])).rejects.toMatchObject({ code: 'RAFT_STOPPED' })
@@ -186,7 +186,7 @@ describe('while close() waits for a queue job', () => {
   })
 
   it.each(['after', 'right before'])(
-    'a closing process leaves a cron run to the others if it is requested %s the close',
+    'a closing process declines a cron run requested %s close(), so that another process runs it',
     async (when) => {
       const [closing, other] = servers()
       if (when === 'after') void all[0].cluster.close()
@@ -203,7 +203,7 @@ describe('noOverlap', () => {
     ['a function', {}],
     ['a file', { file: fileURLToPath(import.meta.url) }],
   ])(
-    'noOverlap of a task given as %s applies across all processes, even after the lease expires',
+    "noOverlap prevents overlapping runs of a cron task given as %s across all processes, even after the run's lease expires",
     async (_, options) => {
       const [one, other] = servers({ noOverlap: true, ...options })
       await one.begin(1)
@@ -239,7 +239,7 @@ describe('noOverlap', () => {
     expect([await other.run(2), lost]).toEqual([true, ['broken 1']])
   })
 
-  it('noOverlap lasts only for the lease once a task is stopped, since its run may never complete', async () => {
+  it("after a noOverlap cron task is stopped, its unfinished run blocks new runs only until the run's lease expires", async () => {
     const [one, other] = servers({ noOverlap: true })
     await one.begin(1)
     one.emit('task:stopped')
@@ -253,19 +253,22 @@ describe('lost runs', () => {
   it.each([
     ['before it was granted', false],
     ['right after it was granted', true],
-  ])("a run is reported as broken if its process died %s, even the task's first run", async (_, isGranted) => {
-    const never = (): Promise<never> => new Promise(() => {})
-    const { cluster } = all[0]
-    const once = isGranted ? (key: string, options: { forMs: number }) => cluster.once(key, options, never) : never
-    void new Server(changed(all[0], { once })).ask(1)
-    await sim.run(500)
-    await sim.kill(all[0])
-    await sim.run(3_000)
-    const [, one, other] = servers()
-    expect([await one.run(2), await other.run(3), lost]).toEqual([true, true, ['broken 1']])
-  })
+  ])(
+    "a cron run is reported as 'broken' if its process died %s, even if it was the task's first run",
+    async (_, isGranted) => {
+      const never = (): Promise<never> => new Promise(() => {})
+      const { cluster } = all[0]
+      const once = isGranted ? (key: string, options: { forMs: number }) => cluster.once(key, options, never) : never
+      void new Server(changed(all[0], { once })).ask(1)
+      await sim.run(500)
+      await sim.kill(all[0])
+      await sim.run(3_000)
+      const [, one, other] = servers()
+      expect([await one.run(2), await other.run(3), lost]).toEqual([true, true, ['broken 1']])
+    },
+  )
 
-  it('a lost run is reported only once when several delayed runs start together', async () => {
+  it('an interrupted or missed cron run is reported only once, even when several delayed runs start together', async () => {
     const [dying, ...others] = servers()
     await dying.begin(1)
     await sim.kill(all[0])
@@ -286,7 +289,7 @@ describe('lost runs', () => {
     expect([await late.run(2), lost]).toEqual([false, ['missed 2']])
   })
 
-  it('a run whose request is still pending in this process is not reported as missed', async () => {
+  it('a cron run is not reported as missed while this process is still waiting for permission to start it', async () => {
     const [one] = servers()
     await one.run(1)
     expect([await sim.settled(Promise.all([one.ask(3), one.ask(2)])), lost]).toEqual([[true, true], []])
@@ -329,7 +332,7 @@ describe('lost runs', () => {
     expect([await other.run(2), lost]).toEqual([true, []])
   })
 
-  it('a run does not start in a process that was declared dead after claiming it', async () => {
+  it('a cron run does not start in a process that was declared dead after it claimed the run', async () => {
     const { cluster } = all[0]
     let goOn = (): void => {}
     const woken = new Promise<void>((resolve) => (goOn = resolve))

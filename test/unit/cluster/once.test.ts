@@ -27,14 +27,14 @@ describe('once', () => {
     expect(ran).toHaveLength(2)
   })
 
-  it("once rethrows the job's error, and no other process reruns the job", async () => {
+  it("cluster.once() rethrows the job's error, and no other process reruns the job", async () => {
     const failed = all[0]!.cluster.once('report', { forMs: 5_000 }, () => Promise.reject(new Error('of the job')))
     await expect(sim.settled(failed)).rejects.toThrow('of the job')
     expect(await sim.settled(all[1]!.cluster.once('report', { forMs: 5_000 }, () => {}))).toBe(false)
     expect(all[1]!.cluster.runOf('report')).toMatchObject({ id: 'a', outcome: 'failed' })
   })
 
-  it("a once job is reported as 'broken' if its process is killed, and is aborted when forMs expires", async () => {
+  it("a cluster.once() job is reported as 'broken' if its process is killed, and its signal aborts when forMs expires", async () => {
     const forever = (): Promise<void> => new Promise(() => {})
     let isAborted = false
     void all[0]!.cluster.once('killed', { forMs: 60_000 }, forever)
@@ -50,7 +50,7 @@ describe('once', () => {
     expect(all[2]!.cluster.runOf('other')).toBeNull()
   })
 
-  it('once leaves the job to other processes if its claim times out', async () => {
+  it('cluster.once() leaves the job to other processes if its request to claim the job times out', async () => {
     sim.cutOff(all[0]!)
     const alone = all[0]!.cluster.once('report', { forMs: 100 }, () => {})
     await expect(sim.settled(alone)).rejects.toMatchObject({ code: 'RAFT_TIMEOUT' })
@@ -59,7 +59,7 @@ describe('once', () => {
     expect(await sim.settled(all[1]!.cluster.once('report', { forMs: 60_000 }, () => {}))).toBe(true)
   })
 
-  it('once does not start a job claimed before the process was declared dead, as another may have run it', async () => {
+  it('cluster.once() skips a job that its process claimed before being declared dead, since another process may have run it', async () => {
     const ran: string[] = []
     const [late, other] = sim.followers
     sim.delay(late!, 10_000)
@@ -74,7 +74,7 @@ describe('once', () => {
     expect(ran).toEqual(['other'])
   })
 
-  it('a running once job stays exclusive even if log time jumps ahead by a year', async () => {
+  it("a running cluster.once() job stays exclusive even if a new leader's clock is a year ahead", async () => {
     const [one, other] = sim.followers
     const signals: AbortSignal[] = []
     const run = one!.cluster.once('report', { forMs: 20_000 }, ({ signal }) => {
@@ -114,7 +114,7 @@ describe('once, when log time jumps', () => {
     return [await sim.start(leader.id), survivor]
   }
 
-  it('once does not rerun a job early because a node restarted with its clock ahead', async () => {
+  it('cluster.once() does not rerun a job early when a node restarts with its clock ahead', async () => {
     await asked(all[0]!)
     const [restarted, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(restarted)).toBe(false)
@@ -126,7 +126,7 @@ describe('once, when log time jumps', () => {
     expect(await asked(restarted)).toBe(true)
   })
 
-  it('once withdraws a claim that was made before a time jump and granted only because of the jump', async () => {
+  it("cluster.once() does not rerun a job whose new claim was granted only because the leader's clock jumped ahead", async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(500, HOUR_MS)
     expect(await asked(survivor)).toBe(false)
@@ -152,20 +152,20 @@ describe('once, when log time jumps', () => {
     expect([await sim.settled(answer), await asked(survivor)]).toEqual([true, false])
   })
 
-  it('once can claim a job again after its earlier claim timed out during a long outage', async () => {
+  it('cluster.once() can claim a job again after an earlier attempt timed out during a long outage', async () => {
     const { survivor, answer } = await claimAtOutage(FOR_MS + 1_000)
     expect(await answer).toMatchObject({ code: 'RAFT_TIMEOUT' })
     await sim.run(3_000)
     expect([survivor.cluster.runOf('report'), await asked(survivor)]).toEqual([null, true])
   })
 
-  it('once reruns a job on time in a process that stayed up while forMs elapsed', async () => {
+  it('cluster.once() reruns a job as soon as forMs has elapsed, in a process that stayed up while the others were down', async () => {
     await asked(all[0]!)
     const [, survivor] = await restartBesideSurvivor(FOR_MS, 0)
     expect(await asked(survivor)).toBe(true)
   })
 
-  it('once trusts the wall clock after a full cluster restart, even if one process stays down', async () => {
+  it('cluster.once() counts downtime by the wall clock after a full cluster restart, even if one process stays down', async () => {
     await asked(all[0]!)
     for (const process of all) await sim.kill(process)
     sim.clock.wallOffset += HOUR_MS

@@ -42,7 +42,7 @@ class Log {
 }
 
 describe('queue limits', () => {
-  it('a job that exceeds the 256 MiB total is rejected, as is its whole write, but a duplicate id is not', () => {
+  it('beyond 256 MiB of queued jobs, a new job and any write containing it are rejected, but re-adding an existing id is not', () => {
     const log = new Log()
     const answers = Array.from({ length: 269 }, (_, at) => log.ask({ type: 'add', id: `${at}`, data: MEGABYTE }))
     expect(answers.slice(267)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'openBytes' }])
@@ -54,7 +54,7 @@ describe('queue limits', () => {
     expect(log.apply(['writes', 1, { type: 'write', changes, jobs: [job] }])).toMatchObject({ type: 'written' })
   })
 
-  it('the 1,001st queue is rejected until one is empty, and so is the 10,001st schedule', () => {
+  it('a new queue is rejected at 1,000 queues until one becomes empty, and a new schedule is rejected at 10,000 schedules', () => {
     const log = new Log()
     const answers = Array.from({ length: 1_001 }, (_, at) => log.ask({ type: 'add', queue: `q${at}`, id: 'x', data }))
     expect(answers.slice(999)).toMatchObject([{ isNew: true }, { type: 'full', limit: 'queues' }])
@@ -97,7 +97,7 @@ describe('queue limits', () => {
   })
 })
 
-it('job runs still get unique tokens after a wrong clock has moved log time to the year 2300', () => {
+it('job runs still get unique tokens after a wrong clock has moved log entry timestamps to the year 2300', () => {
   const log = new Log()
   log.timestamp = Date.UTC(2300, 0)
   log.ask({ type: 'room', worker: 1, room: 2 })

@@ -301,7 +301,7 @@ describe('schedules', () => {
     expect(a.counts.waiting).toBe(1)
   })
 
-  it('a custom rule runs in the process that set it last, fails over, and catches up with one job after a gap', async () => {
+  it("a schedule's next-date function runs in the process that set it last, fails over, and adds one job for all missed dates", async () => {
     const asked: string[] = []
     const ruleOf = (id: string) => ({ next: (after: Date) => (asked.push(id), new Date(after.getTime() + 1_000)) })
     a.work(() => {})

@@ -85,11 +85,14 @@ describe('rate limit counters', () => {
     [3, { ...draw, windowMs: Number.NaN }, false],
     [3, { ...draw, name: undefined }, false],
     [3, { ...draw, type: 'refund' }, false],
-  ])('rate commands are accepted only if well-formed and from state version 3 on: %#', (version, command, isTaken) => {
-    const propose = expect(() => new Replica(version).state.beforePropose(['rates', 1, command] as never))
-    if (isTaken) propose.not.toThrow()
-    else propose.toThrow('is not a command of the cluster')
-  })
+  ])(
+    'rate limit commands are accepted only if they are well-formed and the state machine version is at least 3 (case %#)',
+    (version, command, isTaken) => {
+      const propose = expect(() => new Replica(version).state.beforePropose(['rates', 1, command] as never))
+      if (isTaken) propose.not.toThrow()
+      else propose.toThrow('is not a command of the cluster')
+    },
+  )
 
   it('rate limit counters behave identically after being restored from a snapshot taken at any point', async () => {
     const place = { name: fc.constantFrom('api', 'logins'), key: fc.constantFrom('ada', 'bob', '') }

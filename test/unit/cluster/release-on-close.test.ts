@@ -89,7 +89,7 @@ describe('during close()', () => {
     expect(other!.cluster.leaderOf('mailer')).toBe(other!.id)
   })
 
-  it("locks and once jobs nested in a role's task do not delay close", async () => {
+  it('close is not delayed by a lock and a once() job nested inside a cluster.lead() task', async () => {
     const { cluster } = closing!
     const job = (): Promise<unknown> => cluster.once('report', { forMs: 60_000 }, passesSignalOn)
     cluster.lead('mailer', async () => void (await cluster.lock('door').run({}, job)))
@@ -101,7 +101,7 @@ describe('during close()', () => {
     expect(other!.cluster.runOf('report')?.outcome).toBe('broken')
   })
 
-  it("a once job that returns because close aborted its signal is recorded as 'broken', not 'done'", async () => {
+  it("a cluster.once() job that returns because close aborted its signal is recorded as 'broken', not 'done'", async () => {
     const untilAborted = ({ signal }: Grant): Promise<void> =>
       new Promise((resolve) => signal.addEventListener('abort', () => resolve()))
     const ran = closing!.cluster.once('report', { forMs: 60_000 }, untilAborted)

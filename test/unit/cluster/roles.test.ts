@@ -41,7 +41,7 @@ describe('lead', () => {
     expect(new Set(holders(all[0]!))).toEqual(new Set(['a', 'b', 'c']))
   })
 
-  it('a process keeps its role when the task returns, and releases it when the task throws', async () => {
+  it('a process keeps its cluster.lead() role when the task returns, and releases the role when the task throws', async () => {
     const began: string[] = []
     const fails = ({ token }: Grant): void => {
       began.push('fails')

@@ -47,7 +47,7 @@ describe('startup logging and status polling', () => {
     expect(said).toEqual([expect.stringMatching(/ Last warning, 4 s ago: ECONNREFUSED$/)])
   })
 
-  it('a waiting process logs the reason once, and logs nothing after its node has stopped', async () => {
+  it('a process that is waiting for the cluster at startup logs why only once, and logs nothing after its node has stopped', async () => {
     await sim.bootstrap(['a', 'b', 'c'])
     await sim.stop()
     await sim.open('a')

@@ -5,7 +5,7 @@ import { TimeLeft } from '../../../../benchmarks/src/peers/time-left.js'
 describe('TimeLeft', () => {
   const plan = { start: { parts: 3, seconds: 10 }, round: { parts: 5, seconds: 60 }, last: { parts: 1, seconds: 20 } }
 
-  it('TimeLeft begins with the planned time, and a slow startup does not change the estimate for the rounds', () => {
+  it('TimeLeft starts from the planned duration, and a slow startup does not raise its estimate for the benchmark rounds', () => {
     const left = new TimeLeft(plan, 0)
     expect(left.text()).toBe('6 minutes left')
     left.completeStep('start', 40_000)
@@ -13,7 +13,7 @@ describe('TimeLeft', () => {
     expect(left.text()).toBe('7 minutes left')
   })
 
-  it('TimeLeft estimates the remaining steps from the durations of completed steps of the same kind', () => {
+  it('TimeLeft estimates the remaining time from the durations of completed benchmark steps of the same type', () => {
     const left = new TimeLeft(plan, 0)
     for (const now of [10_000, 20_000, 30_000]) left.completeStep('start', now)
     left.completeStep('round', 130_000)

@@ -21,7 +21,7 @@ async function* inPieces(whole: Uint8Array, size: number): AsyncGenerator<Uint8A
   for (let at = 0; at < whole.length; at += size) yield whole.subarray(at, at + size)
 }
 
-it("wantedVersion rises only when a process requests it, and 'raised' is emitted once per upgrade", () => {
+it("ClusterState.wantedVersion rises only when a process requests it, and 'raised' is emitted once per version upgrade", () => {
   const state = new ClusterState()
   let rises = 0
   state.events.on('raised', () => void rises++)
@@ -39,7 +39,7 @@ it("wantedVersion rises only when a process requests it, and 'raised' is emitted
   expect(replica.state.wantedVersion).toBe(3)
 })
 
-it("a log time gap of more than a second emits 'gap' before the entry is applied", () => {
+it("ClusterState emits 'gap' before applying an entry whose timestamp is more than a second after the previous entry's", () => {
   const seen: number[][] = []
   replica.state.events.on('gap', (timestamp) => void seen.push([replica.state.logTime, timestamp]))
   replica.advance(1_000)
@@ -47,7 +47,7 @@ it("a log time gap of more than a second emits 'gap' before the entry is applied
   expect(seen).toEqual([[STARTED + 1_000, STARTED + 2_001]])
 })
 
-it('nextDue returns the earliest due time of all parts', () => {
+it('ClusterState.nextDue returns the earliest deadline across delayed jobs and expiring map keys', () => {
   expect([replica.apply(['tick']), replica.state.nextDue()]).toEqual([{ type: 'none' }, null])
   replica.send('queues', { type: 'add', queue: 'q', data: bytes(1), inMs: 50 })
   expect(replica.state.nextDue()).toBe(STARTED + 50)
@@ -55,7 +55,7 @@ it('nextDue returns the earliest due time of all parts', () => {
   expect(replica.state.nextDue()).toBe(STARTED + 20)
 })
 
-it('ClusterState emits heard, knows, ended and closed events for process commands', () => {
+it('ClusterState emits its process events when a process registers, sends a heartbeat, dies or closes', () => {
   const [heard, knows, ended, closed] = (['heard', 'knows', 'ended', 'closed'] as const).map((name) =>
     replica.listen(name),
   )
@@ -81,7 +81,7 @@ it('an error thrown by a listener is reported, and the entry is still applied', 
   expect([replica.hello('c'), errors]).toEqual([{ type: 'alive', process: 3 }, [error]])
 })
 
-it('the 4,097th process is rejected, but a new incarnation of a registered process is accepted', () => {
+it('the 4,097th process cannot register, but an already registered process can register again after a restart', () => {
   for (let at = 3; at < 4_096; at++) replica.hello(`p${at}`)
   const answers = [replica.hello('last'), replica.hello('more'), replica.hello('a', { after: 1 })]
   expect(answers.map(({ type }) => type)).toEqual(['alive', 'full', 'alive'])

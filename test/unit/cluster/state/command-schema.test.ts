@@ -78,7 +78,7 @@ it.each<[string, unknown, unknown[]]>([
   expect([good, ...bad].map((command) => isCommand(command, 3))).toEqual([true, ...bad.map(() => false)])
 })
 
-it('isCommand accepts a command only from the state version that introduced its part', () => {
+it('isCommand accepts a command only at or above the state machine version that introduced its feature', () => {
   const commands = [['maps', 1, set], pause(true), write([], []), reset('k'), meta(['a', 'b'])]
   const firstVersions = commands.map((command) => [1, 2, 3].find((version) => isCommand(command, version)))
   expect(firstVersions).toEqual([1, 2, 2, 3, 3])

@@ -19,7 +19,7 @@ it("a 'granted' event is emitted when a waiting ticket acquires the lock", () =>
   expect([tokens(), granted]).toEqual([[null, STARTED + 1, null], [[2, 7]]])
 })
 
-it("a dead process's locks are released in ticket order, and none is granted to its own waiting tickets", () => {
+it("a dead process's locks are released in request order, and none is granted to another request of that process", () => {
   const granted = replica.listen('granted')
   ask('locks', 'y', 2, 1)
   ask('locks', 'x', 1, 1)

@@ -22,7 +22,7 @@ const table = (name = 'm') => replica.state.parts.maps.table(name)!
 const entryOf = (value: unknown) =>
   new MapEntry({ name: 'm', number: 0 }, { key: 'key', version: 1, endsAt: 0, owner: 0 }, bytesOfValue('m', value))
 
-it('at the limit, a new key or map is rejected, but existing keys can still be changed', () => {
+it('at the key or map count limit, a new key or map is rejected, but existing keys can still be changed', () => {
   withLimits(MAP_LIMITS, { keys: 2, maps: 1 }, () => {
     expect([set('a'), set('a', { map: 'other' }), set('b'), set('c'), set('b')]).toEqual([
       'changed',
@@ -36,7 +36,7 @@ it('at the limit, a new key or map is rejected, but existing keys can still be c
   })
 })
 
-it('the byte limit counts keys and values, and only the growth when a value is replaced', () => {
+it("the maps' byte limit counts keys and values, and replacing a value counts only the difference in size", () => {
   withLimits(MAP_LIMITS, { bytes: 10 }, () => {
     const answers = [9, 8, 8, 9, 4].map((size) => set('ab', { value: bytes(size) }))
     expect(answers).toEqual(['bytes', 'changed', 'changed', 'bytes', 'changed'])
@@ -44,7 +44,7 @@ it('the byte limit counts keys and values, and only the growth when a value is r
   })
 })
 
-it('the number of whileAlive keys per process is limited', () => {
+it('the number of ephemeral (whileAlive) map keys per process is limited', () => {
   withLimits(MAP_LIMITS, { keysOfProcess: 1 }, () => {
     const own = { whileAlive: true }
     expect([set('a', own), set('a', own), set('b', own), set('b')]).toEqual([

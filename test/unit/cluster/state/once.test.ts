@@ -27,7 +27,7 @@ it('a once key can be claimed again only when forMs has elapsed and its task has
   expect([claim('ended', 2).type, claim('runs', 2).type]).toEqual(['claimed', 'taken'])
 })
 
-it('finish is ignored unless it comes from the claim that started the task', () => {
+it("a once() job's `finish` command is ignored unless it comes from the process and claim that started the job", () => {
   for (const key of ['good', 'bad']) claim(key, 1)
   const noted = { type: 'noted' }
   expect([finish('good', 2), finish('good', 1, 2), finish('none', 1)]).toEqual([noted, noted, noted])
@@ -37,7 +37,7 @@ it('finish is ignored unless it comes from the claim that started the task', () 
   expect(['good', 'bad'].map(outcomeOf)).toEqual(['done', 'failed'])
 })
 
-it("withdraw frees a once key immediately and emits 'withdrawn'", () => {
+it("the `withdraw` command immediately frees a key claimed by once(), and emits 'withdrawn'", () => {
   const withdrawn = replica.listen('withdrawn')
   claim('k', 1)
   replica.send('orders', { type: 'withdraw', key: 'k', ticket: 1 })
@@ -46,14 +46,14 @@ it("withdraw frees a once key immediately and emits 'withdrawn'", () => {
   expect(outcomeOf('k')).toBe('running')
 })
 
-it("the running once jobs of a dead process are marked 'broken'", () => {
+it("the running cluster.once() jobs of a dead process are marked 'broken'", () => {
   for (const key of ['first', 'done', 'last']) claim(key, 1)
   finish('done', 1)
   replica.kill(1)
   expect(['first', 'done', 'last'].map(outcomeOf)).toEqual(['broken', 'done', 'broken'])
 })
 
-it('each claim evicts up to two expired keys', () => {
+it('each cluster.once() claim evicts up to two expired keys', () => {
   for (const key of ['a', 'b', 'c']) claim(key, 1)
   for (const key of ['a', 'b', 'c']) finish(key, 1)
   replica.advance(100)
@@ -61,7 +61,7 @@ it('each claim evicts up to two expired keys', () => {
   expect(left).toEqual([1, 0])
 })
 
-it('at 100,000 keys, a claim searches further for an expired key before it is rejected', () => {
+it('at the limit of 100,000 once() keys, a claim scans more keys for an expired one to evict before it is rejected', () => {
   const orders = new OnceJobs(() => {})
   const order = { process: 1, ticket: 1, by: 'a', token: 1, claimedAt: 0, outcome: 'done' }
   for (let at = 0; at < 100_000; at++) orders.load({ ...order, key: `${at}`, until: at === 50 ? 1 : 9 })

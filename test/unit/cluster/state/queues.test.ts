@@ -128,7 +128,7 @@ it('retry gives a failed job one more attempt, and is rejected for any other job
   expect(q.get('a')).toMatchObject({ state: 'done', result: '', error: null })
 })
 
-it("progress and finish are accepted only with the run's token", () => {
+it("a job's `progress` and `finish` commands are accepted only with the token of its current run", () => {
   q.room(1)
   for (const id of ['a', 'waits']) q.put(id)
   const { token } = q.get('a')!.run!
@@ -181,7 +181,7 @@ it('a job fails on its third stall, and jobs with two stalls run one at a time',
   expect([q.running(), q.get('a')]).toMatchObject(['plain,b', { state: 'failed', stalls: 3, error }])
 })
 
-it('a process crash counts as a stall, but not a graceful close or a crash before the job restarted', () => {
+it('a worker crash counts as a stall of its job, but a graceful close or another crash before the job restarts does not', () => {
   q.put('a')
   const stallsAfter = (end: (process: number) => unknown): number | undefined => {
     const { process } = q.hello('worker')
@@ -227,7 +227,7 @@ it('at the queue limit, only commands that would create another queue are reject
   })
 })
 
-it("a stopped worker's running jobs count against its process's capacity", () => {
+it('jobs still running on a stopped worker count towards the per-process job limit', () => {
   withLimits(QUEUE_LIMITS, { jobsOfProcess: 3 }, () => {
     q.room(2)
     for (const id of ['a', 'b']) q.put(id)
@@ -258,7 +258,7 @@ it('the openBytes limit covers ids, data, groups and schedules together', () => 
   })
 })
 
-it('at the byte limit, the error of a retried job is dropped, but that of a final failure is kept', () => {
+it("at the queues' byte limit, a job's error is not stored if the job will be retried, but is stored on its final failure", () => {
   withLimits(QUEUE_LIMITS, { openBytes: 10 }, () => {
     q.room(3)
     for (const id of ['a', 'b', 'c']) q.put(id)
@@ -269,7 +269,7 @@ it('at the byte limit, the error of a retried job is dropped, but that of a fina
   })
 })
 
-it('one entry promotes or evicts only a bounded number of due jobs', () => {
+it('applying one log entry promotes only a bounded number of delayed jobs, and evicts a bounded number of expired ones', () => {
   withLimits(QUEUE_LIMITS, { dueAtOnce: 2 }, () => {
     for (const id of ['a', 'b', 'c']) q.put(id, { inMs: 1 })
     q.advance(1)
@@ -285,14 +285,17 @@ it.each([
   [3, 'd1,d2,f1'],
   [2, 'd2,f1'],
   [1, 'f1'],
-])('with space for %i finished jobs, eviction picks the state (done or failed) that uses more', (count, left) => {
-  q.room(3)
-  for (const id of ['d1', 'd2', 'f1']) q.put(id)
-  for (const id of ['d1', 'd2']) q.end(id, 'done', { result: bytes(2) })
-  q.end('f1', 'failed', { error: 'no', isFinal: true })
-  withLimits(QUEUE_LIMITS, { endedBytes: count * 405 }, () => q.advance(1))
-  expect([...q.table.jobs.keys()].join()).toBe(left)
-})
+])(
+  'with space for %i finished jobs, eviction takes from the done or the failed jobs, whichever use more space',
+  (count, left) => {
+    q.room(3)
+    for (const id of ['d1', 'd2', 'f1']) q.put(id)
+    for (const id of ['d1', 'd2']) q.end(id, 'done', { result: bytes(2) })
+    q.end('f1', 'failed', { error: 'no', isFinal: true })
+    withLimits(QUEUE_LIMITS, { endedBytes: count * 405 }, () => q.advance(1))
+    expect([...q.table.jobs.keys()].join()).toBe(left)
+  },
+)
 
 it('a worker gets no more jobs after its capacity is reduced to the number that it is running', () => {
   q.room(2)

@@ -34,10 +34,13 @@ it.each([
   [['c', 'a', 'b'], 'a'],
   [['b', 'b', 'a'], 'b'],
   [['a', 'b', 'b'], 'b'],
-])('with counters for %j, eviction picks the largest limiter, then the first by name', (names, crowded) => {
-  withLimits(RATE_LIMITS, { counters: 3 }, () => {
-    for (const [at, name] of names.entries()) expect(draw(name, `${at}`, 100 + at).crowded).toBeUndefined()
-    expect(draw('new', 'ada').crowded).toBe(crowded)
-    expect(names.findIndex((name, at) => !drawn(name, `${at}`))).toBe(names.indexOf(crowded))
-  })
-})
+])(
+  'with rate limit counters for %j, eviction picks the limiter with the most counters, and breaks ties by name',
+  (names, crowded) => {
+    withLimits(RATE_LIMITS, { counters: 3 }, () => {
+      for (const [at, name] of names.entries()) expect(draw(name, `${at}`, 100 + at).crowded).toBeUndefined()
+      expect(draw('new', 'ada').crowded).toBe(crowded)
+      expect(names.findIndex((name, at) => !drawn(name, `${at}`))).toBe(names.indexOf(crowded))
+    })
+  },
+)

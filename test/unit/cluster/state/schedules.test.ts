@@ -55,7 +55,7 @@ it('due schedules run by due time, then in declaration order', () => {
   expect(ids().map((id) => id[0])).toEqual(['j', 'b', 'a', 'c'])
 })
 
-it('a rule schedule requests each due date, and accepts only the first answer to its latest request', () => {
+it('a custom schedule asks a process for each next due date, and accepts only the first answer to its latest request', () => {
   const undated = q.listen('undated')
   declare()
   expect([q.state.nextDue(), answer(STARTED + 9, 1), answer(STARTED + 50), answer(STARTED + 9)]).toEqual([
@@ -70,7 +70,7 @@ it('a rule schedule requests each due date, and accepts only the first answer to
   expect([ids(), dueIn()]).toEqual([[`s@${STARTED + 50}`], 71])
 })
 
-it('redeclaring a rule recomputes its date from now, unless a date request is still pending', () => {
+it('setting a custom schedule again recomputes its next due date from now, unless that date is still being computed', () => {
   declare()
   q.advance(10)
   declare()
@@ -80,7 +80,7 @@ it('redeclaring a rule recomputes its date from now, unless a date request is st
   expect(schedule()).toMatchObject({ after: STARTED + 10, dueAt: 0 })
 })
 
-it('knownTo lists the live processes that have a rule, the most recent declarer first', () => {
+it("a schedule's knownTo lists the live processes that can compute its dates, starting with the last one to set it", () => {
   const knows = (process: number) => q.do('knows', { name: 's' }, process)
   q.hello('c')
   for (const process of [1, 2, 1]) declare({}, process)
@@ -93,7 +93,7 @@ it('knownTo lists the live processes that have a rule, the most recent declarer 
   expect(knows(2)).toEqual(NO)
 })
 
-it("'unruled' is emitted when a rule is replaced by an interval, has no next date, or is unscheduled", () => {
+it("'unruled' is emitted when a custom schedule is replaced by a fixed interval, has no next date, or is removed", () => {
   const unruled = q.listen('unruled')
   for (const everyMs of [5, 6, undefined, undefined]) declare({ everyMs })
   expect(unruled).toHaveLength(0)

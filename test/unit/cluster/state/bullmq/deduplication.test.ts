@@ -37,7 +37,7 @@ it('a deduplication key with a TTL lasts until it expires, even if its job is go
   expect([q.table.keys.size, put('c')]).toEqual([0, null])
 })
 
-it('one entry evicts a bounded number of expired keys, and an expired key no longer deduplicates', () => {
+it('one log entry evicts a bounded number of expired deduplication keys, and an expired key no longer blocks new jobs', () => {
   for (const [id, ttlMs] of [
     ['d', 3],
     ['c', 2],
@@ -73,7 +73,7 @@ it("the replace option replaces a delayed job, and keeps the key's TTL unless ex
   expect(q.eventsOf(() => expect(put('e', rule)).toBe('waits'))).toEqual([])
 })
 
-it('a duplicate with reschedules gives the existing delayed job the new delay', () => {
+it('adding a duplicate job with the `reschedules` option applies the new delay to the existing delayed job', () => {
   put('a', {}, 50)
   q.advance(4)
   expect([put('b', {}, 20), q.job('a')?.rank]).toEqual(['a', STARTED + 50])
@@ -82,7 +82,7 @@ it('a duplicate with reschedules gives the existing delayed job the new delay', 
   expect([put('c', { id: 'other', reschedules: true }, 20), q.ids('wait')]).toEqual(['waits', 'waits'])
 })
 
-it('keepsLast stores the last duplicate that arrives while the job is active, and adds it afterwards', () => {
+it('with `keepsLast`, the last duplicate added while a job is active is stored, and queued when that job finishes', () => {
   const rule = { keepsLast: true, ttlMs: 1 }
   put('a', rule)
   put('early', rule)
@@ -106,7 +106,7 @@ it('a stored duplicate does not overwrite a job that has taken its id in the mea
   expect([q.job('b')?.data, q.table.keys.size]).toEqual(['other', 0])
 })
 
-it('free releases a deduplication key, unless it names a job that does not hold the key', () => {
+it('the `free` command releases a deduplication key, unless it is given the id of a job that does not hold the key', () => {
   const free = (id?: string) => q.do('free', { key: 'k', id })
   put('a')
   expect([free('b'), free('a'), free(), put('b'), free(), put('c')]).toEqual([0, 1, 0, null, 1, null])

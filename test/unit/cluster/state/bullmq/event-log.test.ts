@@ -6,7 +6,7 @@ import { BullReplica } from './bull-replica.js'
 let q: BullReplica
 beforeEach(() => void (q = new BullReplica()))
 
-it('EventLog.after returns up to count events of one queue after a given number', () => {
+it('EventLog.after returns at most `count` events of one queue, starting after the given event number', () => {
   const log = new EventLog()
   for (let number = 1; number <= 20; number++)
     log.add({ queue: number % 2 === 0 ? 'even' : 'odd', number, fields: [] }, 4)

@@ -31,7 +31,7 @@ it('a parent moves to the front of the queue when its last child completes', () 
 it.each([
   [{ delay: 5 }, 'delayed', 'p'],
   [{ priority: 1 }, 'prioritized', 'other,p'],
-] as const)('a parent keeps its option %j when its children complete', (options, stage, ids) => {
+] as const)('a parent job is queued according to its option %j once its children complete', (options, stage, ids) => {
   flow('waits', options)
   q.put('other', { priority: 1 })
   for (const id of ['a', 'b']) q.complete(id)
@@ -62,12 +62,15 @@ it.each([
   ['is delayed', () => q.put('p', { delay: 9 }), 'wait', true],
   ['runs', () => q.begin('p'), 'active', true],
   ['has failed', () => [q.begin('p'), q.fail('p')], 'failed', false],
-])("a child with onFailure 'fails' is handled correctly when its parent %s", (_, prepare, stage, isDoomed) => {
-  prepare()
-  q.begin('a', childOf('p', 'fails'))
-  q.fail('a')
-  expect(q.job('p')).toMatchObject({ stage, doom: isDoomed ? 'child q:a failed' : '', delay: 0 })
-})
+])(
+  "a failing child with onFailure 'fails' leaves its parent job in the expected state when the parent %s",
+  (_, prepare, stage, isDoomed) => {
+    prepare()
+    q.begin('a', childOf('p', 'fails'))
+    q.fail('a')
+    expect(q.job('p')).toMatchObject({ stage, doom: isDoomed ? 'child q:a failed' : '', delay: 0 })
+  },
+)
 
 it('a parent cannot complete while it has unfinished or failed children', () => {
   q.begin('p')
@@ -81,7 +84,7 @@ it('a parent cannot complete while it has unfinished or failed children', () => 
   ])
 })
 
-it('await moves an active job to waiting-children only if a child, or the named child, is unfinished', () => {
+it('the `await` command moves an active job to waiting-children only if any child, or the specified child, is unfinished', () => {
   const wait = (child?: string) => q.do('await', { id: 'p', child })
   q.begin('p')
   expect(wait()).toBe(0)
@@ -94,7 +97,7 @@ it('await moves an active job to waiting-children only if a child, or the named 
   expect(wait()).toEqual(refused('otherStage'))
 })
 
-it("at the size limit, a child's result is rejected and its failure reason is dropped", () => {
+it('at the queue size limit, a child job cannot complete with a result, but can fail without passing its reason to the parent', () => {
   flow('ignores')
   q.begin('alone')
   withLimits(BULL_LIMITS, { openSizeWithResults: q.store.open.size + 2 }, () => {
@@ -122,16 +125,19 @@ it.each([
   ['no other child', [], 'wait'],
   ['an open child after it', ['new'], 'waiting-children'],
   ['a child that is refused', ['a'], 'waiting-children'],
-])('the new parent of an already completed job, added with %s (%j), ends up in %s', (_, others, stage) => {
-  flow()
-  q.begin('done')
-  q.complete('done')
-  const children = ['done', ...others].map((id) => jobOf({ id, ...childOf('second') }))
-  q.do('add', { jobs: [jobOf({ id: 'second', hasChildren: true }), ...children] })
-  expect([stageOf('second'), q.family('second').at(-1)]).toEqual([stage, 'processed done=result'])
-})
+])(
+  'a new parent job that adopts an already completed child, together with %s (%j), ends up in the %s state',
+  (_, others, stage) => {
+    flow()
+    q.begin('done')
+    q.complete('done')
+    const children = ['done', ...others].map((id) => jobOf({ id, ...childOf('second') }))
+    q.do('add', { jobs: [jobOf({ id: 'second', hasChildren: true }), ...children] })
+    expect([stageOf('second'), q.family('second').at(-1)]).toEqual([stage, 'processed done=result'])
+  },
+)
 
-it('a parent waits again for a revived child, but not for one whose dependency was removed on failure', () => {
+it('a parent job waits again for a finished child that is retried, unless the child was detached from it on failure', () => {
   flow('forgets')
   q.put('c', childOf('p'))
   q.complete('a')
@@ -168,7 +174,7 @@ it('a parent can be removed without its active children, which then finish norma
   expect([remove('p'), q.complete('a'), q.fail('b'), left(), q.table.families.size]).toEqual([1, 0, 0, 'a,b', 0])
 })
 
-it('prune removes unfinished descendants, except active and failed ones', () => {
+it("the `prune` command removes a job's pending descendants, but keeps active, completed and failed ones", () => {
   flow()
   q.fail('b')
   q.begin('done', childOf('p'))
@@ -189,7 +195,7 @@ it('drop removes the listed jobs that have not moved since, and reports those th
   expect([q.do('drop', { ids: ['runs', 'moved', 'a', 'none'], places }), left()]).toEqual([[0, 1, 3], 'runs,moved'])
 })
 
-it('dropping the last unfinished child drops its parent too, but makes a parent in another queue ready', () => {
+it("removing a parent's last unfinished child also removes the parent, or makes it ready if it is in another queue", () => {
   q.put('waits', { queue: 'r' })
   q.put('top', { queue: 'r', hasChildren: true })
   q.put('p', { hasChildren: true, ...childOf('top', 'waits', 'r') })

@@ -98,7 +98,7 @@ it("a job's log keeps its newest rows, and always keeps the last one", () => {
   withLimits(BULL_LIMITS, { openSize: q.store.open.size }, () => expect(log('short', 1)).toEqual([1, 'short']))
 })
 
-it('postpone applies only to a delayed job, and counts the delay from now', () => {
+it('the `postpone` command applies only to a delayed job, and counts the new delay from now', () => {
   q.put('a', { delay: 5 })
   q.put('waits')
   q.advance(2)
@@ -106,7 +106,7 @@ it('postpone applies only to a delayed job, and counts the delay from now', () =
   expect(q.job('a')).toMatchObject({ delay: 9, rank: STARTED + 11 })
 })
 
-it('prioritize moves a waiting job, and only records the new priority of other jobs', () => {
+it('the `prioritize` command repositions a waiting job, and only stores the new priority of a job in another state', () => {
   for (const id of ['a', 'b', 'c']) q.put(id)
   q.put('late', { delay: 5 })
   const prioritize = (id: string, priority: number, isLifo = false) => q.do('prioritize', { id, priority, isLifo })
@@ -124,7 +124,7 @@ it('a promoted delayed job goes to the back of the wait list', () => {
   expect([q.ids('wait'), q.job('a')?.delay]).toEqual(['b,a', 0])
 })
 
-it('revive requeues a finished job without its outcome, and optionally resets its attempt counters', () => {
+it('the `revive` command requeues a finished job, clears its result or error, and optionally resets its attempt counters', () => {
   for (const id of ['good', 'bad']) q.begin(id)
   q.complete('good', { failedReason: 'earlier' })
   q.fail('bad')
@@ -144,7 +144,7 @@ it('revive requeues a finished job without its outcome, and optionally resets it
   ])
 })
 
-it('a revived job queues after others of its priority, and is rejected at the job limit', () => {
+it('a manually retried job is queued behind jobs of equal priority, and the retry is rejected at the job limit', () => {
   q.begin('a', { priority: 1 })
   q.fail('a')
   q.put('b', { priority: 1 })
@@ -152,7 +152,7 @@ it('a revived job queues after others of its priority, and is rejected at the jo
   expect([revive('a', 'failed'), q.ids('prioritized')]).toEqual([1, 'b,a'])
 })
 
-it('reviveAll revives all jobs up to a given time, in bounded batches', () => {
+it('the `reviveAll` command requeues all delayed jobs that are due by a given time, in bounded batches', () => {
   for (const delay of [1, 2, 3, 4]) q.put(`${delay}`, { delay })
   withLimits(BULL_LIMITS, { atOnce: 2 }, () => {
     const step = (until: number) => [q.do('reviveAll', { stage: 'delayed', until: STARTED + until }), q.ids('wait')]
@@ -164,7 +164,7 @@ it('reviveAll revives all jobs up to a given time, in bounded batches', () => {
   })
 })
 
-it('meta returns the number of fields added or removed, and exempts only the pause flag from metaSize', () => {
+it('the `meta` command returns how many fields it added or removed, and only the pause flag may exceed the metaSize limit', () => {
   const meta = (set: string[][], unset: string[] = []) => q.do('meta', { set, unset })
   expect([
     meta([
@@ -197,7 +197,7 @@ it('no job is dispatched while the queue is paused', () => {
   expect(q.events()).toEqual(['paused', 'added a name=n', 'waiting a', 'resumed', 'active a prev=waiting'])
 })
 
-it('a queue is kept only while it holds some state', () => {
+it('a queue is stored only while it has data to keep, such as a rate limit window or a job counter', () => {
   q.do('pause', { queue: 'resumed', isPaused: false })
   q.do('limit', { queue: 'limited', forMs: 5 })
   q.put('a', { queue: 'counted' })

@@ -58,7 +58,7 @@ it('upserting a scheduler replaces its pending job without postponing it', () =>
   expect([every(50), ids(), scheduler().offsetMs]).toEqual([[idAt(20), 0], [idAt(20)], 70])
 })
 
-it('upserting a scheduler continues after the job that has already started', () => {
+it('upserting a scheduler whose current job has already started schedules the next job for a later interval', () => {
   every(100)
   q.take()
   repeat()
@@ -75,14 +75,17 @@ it.each([
   [{}, false, 1],
   [{}, true, 2],
   [{ priority: 1 }, true, 1],
-])('upserting a scheduler with %j while paused is %j leaves %i jobs', (options, isPaused, count) => {
-  at(0, options)
-  q.do('pause', { isPaused })
-  at(9)
-  expect(ids()).toHaveLength(count)
-})
+])(
+  'upserting a scheduler whose waiting job has the options %j (queue paused: %j) leaves %i jobs',
+  (options, isPaused, count) => {
+    at(0, options)
+    q.do('pause', { isPaused })
+    at(9)
+    expect(ids()).toHaveLength(count)
+  },
+)
 
-it('an interval scheduler tries 32 later slots if its job id is taken', () => {
+it('an interval scheduler whose next job id is taken tries up to 32 later due times before it gives up', () => {
   for (let step = 0; step <= 32; step++) q.put(idAt(10 * step))
   expect(every(10)).toEqual(refused('slotsTaken'))
   q.do('remove', { id: idAt(320), withChildren: false })

@@ -28,7 +28,7 @@ it('take is rejected unless the client is open and belongs to that queue', () =>
   expect([q.store.clients.size, q.table.clients.size]).toEqual([0, 0])
 })
 
-it('the number of clients and the number of jobs per client are limited', () => {
+it('the number of registered BullMQ workers and the number of active jobs per worker are limited', () => {
   withLimits(BULL_LIMITS, { clients: 2, jobsOfWorker: 2 }, () => {
     expect([q.open(2), q.open(3)]).toEqual([1, refused('clients')])
     putAll('a', 'b', 'c')
@@ -38,7 +38,7 @@ it('the number of clients and the number of jobs per client are limited', () => 
   })
 })
 
-it('take dispatches one job, and with free capacity each new job goes to the longest-waiting client', () => {
+it('the `take` command dispatches one job, and new jobs then go to the longest-waiting worker that has free capacity', () => {
   const told = q.listen('bullmq')
   q.open(2, { workerName: 'second' })
   putAll('a', 'b')
@@ -73,7 +73,7 @@ it("take promotes delayed jobs according to the worker's clock, in bounded batch
   expect(q.job('5')?.delay).toBe(0)
 })
 
-it('the rest command requeues jobs that never started, in order and with their counters restored', () => {
+it("the `rest` command requeues a worker's dispatched but unstarted jobs in order, with their attempt counters restored", () => {
   q.begin('again')
   q.do('retry', { id: 'again', isLifo: false })
   putAll('a', 'b', 'c')
@@ -132,7 +132,7 @@ it.each<[string, () => unknown, boolean, boolean]>([
   ],
   ['a job is prioritized', () => q.put('b', { priority: 1 }), false, false],
   ['two jobs wait', () => [q.put('b'), q.put('c', { priority: 1 })], false, false],
-])('finish emits drained only if no other job is ready, when %s', (_, prepare, without, withNext) => {
+])("finishing a job emits 'drained' only if no other job is ready (case: %s)", (_, prepare, without, withNext) => {
   const isDrained = (next: number | undefined): boolean => {
     q = new BullReplica()
     q.begin('a')
@@ -165,7 +165,7 @@ it('delay moves an active job to delayed, optionally counting an attempt', () =>
   ])
 })
 
-it('retry queues a job after due jobs or at the front (lifo), and return always at the front', () => {
+it('`retry` requeues a job at the back, or at the front with lifo, and `return` always requeues it at the front', () => {
   q.begin('ranked', { priority: 1 })
   for (const id of ['back', 'front', 'returned']) q.begin(id)
   q.put('due', { delay: 1 })
@@ -177,7 +177,7 @@ it('retry queues a job after due jobs or at the front (lifo), and return always 
   expect([q.ids('wait'), q.ids('prioritized')]).toEqual(['returned,front,due,back', 'equal,ranked'])
 })
 
-it('in a full queue, a retry cannot store a longer error than before, but a final failure can', () => {
+it("in a full queue, a retried job's stored error cannot grow, but the error of a job's final failure is always stored", () => {
   q.begin('a')
   const retry = (failedReason: string, stacktrace: string) => {
     q.do('retry', { id: 'a', isLifo: false, failedReason, stacktrace, next: 1 })
@@ -218,7 +218,7 @@ it("the queue's rate limit takes precedence, and the limit command sets or clear
   expect([q.do('limit', { forMs: 7 }), q.take(), q.ids('active')]).toEqual([0, 7, 'a,b'])
 })
 
-it('a manual rate limit window has no effect if no limit is configured', () => {
+it('manually rate limiting a queue has no effect if no rate limit is configured', () => {
   q.begin('a')
   expect(q.table.head.begun).toBe(0)
   q.do('limit', { forMs: 7 })
@@ -226,7 +226,7 @@ it('a manual rate limit window has no effect if no limit is configured', () => {
   expect(q.ids('active')).toBe('a,b')
 })
 
-it('recover requeues active jobs without a lock, and marks one that stalls too often for failure', () => {
+it('the `recover` command requeues active jobs that lost their lock, and marks a job to fail if it has stalled too often', () => {
   for (const id of ['a', 'locked', 'b']) q.begin(id)
   q.put('waits')
   for (const id of ['b', 'a']) unlock(id)
@@ -269,7 +269,7 @@ it('when a process closes, its clients are closed in numeric order and their job
   expect([q.ids('active'), q.ids('wait')]).toEqual(['a', 'b'])
 })
 
-it('a job that one more stall would fail is not pushed to another process, which must request it', () => {
+it('a job that would fail on its next stall is dispatched to a remote worker only when that worker asks for a job', () => {
   q.open(1, { maxStalls: 0 }, 2)
   q.take({ room: 1 }, 2)
   q.put('a')
@@ -318,7 +318,7 @@ it('metrics count finished jobs per minute and keep the configured number of dat
   ])
 })
 
-it('the oldest finished jobs are evicted in bounded batches, from the state that uses more space', () => {
+it('the oldest finished jobs are evicted in bounded batches, from the completed or failed set, whichever is larger', () => {
   for (const id of ['a', 'b', 'c', 'd']) q.begin(id)
   for (const id of ['c', 'b', 'd']) q.fail(id)
   q.complete('a', { value: 'yes' })
