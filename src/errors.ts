@@ -47,15 +47,24 @@ const BRAND: unique symbol = Symbol.for('helios-raft/RaftError')
 export interface RaftErrorOptions {
   /** The underlying error. */
   cause?: unknown
-  /** @defaultValue 'rejected' */
+  /**
+   * Whether the command was definitely not applied (`rejected`) or may be applied (`unknown`).
+   * @defaultValue 'rejected'
+   */
   outcome?: 'rejected' | 'unknown' | undefined
-  /** @defaultValue what the code implies; always false when the outcome is unknown */
+  /**
+   * Whether the same call can safely be retried.
+   * @defaultValue depends on the error code; always false when the outcome is unknown
+   */
   retryable?: boolean | undefined
   /** The leader, if known. @defaultValue null */
   leader?: Member | null | undefined
   /** For a session command whose outcome is unknown: the sequence number to retry with. */
   sequence?: number | undefined
-  /** @defaultValue none */
+  /**
+   * A more specific cause, for error codes that have several.
+   * @defaultValue none
+   */
   subcode?: 'RAFT_BUSY' | undefined
 }
 
@@ -74,7 +83,10 @@ export class RaftError extends Error {
   readonly leader: Member | null
   /** For a proposal in a session: the sequence number to retry with. */
   declare readonly sequence?: number
-  /** Distinguishes between causes that share a `code`. RAFT_BUSY, with RAFT_TIMEOUT: the cluster is responding, and another call holds the lock. */
+  /**
+   * Distinguishes between causes that share a `code`. A RAFT_TIMEOUT has the subcode RAFT_BUSY if the cluster is
+   * responding but another call holds the requested lock.
+   */
   declare readonly subcode?: 'RAFT_BUSY'
 
   constructor(code: RaftErrorCode, message: string, options: RaftErrorOptions = {}) {

@@ -8,7 +8,8 @@ export function isOptions(given: unknown): given is object {
 }
 
 /**
- * @param ignored - keys that are accepted but do nothing, so that the error doesn't suggest them
+ * Checks that `given` is an object with only known keys.
+ * @param ignored - keys that are accepted but do nothing, and that the error message doesn't suggest
  * @throws RaftError RAFT_INVALID_OPTION if `given` isn't an object, or has an unknown key
  */
 export function checkKeys(
@@ -43,28 +44,38 @@ export function show(value: unknown): string {
   return typeof value === 'object' || typeof value === 'function' ? kindOf(value) : String(value)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Rejects invalid input with the given message.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function refuse(message: string): never {
   throw new RaftError('RAFT_INVALID_OPTION', message)
 }
 
-/** @param use - description of a valid value, for the error message. @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Returns `value` if it is an object and not an array.
+ * @param use - description of a valid value, for the error message.
+ * @throws RaftError RAFT_INVALID_OPTION
+ */
 export function checkObject(name: string, value: unknown, use: string): Readonly<Record<string, unknown>> {
   if (isOptions(value)) return value as Record<string, unknown>
   return refuse(`${name} is ${show(value)}: use ${use}`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Returns `value` if it is an array. @throws RaftError RAFT_INVALID_OPTION */
 export function checkArray(name: string, value: unknown, use: string): readonly unknown[] {
   return Array.isArray(value) ? (value as readonly unknown[]) : refuse(`${name} is ${show(value)}: use ${use}`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Checks that `value` is a function. @throws RaftError RAFT_INVALID_OPTION */
 export function checkFunction(name: string, value: unknown, use: string): void {
   if (typeof value !== 'function') refuse(`${name} is ${show(value)}: use ${use}`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION: a method is missing */
+/**
+ * Checks that `value` is an object with all of `methods`.
+ * @throws RaftError RAFT_INVALID_OPTION if a method is missing
+ */
 export function checkMethods(name: string, value: unknown, methods: readonly string[]): void {
   const holder = typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : null
   if (holder === null) refuse(`${name} is ${show(value)}: use an object with ${methods.join(', ')}`)
@@ -74,7 +85,7 @@ export function checkMethods(name: string, value: unknown, methods: readonly str
   }
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Checks that `value` is a boolean. @throws RaftError RAFT_INVALID_OPTION */
 export function checkBoolean(name: string, value: unknown): void {
   if (typeof value !== 'boolean') refuse(`${name} is ${show(value)}: use true or false`)
 }
@@ -91,7 +102,7 @@ export function checkRatio(name: string, value: unknown): void {
     refuse(`${name} is ${show(value)}: use a number from 0 to 1`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Checks that `value` is a safe integer of at least `min`. @throws RaftError RAFT_INVALID_OPTION */
 export function checkCount(name: string, value: unknown, min: number): void {
   if (!(Number.isSafeInteger(value) && (value as number) >= min)) {
     refuse(`${name} is ${show(value)}: use a whole number of at least ${min}`)

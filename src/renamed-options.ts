@@ -22,7 +22,7 @@ export function renameOptions<Options>(given: Options, renames: readonly Rename[
     if (value !== undefined) renamed[rename.to] = value
   }
   if (Object.getPrototypeOf(given) === Object.prototype) return renamed as Options
-  // The other options of a class instance may be getters, which must run on the instance itself.
+  // Read the remaining options from the original class instance, because they may be getters that need it as `this`.
   return Object.setPrototypeOf(renamed, new Proxy({}, { get: (_, key) => Reflect.get(given, key) })) as Options
 }
 

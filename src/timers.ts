@@ -1,6 +1,7 @@
-// The platform's timers, which keep working while an application's test uses fake timers. The fake timers of Jest, Vitest and Sinon don't
-// fire until the test advances them, so a test that awaits a cluster would hang. Waits therefore use both kinds, and the first to fire wins:
-// a test may advance its timers, leave them alone, or switch between fake and real ones while a node runs.
+// Timers that keep working while an application's test uses fake timers. The fake timers of Jest, Vitest and Sinon
+// don't fire until the test advances them, so a test that awaits a cluster would hang. Each wait therefore sets both a
+// fake and a real timer, and the first to fire wins. A test may advance its timers, leave them alone, or switch between
+// fake and real ones while a node runs.
 
 type Globals = typeof globalThis
 type Name = 'setTimeout' | 'clearTimeout' | 'setImmediate' | 'queueMicrotask'
@@ -19,9 +20,9 @@ const realSetImmediate = original('setImmediate')
 const realQueueMicrotask = original('queueMicrotask')
 
 /**
- * Offset in ms that joins the readings of fake and real clocks into one monotonic time; 0 without fake timers. It is an
- * integer so that sums of fake times are exact. A rounding error would keep a timer pending after a test advances by
- * exactly its delay.
+ * Offset in ms added to `performance.now()`, so that time stays monotonic when a test switches between fake and real
+ * clocks; 0 without fake timers. It is an integer to avoid rounding errors, which would leave a timer pending after a
+ * test advances the clock by exactly its delay.
  */
 let offsetMs = 0
 let lastSource = performance
@@ -39,8 +40,9 @@ export function monotonicNow(): number {
 
 /**
  * Like `setTimeout`, but returns a function that cancels the timer.
- * @param isByClock - true if the caller sets a new timer unless `monotonicNow` has advanced. A fake timer with a real
- * clock is then useless, and a test that advances its timers by a month would fire it millions of times
+ * @param isByClock - true if `fire` checks `monotonicNow` and sets a new timer when it is called too early. If the
+ * timers are fake but the clock is real, only a real timer is then used. Otherwise a test that advances its timers by a
+ * month would call `fire` millions of times
  */
 export function after(delayMs: number, fire: () => void, isByClock = false): () => void {
   if (!isFake(setTimeout) || (isByClock && !isFake(performance))) {
@@ -59,7 +61,8 @@ export function after(delayMs: number, fire: () => void, isByClock = false): () 
   }
   const fake = setTimeout(end, delayMs)
   const real = realSetTimeout(() => {
-    // The delay has really elapsed, so advance the offset if the fake clock is frozen.
+    // The real timer has fired. If the test's fake clock hasn't advanced as far, add the difference to the offset, so
+    // that `monotonicNow` shows the delay as elapsed.
     const lackingMs = dueMs - monotonicNow()
     if (lackingMs > 0 && isFake(performance)) offsetMs += Math.ceil(lackingMs)
     end()

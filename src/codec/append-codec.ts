@@ -114,7 +114,7 @@ function payloadBytesOf({ term, addedAt, prevLogIndex, prevLogTerm, leaderCommit
     if ((type !== 'command' && type !== 'session' && type !== 'noop') || entry.index !== index) return -1
     if (entry.term !== lastTerm && !(Number.isInteger(entry.term) && entry.term > lastTerm)) return -1
     lastTerm = entry.term
-    // Zero is left to the generic codec, which accepts +0 and rejects -0.
+    // A timestamp of zero is left to the generic codec, which accepts +0 and rejects -0.
     if (!(entry.timestamp > 0 && entry.timestamp < Number.POSITIVE_INFINITY)) return -1
     size += entry.data.length
   }

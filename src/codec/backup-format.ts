@@ -178,7 +178,7 @@ export class BackupDecoder {
     return header
   }
 
-  /** Builds the corruption error for the next record. */
+  /** Builds a RAFT_CORRUPTION error that gives the position of the backup record being read. */
   corruptionError(reason: string): RaftError {
     const place = `byte ${this.#offset}, record ${this.#number}`
     return new RaftError(

@@ -34,7 +34,7 @@ export class ByteWriter {
     this.offset += 4
   }
 
-  /** Writes all ones in place of an integer, for "none". */
+  /** Writes eight 0xff bytes, which encode "no value" in an integer field. */
   none(): void {
     this.uint32(NONE)
     this.uint32(NONE)

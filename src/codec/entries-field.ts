@@ -88,7 +88,8 @@ export function checkEntries(message: AppendEntries): string | null {
     if (entry.index !== index) return `expected entry ${index}, found entry ${entry.index}`
     if (entry.term < term) return `entry ${index} has term ${entry.term} after an entry of term ${term}`
     if (entry.term > message.term) return `entry ${index} has term ${entry.term} in a message of term ${message.term}`
-    // Validated before it reaches the core, so that a malformed entry from a peer can't stop the node.
+    // Validate a configuration entry before it reaches the core, so that a malformed entry from a peer can't stop the
+    // node.
     if (entry.type === 'configuration' && 'problem' in readConfiguration(entry.data)) {
       return `entry ${index} is not a configuration`
     }

@@ -15,7 +15,10 @@ export const MILLISECONDS = 'a finite number of milliseconds that is not negativ
 export interface Field<T> {
   sizeOf(value: T): number
   write(writer: ByteWriter, value: T, name: string): void
-  /** @throws RaftError RAFT_CORRUPTION */
+  /**
+   * Reads and validates the field's value.
+   * @throws RaftError RAFT_CORRUPTION
+   */
   read(reader: ByteReader, name: string): T
 }
 
@@ -29,7 +32,10 @@ export function refuse(name: string, value: unknown, expected: string): never {
   throwUnencodable(`${name} is ${String(value)}, not ${expected}`)
 }
 
-/** Like `refuse`, for a problem that involves more than one value. */
+/**
+ * Throws RAFT_INVARIANT because this node was about to send a message that can't be encoded. Use it instead of `refuse`
+ * when the problem involves more than one value.
+ */
 export function throwUnencodable(problem: string): never {
   throw new RaftError('RAFT_INVARIANT', `A message can't be encoded: ${problem}.`)
 }
@@ -44,7 +50,7 @@ export const integer: Field<number> = {
   read: (reader, name) => reader.integer(name),
 }
 
-/** Like `integer`, but also allows -1 for "none". */
+/** Field codec for an integer from 0 to 2^53 - 1, or -1 for "none". */
 export const integerOrNone: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {
@@ -73,7 +79,7 @@ export const milliseconds: Field<number> = {
   },
 }
 
-/** Like `milliseconds`, but also allows -1 for "none". */
+/** Field codec for a finite, non-negative number of milliseconds, or -1 for "none". */
 export const millisecondsOrNone: Field<number> = {
   sizeOf: () => 8,
   write(writer, value, name) {

@@ -52,7 +52,9 @@ export const configurationOrNone: Field<Configuration | null> = {
   },
 }
 
-/** Like `configurationOrNone`, but never null. */
+/**
+ * Field codec for a cluster configuration that must be present. Unlike `configurationOrNone`, it doesn't allow null.
+ */
 export const configuration: Field<Configuration> = {
   sizeOf: (value) => configurationOrNone.sizeOf(value),
   write: (writer, value, name) => configurationOrNone.write(writer, value, name),

@@ -12,7 +12,10 @@ export function plainResult(value: unknown, rules: PlainValueRules): unknown {
   return converted(value, rules, []) ?? null
 }
 
-/** @param parents - the ancestors of `value`, used to detect cycles. */
+/**
+ * Recursively converts `value` to a plain value.
+ * @param parents - the ancestors of `value`, used to detect cycles.
+ */
 function converted(value: unknown, rules: PlainValueRules, parents: readonly unknown[]): unknown {
   switch (typeof value) {
     case 'string':

@@ -14,7 +14,10 @@ export interface PlainValueRules {
   readonly bytes: boolean
   /** Whether NaN and ±Infinity are allowed. */
   readonly nonFinite: boolean
-  /** Advice appended to the error for an unsupported value. @defaultValue the advice for a node's codec */
+  /**
+   * Advice appended to the error message for an unsupported value.
+   * @defaultValue a suggestion to convert the value or give the node a custom codec
+   */
   readonly advice?: string
 }
 
@@ -58,7 +61,7 @@ function checkObject(value: object, rules: PlainValueRules, path: string, depth:
   if (depth >= MAX_DEPTH) refuse(rules, path, `something nested deeper than ${MAX_DEPTH}, or a cycle`)
   let isClean = true
   if (Array.isArray(value)) {
-    // Not forEach: it skips holes.
+    // Use an index loop, because `forEach` skips the holes of a sparse array, which must be rejected.
     for (let at = 0; at < value.length; at++) isClean = check(value[at], rules, `${path}[${at}]`, depth + 1) && isClean
     return isClean
   }

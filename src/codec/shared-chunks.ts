@@ -3,14 +3,21 @@
 
 /** Size of a chunk shared by consecutive copies, in bytes. */
 export const CHUNK_BYTES = 65_536
-/** Smaller copies don't share a chunk, because V8 allocates them on its own heap at almost no cost. */
+/**
+ * Minimum size of a copy that is placed in a shared chunk. V8 allocates smaller arrays on its own heap at almost no
+ * cost.
+ */
 const MIN_SHARED_BYTES = 65
-/** Larger copies don't share a chunk, because they would waste too much of a chunk that they don't fit into. */
+/**
+ * Maximum size of a copy that is placed in a shared chunk. When a copy doesn't fit, the rest of the chunk is wasted, so
+ * larger copies get their own buffer.
+ */
 const MAX_SHARED_BYTES: number = CHUNK_BYTES / 16
 
 /**
- * Copies the commands that a node appends and the records of a snapshot. Data that is copied together is also released
- * together, so a single small copy doesn't keep a whole chunk alive.
+ * Copies small byte arrays into shared buffers (chunks). Used for the commands that a node appends and the records of a
+ * snapshot. Such data is released in the same groups in which it was copied, so one small array doesn't keep a whole
+ * chunk alive.
  */
 export class SharedChunks {
   #chunk = new Uint8Array(0)

@@ -8,12 +8,15 @@ import { type CoreState, type CoreView, NO_APPLY_STALL } from './state.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
 
 /**
- * The state machine counts as healthy after this multiple of the stall limit without a stall. One timely apply could be
- * luck.
+ * The state machine counts as healthy again once it has run without a stall for this multiple of `limitMs`, the time
+ * after which a slow apply counts as a stall. A single timely apply could be luck.
  */
 const HEALTHY_AFTER_FACTOR = 10
 
-/** Handles `applyStalled`: committed entries are waiting, and none has been applied within the limit. */
+/**
+ * Handles the `applyStalled` event: committed entries are waiting, and the state machine has applied none for
+ * `limitMs`.
+ */
 export function onApplyStalled(core: Core, { tookMs, limitMs }: ApplyStalledEvent): void {
   const { state } = core
   const { applyStall } = state
@@ -38,7 +41,8 @@ export function recordApplied(state: CoreState): void {
 export function checkApplyStall(core: Core): void {
   const { state, options, rules } = core
   const { applyStall } = state
-  // If the disk is also stalled, `checkStorageStall` takes precedence: the successor must have a provably faster disk.
+  // If the disk is also stalled, leave the leadership transfer to `checkStorageStall`, which picks a successor whose
+  // disk has proved to be faster.
   const isStalled = applyStall.since !== null && state.storageStall.since === null
   if (!isStalled || state.role !== 'leader' || state.transfer !== null) return
   const asked = applyStall.askedIn === state.currentTerm ? applyStall.asked : []
@@ -60,16 +64,17 @@ export function checkApplyStall(core: Core): void {
 }
 
 /**
- * Returns whether the state machine is stalled or recently was. Such a node leaves elections to other nodes where
- * possible. Otherwise, entries that are repeatedly slow on every node would move leadership each time.
+ * Returns whether this node's state machine is stalled or recently was. If so, the node lets other nodes win elections
+ * where possible. Without this, leadership would move every time an entry is slow to apply on all nodes.
  */
 export function isSlowToApply({ applyStall, now }: Pick<CoreView, 'applyStall' | 'now'>): boolean {
   return applyStall.since !== null || now - applyStall.lateAt < applyStall.limitMs
 }
 
 /**
- * Returns whether this node declines a TimeoutNow because its own state machine is slow. An offer is sent only once. A
- * leader that must step down repeats the message, and the repeat is obeyed.
+ * Returns whether this node declines a TimeoutNow because its own state machine is slow. It declines only the first
+ * one: a leader that is just offering leadership sends TimeoutNow once, while a leader that must step down repeats it,
+ * and this node obeys the repeat.
  */
 export function declinesTransfer({ state, options }: Core): boolean {
   if (!isSlowToApply(state)) return false
@@ -80,9 +85,9 @@ export function declinesTransfer({ state, options }: Core): boolean {
 }
 
 /**
- * Returns whether the stall has lasted long enough to offer leadership. A new leader first needs time to learn which
- * peers are reachable. Peers that stall on the same entry received it later, and must detect their own stall before the
- * offer arrives, or leadership would move needlessly.
+ * Returns whether the leader's state machine has been stalled long enough to offer leadership to another voter. A new
+ * leader first waits to learn which peers are reachable. The leader also allows time for peers that stall on the same
+ * entry to detect their own stall, so that they decline the offer and leadership doesn't move needlessly.
  */
 function isTimeToOffer({ state, options, rules }: Core): boolean {
   const { since, askedAt, patienceMs } = state.applyStall

@@ -9,7 +9,10 @@ import { becomeFollower } from './roles.js'
 import { isTermDurable } from './send.js'
 import type { Member } from './types.js'
 
-/** Index of the first entry in every cluster's log. Also identifies the replication sessions of the initial members. */
+/**
+ * Index of the first entry in every cluster's log. It is also the `addedAt` of the initial members: the index of the
+ * entry that added them.
+ */
 const FIRST_INDEX = 1
 
 /**

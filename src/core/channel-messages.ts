@@ -21,7 +21,10 @@ export interface ChannelBatch {
   readonly wantsReceipt: boolean
   /** The channel's name. */
   readonly name: string
-  /** Highest `last` in any receipt so far. A restarted receiver counts lost messages from this number. */
+  /**
+   * Highest message number that the receiver has acknowledged on this channel. A receiver that has restarted counts
+   * lost messages from this number.
+   */
   readonly confirmed: number
   readonly first: number
   readonly items: readonly Uint8Array[]

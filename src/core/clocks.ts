@@ -12,7 +12,10 @@ interface Clocks {
   readonly wallTime: number
 }
 
-/** Records both clocks of an event. A clock jump invalidates all earlier leases, quorum confirmations and freshness. */
+/**
+ * Records an event's monotonic and wall clock readings. If the wall clock has jumped, discards everything that depends
+ * on elapsed time: leases, quorum confirmations, and how fresh the local state is known to be.
+ */
 export function observeClocks(core: Core, clocks: Clocks): void {
   const { state, rules } = core
   if (hasJumped(state, clocks, rules)) {

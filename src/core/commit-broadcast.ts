@@ -13,17 +13,20 @@ import type { CoreState } from './state.js'
 const BURST_GAP_MS = 0.5
 
 /**
- * Number of entries at the start of a burst whose commit is announced immediately. One application request often makes
- * a few writes in a row.
+ * In a burst of writes, the commits of this many first entries are announced to followers immediately, because one
+ * application request often makes a few writes in a row.
  */
 const EAGER_COMMIT_ENTRIES = 4
 
-/** Maximum time that the announcement of later commits waits for an append to piggyback on, in ms. */
+/**
+ * Maximum time, in ms, that the leader delays sending a new commit index in the hope of piggybacking it on an
+ * AppendEntries.
+ */
 const PIGGYBACK_WAIT_MS = 1
 
 /**
- * Updates burst tracking before a node appends its own entries. They go to every peer and carry any pending commit
- * announcement.
+ * Called before a node appends its own entries. Records whether they start a new burst of writes, and cancels any
+ * pending commit announcement, because the AppendEntries for these entries carry the commit index to every peer.
  */
 export function recordAppend(state: CoreState): void {
   const { lastIndex } = state.log
@@ -32,9 +35,9 @@ export function recordAppend(state: CoreState): void {
 }
 
 /**
- * Leader only: sends the commit index to peers that store committed entries but don't know it yet. A peer with a
- * message in flight is notified only after it responds, unless one of its forwarded proposals or reads is waiting for
- * the commit.
+ * Leader only: sends the commit index to peers that have entries but don't yet know that they are committed. A peer
+ * with a message in flight is notified only after it responds, unless a proposal or read that it forwarded is waiting
+ * for the commit.
  */
 export function announceCommit(core: Core): void {
   const { state } = core

@@ -36,7 +36,7 @@ export function onSnapshotTaken(core: Core, event: SnapshotTakenEvent): void {
 /** Compacts the log as far as currently allowed. Entries that a peer still needs are checked again on each tick. */
 export function compactLog(core: Core): void {
   const { state, output } = core
-  // The whole log is about to be replaced.
+  // Don't compact while a snapshot is being installed, because the whole log is about to be replaced.
   if (state.installing !== null) return
   const { compactableIndex, expendableIndex } = state
   const forcedIndex = Math.max(expendableIndex, compactableIndex - MAX_ENTRIES_KEPT_FOR_PEERS)

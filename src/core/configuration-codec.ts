@@ -5,7 +5,8 @@ import { configurationProblem, MAX_MEMBERS } from './configuration.js'
 import type { Configuration, Member } from './types.js'
 
 /**
- * Format numbers, stored in byte 0; never change their meaning. `VERSIONED` is followed by the state machine version.
+ * Format numbers of an encoded configuration, stored in byte 0; never change their meaning. In the `VERSIONED` format,
+ * the state machine version follows that byte.
  */
 const PLAIN = 1
 const VERSIONED = 2
@@ -22,7 +23,7 @@ const HAS_METADATA = 4
 
 /** Encodes a configuration as the payload of a configuration entry. */
 export function encodeConfiguration({ members, votersOutgoing, stateVersion = 1 }: Configuration): Uint8Array {
-  // Earlier releases can read only the `PLAIN` format and apply only version 1.
+  // Use the `PLAIN` format for state machine version 1, because earlier releases support only that format and version.
   const bytes: number[] = [stateVersion === 1 ? PLAIN : VERSIONED]
   if (stateVersion !== 1) number32(bytes, stateVersion)
   for (const list of [members, votersOutgoing]) {

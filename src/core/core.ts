@@ -36,9 +36,9 @@ export function isPromotable(core: Core): boolean {
 }
 
 /**
- * Returns whether the configuration refers to this node rather than an earlier node with the same id. A node that is
- * added again after a disk wipe receives the whole log, including old configurations in which its id is a voter, or
- * even the only one. That voter had a different store id (H19).
+ * Returns whether the configuration refers to this node rather than an earlier node with the same id, by comparing
+ * store ids (H19). This matters because a node that is added again after a disk wipe receives the whole log, including
+ * old configurations that list its id as a voter, or even as the only voter.
  */
 function hasOwnStore({ options, rules }: Core, configuration: Configuration): boolean {
   const [expected, own] = [findMember(configuration, options.id)?.storeId, options.storeId]

@@ -19,28 +19,30 @@ import type { NodeId, Term } from './types.js'
 const FIRST_REPAIR_SESSION = 2 ** 52
 
 /**
- * Rule 1: records the commit index and term reported by the current leader, even if the local log lacks those entries.
+ * Records the commit index and term reported by the current leader, even if the local log lacks those entries. Used to
+ * elect only nodes that have all entries known to be committed (rule 1 above).
  */
 export function recordKnownCommit({ state }: Core, leader: NodeId, message: AppendEntries | Heartbeat): void {
   if (message.leaderCommit > state.knownCommitIndex) {
     state.knownCommitIndex = message.leaderCommit
     state.knownCommitFrom = leader
   }
-  // Track the term too. By index alone, a log could win that is long enough only because of a deposed leader's
-  // uncommitted entries.
+  // Track the term of the committed entries too. If only indexes were compared, a candidate could win with a log that
+  // is long enough only because it ends in a deposed leader's uncommitted entries.
   state.knownCommitTerm = Math.max(state.knownCommitTerm, committedTerm(message))
 }
 
 /** Returns the latest term that the message proves to have a committed entry, or 0. */
 function committedTerm(message: AppendEntries | Heartbeat): Term {
-  // A leader sets `echoMs` only once an entry of its own term is committed.
+  // A leader sets `echoMs` only once an entry of its own term is committed, so this heartbeat proves a commit in its
+  // term.
   if (message.type === 'heartbeat' && message.echoMs >= 0) return message.term
   return message.prevLogIndex <= message.leaderCommit ? message.prevLogTerm : 0
 }
 
 /**
- * Rule 1: returns whether a log with this last index and term could contain every entry that this node knows to be
- * committed.
+ * Returns whether a log with this last index and term could contain every entry that this node knows to be committed.
+ * Only a node with such a log may be elected (rule 1 above).
  */
 export function holdsKnownCommit(
   { state, rules }: { readonly state: CoreView; readonly rules: Core['rules'] },
@@ -49,16 +51,23 @@ export function holdsKnownCommit(
   return rules.holdsKnownCommit(log, { index: state.knownCommitIndex, term: state.knownCommitTerm })
 }
 
-/** Rule 1: returns whether this node's own log qualifies it to become leader. */
+/**
+ * Returns whether this node may become leader, which requires that its log covers all entries known to be committed
+ * (rule 1 above).
+ */
 export function mayLead(core: { readonly state: CoreView; readonly rules: Core['rules'] }): boolean {
   const { log } = core.state
   return holdsKnownCommit(core, { lastLogIndex: log.lastIndex, lastLogTerm: lastTerm(log) })
 }
 
-/** Rule 2: returns whether a heartbeat response reports that the peer lacks an entry that it had acknowledged. */
+/**
+ * Returns whether a heartbeat response reports that the peer lacks an entry that it had acknowledged. If so, that
+ * acknowledgement no longer counts (rule 2 above).
+ */
 export function deniesMatch({ state, rules }: Core, peer: NodeId, answer: HeartbeatResponse): boolean {
   const progress = state.progress.get(peer)
-  // Earlier releases report a missing entry while they install a snapshot.
+  // Ignore a peer that is being sent a snapshot, because earlier releases report a missing entry while they install
+  // one.
   if (progress === undefined || progress.state === 'snapshot') return false
   return rules.isMatchDenied(answer.index, progress.matchIndex) && isSameStore(state, peer, progress)
 }
@@ -72,8 +81,9 @@ function isSameStore({ stores }: CoreView, peer: NodeId, { storeId }: Progress):
 }
 
 /**
- * Rule 2: resets the peer's matchIndex. Starts a new replication session, so that a delayed duplicate of an old
- * acknowledgement can't count again. The first probe checks the entry that the peer reported missing.
+ * Resets the matchIndex of a peer that lost entries it had acknowledged (rule 2 above). Starts a new replication
+ * session, so that a delayed duplicate of an old acknowledgement can't count again. The first probe checks the entry
+ * that the peer reported missing.
  */
 export function resetMatch(core: Core, progress: Progress): void {
   const { state } = core
@@ -97,21 +107,24 @@ export function recordRejection(
   progress: Progress,
   { askedIndex, heldIndex }: AppendRejection,
 ): void {
-  // Heartbeats never refer to compacted entries, so a peer that was down for a long time has had no chance to report a
-  // missing entry.
+  // Also detect lost entries from this rejection. Heartbeats never check compacted entries, so a peer that was down for
+  // a long time can't have reported the loss in a heartbeat response.
   const isLaterThanMatch = progress.state === 'snapshot' && askedIndex > progress.lastIndexAtMatch
   if (isLaterThanMatch && heldIndex < progress.matchIndex && isSameStore(core.state, peer, progress))
     resetMatch(core, progress)
   if (heldIndex >= progress.deniedIndex) return
   const lastIndex = Math.max(progress.deniedIndex, progress.lostEntries?.lastIndex ?? 0)
   progress.deniedIndex = 0
-  // A machine restored from a memory snapshot reuses its forward numbers, and must not get the cached responses to
-  // earlier forwards.
+  // A machine restored from a memory snapshot reuses the sequence numbers of proposals that it forwarded earlier. Its
+  // new proposals must not get the responses cached for the old ones.
   dropCachedResponses(core, peer)
   reportLostEntries(core, peer, progress, { firstIndex: heldIndex + 1, lastIndex, isRepaired: false })
 }
 
-/** Called when the peer's matchIndex advances. Reports the repair once the peer has all lost entries again. */
+/**
+ * Called when a peer's matchIndex advances. If the peer had lost entries in a disk rollback and has now received all of
+ * them again, reports that it is repaired.
+ */
 export function recordMatch(core: Core, peer: NodeId, progress: Progress): void {
   const { matchIndex, lostEntries: lost } = progress
   progress.lastIndexAtMatch = core.state.log.lastIndex
@@ -126,8 +139,8 @@ function reportLostEntries({ output }: Core, peer: NodeId, progress: Progress, l
 }
 
 /**
- * Rule 3: records a vote for the current leader if this node has none in this term. It may have voted before its disk
- * was rolled back.
+ * Records a vote for the current leader if this node has no vote in this term (rule 3 above). A disk rollback may have
+ * erased its vote, and it must not vote a second time for another node.
  */
 export function voteForLeader({ state, output, rules }: Core, leader: NodeId): void {
   const votedFor = rules.voteOfFollower(state.votedFor, leader)

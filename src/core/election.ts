@@ -43,8 +43,8 @@ function dropSilentLeader(core: Core): void {
 
 /**
  * Requests pre-votes, or starts the election immediately if this node alone is a quorum. A node that lacks committed
- * entries also requests pre-votes, which clears its unresponsive leader and contacts its peers, but it never starts an
- * election.
+ * entries never starts an election. It still requests pre-votes, so that it stops following an unresponsive leader and
+ * contacts its peers.
  */
 function campaign(core: Core): void {
   const { state, rules } = core
@@ -83,8 +83,8 @@ export function handleTimeoutNow(core: Core, from: NodeId, message: TimeoutNow):
 }
 
 /**
- * Handles a PreVote, which never changes the voter's state (H11). Rejects it while this node's own vote is not yet
- * durable, because a new election would preempt the one that it is about to respond to (H125).
+ * Handles a PreVote, which never changes the voter's state (H11). Rejects it while this node is still persisting a
+ * vote, because a new election would disrupt the election in which that vote is about to be sent (H125).
  */
 export function handlePreVote(core: Core, from: NodeId, message: PreVote): void {
   const { state } = core
@@ -131,7 +131,8 @@ export function handleRequestVoteResponse(core: Core, from: NodeId, message: Req
 export function countOwnVote(core: Core, durable: HardState): void {
   const { state, options } = core
   if (durable.currentTerm !== state.currentTerm || durable.votedFor !== options.id) return
-  // The vote requests are sent only now, after the disk write, so give the peers a full timeout to respond.
+  // A candidate's vote requests are sent only now that its own vote is durable, so restart the election timer to give
+  // the peers a full timeout to respond.
   if (state.role === 'candidate') resetElectionTimer(core)
   countVote(core, options.id)
 }
@@ -179,10 +180,10 @@ function hasActiveLeader({ state, options, rules }: Core): boolean {
 }
 
 /**
- * Counts a vote for this node in its current term, even if it has already started a pre-vote for the next term. Where
- * disks are slower than the election timeout, no vote ever arrives earlier. A node never leads the same term twice. Nor
- * does it lead a term from before its restart, because it may have led that term and lost entries that other nodes
- * still have.
+ * Counts a vote for this node in its current term, even if it has already started a pre-vote for the next term. If disk
+ * writes take longer than the election timeout, every vote arrives that late. Votes are ignored in a term that this
+ * node has already led. They are also ignored in a term from before its restart, because it may have led that term and
+ * lost entries that other nodes still have.
  */
 function countVote(core: Core, from: NodeId): void {
   const { state, options, rules } = core

@@ -52,7 +52,9 @@ export interface PersistedEvent {
   readonly index: LogIndex
   /** The `Output.append.epoch` of the last entry, used to ignore completions for overwritten entries (H26). */
   readonly epoch: number
-  /** Longest lease promise in the write, in ms; undefined if it had none. */
+  /**
+   * Longest lease duration that this node has promised a leader, in ms, if the write persisted it; otherwise undefined.
+   */
   readonly leasePromiseMs?: number | undefined
 }
 
@@ -62,7 +64,7 @@ export interface StorageStalledEvent {
   readonly now: number
   /** Duration of the write so far, in ms. */
   readonly tookMs: number
-  /** Stall threshold, in ms. */
+  /** Duration after which a log write counts as stalled, in ms. */
   readonly limitMs: number
 }
 
@@ -75,7 +77,9 @@ export interface ApplyStalledEvent {
   readonly now: number
   /** Duration of the stall so far, in ms. */
   readonly tookMs: number
-  /** Stall threshold, in ms. */
+  /**
+   * How long committed entries may wait without any being applied before the state machine counts as stalled, in ms.
+   */
   readonly limitMs: number
 }
 
@@ -254,7 +258,10 @@ export type CoreEvent =
   | FoundEvent
   | ReconfigureEvent
 
-/** An event without the fields that the event loop fills in: the clock readings and the remaining budget. */
+/**
+ * An event without the fields that the event loop fills in: the clock readings and `budgetBytes`, the node's remaining
+ * capacity for entries.
+ */
 export type UnstampedEvent<Event extends CoreEvent> = Event extends CoreEvent
   ? Omit<Event, 'now' | 'wallTime' | 'budgetBytes'>
   : never

@@ -6,20 +6,20 @@ import type { ForwardOrigin } from './state.js'
 import type { NodeId } from './types.js'
 
 /**
- * Number of requests per origin that a leader remembers, and therefore the maximum that may be outstanding. Part of the
- * protocol.
+ * Number of forwarded requests that a leader remembers for each forwarding node, and therefore the maximum that a node
+ * may have outstanding. Part of the protocol.
  */
 export const FORWARD_WINDOW = 4_096
 
 /**
- * Maximum number of origins that a leader tracks in one term, far above the member limit. Removed nodes are evicted to
- * make space for members.
+ * Maximum number of forwarding nodes that a leader tracks in one term, far above the member limit. Removed nodes are
+ * evicted to make space for members.
  */
 export const MAX_FORWARD_ORIGINS = 4_096
 
 /**
- * Returns the origin's record, creating it if needed. Returns null for an earlier boot, whose responses are no longer
- * awaited, or if the table is full.
+ * Returns the deduplication record of a forwarding node, creating it if needed. Returns null if the table is full, or
+ * if the request was sent before that node's last restart, so that no client awaits the response.
  */
 export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOrigin | null {
   const held = state.forwardOrigins.get(from)
@@ -33,9 +33,10 @@ export function originOf({ state }: Core, from: NodeId, boot: number): ForwardOr
 }
 
 /**
- * Evicts the origin that left the cluster first, because membership may change many times in a term that lasts months.
- * Evicts only to admit a member, so the table stays full and a delayed duplicate from the evicted node is ignored
- * unless that node is a member again.
+ * Frees a slot in the full deduplication table by evicting the node that left the cluster earliest. Needed because
+ * membership may change many times in a term that lasts months. Only a current member can trigger an eviction and take
+ * the slot. A delayed duplicate from the evicted node therefore finds the table full and is ignored, unless that node
+ * has rejoined.
  */
 function evictDepartedOrigin({ forwardOrigins, progress }: Core['state'], from: NodeId): boolean {
   if (!progress.has(from)) return false
@@ -44,7 +45,10 @@ function evictDepartedOrigin({ forwardOrigins, progress }: Core['state'], from: 
   return false
 }
 
-/** Caches a response for duplicates of its request, and evicts responses that have left the window. */
+/**
+ * Caches the response to a forwarded proposal, so that duplicates get the same response. Keeps responses only for the
+ * last `FORWARD_WINDOW` request numbers.
+ */
 export function cacheResponse(origin: ForwardOrigin, answer: ProposeResponse): void {
   const highestSeen = Math.max(origin.highestSeen, answer.number)
   for (let number = origin.highestSeen - FORWARD_WINDOW + 1; number <= highestSeen - FORWARD_WINDOW; number++) {
@@ -54,7 +58,10 @@ export function cacheResponse(origin: ForwardOrigin, answer: ProposeResponse): v
   origin.answers.set(answer.number, answer)
 }
 
-/** Clears the table when this node becomes leader. Forwards accepted in its earlier terms are no longer tracked. */
+/**
+ * Clears the deduplication table when this node becomes leader. Forwarded proposals that it accepted in earlier terms
+ * are no longer tracked.
+ */
 export function resetForwardOrigins({ state }: Core): void {
   state.forgottenTerm = Math.max(state.forgottenTerm, state.ledTerm)
   state.ledTerm = state.currentTerm
@@ -62,15 +69,15 @@ export function resetForwardOrigins({ state }: Core): void {
 }
 
 /**
- * Drops the cached responses for a peer that was removed or rolled back. Delayed duplicates of its requests are then
- * ignored.
+ * Drops the cached responses for a peer that was removed from the cluster or whose disk was rolled back. Delayed
+ * duplicates of its requests are then ignored.
  */
 export function dropCachedResponses({ state }: Pick<Core, 'state'>, peer: NodeId): void {
   const origin = state.forwardOrigins.get(peer)
   if (origin === undefined) return
   origin.silentUpTo = origin.highestSeen
   origin.answers.clear()
-  // Re-insert, so that the map is ordered by time of departure.
+  // Re-insert the peer, so that the map lists removed nodes in the order in which they left the cluster.
   state.forwardOrigins.delete(peer)
   state.forwardOrigins.set(peer, origin)
 }

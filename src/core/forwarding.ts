@@ -1,6 +1,6 @@
 // Proposals (§8): a leader appends them, and any other node forwards them once to the leader. Transports may duplicate
-// and reorder messages, so within its term a leader tracks each origin's requests by number and replies to a duplicate
-// with the cached response.
+// and reorder messages, so within its term a leader tracks each forwarding node's requests by sequence number and
+// replies to a duplicate with the cached response.
 import type { Core } from './core.js'
 import type { ProposeEvent } from './event.js'
 import { FORWARD_WINDOW, originOf, cacheResponse } from './forward-origins.js'
@@ -34,8 +34,9 @@ export function onPropose(core: Core, { id, entryType, commands }: Omit<ProposeE
 /** Handles commands forwarded by another node. */
 export function handleProposeRequest(core: Core, from: NodeId, message: ProposeRequest, budgetBytes: number): void {
   const { state } = core
-  // A duplicate of this request may have been accepted before a restart, in an earlier term, or in a term that a
-  // rolled-back disk lost (H131). A rejection could be wrong, so don't respond.
+  // Don't respond if this node has no record of leading the request's term. It may have accepted the same request
+  // before a restart, in an earlier term, or in a term that a disk rollback erased (H131), so a rejection could be
+  // wrong.
   if (message.term <= state.forgottenTerm || message.term !== state.ledTerm) return
   const origin = originOf(core, from, message.boot)
   if (origin === null) return
@@ -44,7 +45,7 @@ export function handleProposeRequest(core: Core, from: NodeId, message: ProposeR
     send(core, from, held)
     return
   }
-  // Below the window it is unknown whether the request was accepted, so any response could be wrong.
+  // This request is too old to have a cached response. It may or may not have been accepted, so don't respond.
   if (message.number <= Math.max(origin.silentUpTo, origin.highestSeen - FORWARD_WINDOW)) return
   const refusal = state.role === 'leader' ? refusalOf(core, origin, { message, budgetBytes }) : 'notLeader'
   const answer = buildResponse(
@@ -68,8 +69,8 @@ export function handleProposeResponse(core: Core, message: ProposeResponse): voi
 }
 
 /**
- * Returns whether proposals must wait: during a leadership transfer, and during bootstrap, when one disk is less
- * durable than the member list implies.
+ * Returns whether proposals must wait: during a leadership transfer, and during bootstrap. Until all initial members
+ * are added, a commit would rest on one disk, which is less durable than the user expects from the member list.
  */
 function isHeldUp({ transfer, founding }: CoreState): boolean {
   return transfer !== null || founding !== null
@@ -79,7 +80,8 @@ function take(core: Core, from: NodeId, origin: ForwardOrigin, message: ProposeR
   origin.highestAccepted = message.number
   const firstIndex = appendCommands(core, message.entryType, message.commands)
   const progress = core.state.progress.get(from)
-  // The origin responds to its client only after applying the entry locally, so notify it of the commit immediately.
+  // The forwarding node responds to its client only after applying the entry locally, so notify it of the commit
+  // immediately.
   if (progress !== undefined) progress.awaitsCommit = core.state.log.lastIndex
   return firstIndex
 }
@@ -91,8 +93,8 @@ function appendCommands(core: Core, type: ProposedType, commands: readonly Uint8
 }
 
 /**
- * Returns the reason to reject a forwarded proposal, or null. Accepting a lower number than one already accepted would
- * reorder commands.
+ * Returns the reason to reject a forwarded proposal, or null to accept it. A request that arrives after one with a
+ * higher sequence number was accepted is rejected, because it would reorder commands.
  */
 function refusalOf(
   { state, rules, options }: Core,

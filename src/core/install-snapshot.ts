@@ -69,7 +69,8 @@ export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEv
   assert(state.installing !== null, 'a snapshot is being installed')
   const { source, meta } = state.installing
   state.installing = null
-  // The election timeout may have passed during the installation: restart it, as if we had just heard from the leader.
+  // The election timeout may have passed while the snapshot was being installed, so restart the election timer as if
+  // the leader had just made contact.
   resetElectionTimer(core)
   if (outcome === 'failed') {
     respond(core, source, { outcome: 'refused' })
@@ -80,8 +81,8 @@ export function onSnapshotInstalled(core: Core, { outcome }: SnapshotInstalledEv
 }
 
 /**
- * Handles the response to a snapshot chunk. `installed` counts as an acknowledgement of entries, whichever transfer it
- * belongs to.
+ * Handles a peer's response to a snapshot chunk. The outcome `installed` acknowledges all entries that the snapshot
+ * covers, even if the response belongs to an earlier snapshot transfer.
  */
 export function handleInstallSnapshotResponse(core: Core, from: NodeId, message: InstallSnapshotResponse): void {
   const { state, output } = core
@@ -90,8 +91,8 @@ export function handleInstallSnapshotResponse(core: Core, from: NodeId, message:
   if (progress === null || index > state.log.lastIndex) return
   progress.contactAt = state.now
   if (outcome === 'installed') {
-    // End the transfer even if the log has been compacted further in the meantime. The peer then gets a newer snapshot
-    // instead of this one again.
+    // End the snapshot transfer even if the log has been compacted further in the meantime. In that case the peer is
+    // sent a newer snapshot, not the same one again.
     if (transfer === progress.transfer) {
       progress.transfer = 0
       resetTransferBackoff(progress)
@@ -137,7 +138,8 @@ function install(core: Core, meta: SnapshotMeta): void {
   resetTo(state.log, { index, term })
   state.log.configurations.push({ index: configurationIndex, configuration })
   adoptConfiguration(core)
-  // Writes that are still in progress belong to the old log.
+  // Start a new epoch, so that writes still in progress, which belong to the replaced log, are ignored when they
+  // complete.
   state.epoch += 1
   state.persistedIndex = index
   state.snapshotIndex = index

@@ -81,7 +81,8 @@ export function checkStep(before: StateSummary, state: CoreView): void {
     assert(state.log.lastIndex >= before.lastIndex, 'a leader only appends (figure 3)')
     for (const [id, { session, matchIndex }] of before.matches) {
       const progress = state.progress.get(id)
-      // A peer that was removed and added again, or that lost entries, has a new session, which starts over.
+      // A peer that was removed and added again, or that lost entries, has a new replication session, in which
+      // matchIndex starts over.
       if (progress?.session !== session) continue
       assert(progress.matchIndex >= matchIndex, 'matchIndex of % never falls', id)
     }

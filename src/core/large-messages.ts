@@ -13,12 +13,15 @@ import { clearStuck } from './stuck-peer.js'
 import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
-/** Number of election timeouts without an acknowledgement after which a lost message counts against a peer. */
+/**
+ * Number of election timeouts that a peer must go without acknowledging entries before a lost message shows that
+ * entries can't reach it.
+ */
 const STUCK_TIMEOUTS = 2
 
 /**
- * Backoff factor applied after each leadership transfer. If all links drop large messages, no other leader would do
- * better.
+ * Factor by which the wait grows after each leadership transfer caused by lost entries. If all links drop large
+ * messages, no other leader would do better, so transfers must become rare.
  */
 const BACKOFF_FACTOR = 4
 
@@ -26,17 +29,18 @@ const BACKOFF_FACTOR = 4
 const BACKOFF_RESET_MS = 10 * MAX_STALL_PATIENCE_MS
 
 /**
- * Minimum size of a forwarded proposal that is watched for loss. Anything smaller fits into one packet on any network.
+ * Minimum size of a forwarded proposal whose loss a follower reports to the leader, in bytes. Anything smaller fits
+ * into one packet on any network.
  */
 const LARGE_FORWARD_BYTES = 256
 
 /**
- * Maximum size of a test entry: larger than any packet, jumbo frames included, but small enough not to block a slow
- * link for long.
+ * Maximum size of the no-op entry that tests whether large messages arrive. It is larger than any packet, jumbo frames
+ * included, but small enough not to block a slow link for long.
  */
 const MAX_TEST_BYTES = 16 * 1024
 
-/** Minimum time between two test entries, in ms. */
+/** Minimum time between two no-op entries that test whether large messages arrive, in ms. */
 const TEST_EVERY_MS = 5_000
 
 type PeerView = Pick<Progress, 'contactAt' | 'stuckSince' | 'lostAt'>
@@ -48,7 +52,8 @@ interface Context {
 }
 
 /**
- * Leader only, every heartbeat round: records which peers are stuck, and transfers leadership if they prevent commits.
+ * Leader only, every heartbeat round: records which peers respond to heartbeats but acknowledge no entries, and
+ * transfers leadership if those peers prevent commits.
  */
 export function checkLargeMessages(core: Core): void {
   const { state, options, rules } = core
@@ -82,8 +87,8 @@ export function commitsWithout(context: Context, peers: readonly NodeId[]): bool
 }
 
 /**
- * Watches one large forwarded proposal at a time for loss. The leader can't detect that loss itself, because it has
- * nothing to replicate.
+ * Tracks one large forwarded proposal at a time, so that this follower can report it if no response arrives. The leader
+ * can't detect the loss itself, because it never sees the proposal.
  */
 export function watchForward({ state }: Core, { term, number, commands }: ProposeRequest): void {
   if (state.watchedForward?.term === term) return
@@ -98,7 +103,8 @@ export function recordForwardResponse({ state }: Core, { number }: ProposeRespon
 }
 
 /**
- * Called on each heartbeat. Notifies the leader if the watched proposal has had no response for an election timeout.
+ * Called on each heartbeat from the leader. Notifies the leader if a large proposal that this node forwarded has had no
+ * response for an election timeout.
  */
 export function reportUnansweredForward(core: Core, leader: NodeId): void {
   const { state, options, rules } = core
@@ -110,15 +116,16 @@ export function reportUnansweredForward(core: Core, leader: NodeId): void {
 }
 
 /**
- * Handles a follower's report of a lost forward. The fault may lie with the follower, the leader, or neither. The
- * leader finds out by appending a no-op of the same size, which commits if large messages reach a majority, and
- * otherwise gets stuck like any large entry.
+ * Handles a follower's report that a large proposal it forwarded got no response. The network fault may be at the
+ * follower, at the leader, or at neither. To find out, the leader appends a no-op of the same size. It commits if large
+ * messages reach a majority, and otherwise stalls like any other large entry.
  */
 export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBytes }: UnansweredForward): void {
   const { state, options } = core
   const progress = state.progress.get(from)
   if (progress === undefined || term !== state.currentTerm || state.transfer !== null || state.founding !== null) return
-  // If no other node could take over, a test entry would only block the small entries that still get through.
+  // Skip the large test no-op if no other node could take over as leader, because it would only block the small entries
+  // that still get through.
   if (progress.lostAt !== null || state.now - state.testedAt < TEST_EVERY_MS || successorOf(core) === null) return
   state.testedAt = state.now
   const { entryBytes = MAX_TEST_BYTES } = options
@@ -127,8 +134,9 @@ export function handleUnansweredForward(core: Core, from: NodeId, { term, sizeBy
 }
 
 /**
- * Returns a voter that could take over, or null. It lacks the stuck entries, so this node won't vote for it. The other
- * voters must therefore form a quorum on their own, and only one with the longest log among them can win.
+ * Returns a voter that could take over as leader, or null. That voter lacks the entries that this leader failed to
+ * deliver, so this node won't vote for it. The other voters must therefore form a quorum on their own, and only one
+ * with the longest log among them can win.
  */
 function successorOf(context: Context): NodeId | null {
   const { state, rules } = context
@@ -138,14 +146,15 @@ function successorOf(context: Context): NodeId | null {
   const matchOf = (id: NodeId): number => state.progress.get(id)?.matchIndex ?? 0
   const longest = Math.max(...voters.map(matchOf))
   const equals = voters.filter((id) => matchOf(id) === longest)
-  // Avoid the previous successor, which may have the same fault.
+  // Avoid the target of the previous leadership transfer, which may also be unable to send large messages.
   const others = equals.filter((id) => id !== state.escape?.to)
   return mostUpToDate(context, others.length > 0 ? others : equals)
 }
 
 /**
- * Returns how long the peer had been stuck at the latest loss, in ms. Returns 0 until the peer is heard from again,
- * because a crash also closes its connection.
+ * Returns how long the peer had gone without acknowledging entries when entries sent to it were last lost, in ms.
+ * Returns 0 until the peer responds again after that loss, because the loss may have been caused by a crash of the
+ * peer.
  */
 function lostAfterMs(state: CoreView, { stuckSince, lostAt, contactAt }: PeerView): number {
   if (stuckSince === null || lostAt === null || (contactAt ?? 0) < lostAt) return 0

@@ -41,17 +41,18 @@ export function isBoundByLease({ state, rules }: Core): boolean {
 }
 
 /**
- * Returns whether a lease promise forbids this vote. A leadership transfer is exempt (H20): the transferring leader has
- * given up its lease, and all earlier leases had ended when it was elected. It therefore doesn't matter which leader
- * holds the promise, which a voter doesn't know after a restart.
+ * Returns whether this voter must reject a vote request because it promised not to vote during a leader's lease. An
+ * election caused by a leadership transfer is exempt (H20): the transferring leader has given up its lease, and all
+ * earlier leases had ended when it was elected. So the voter doesn't need to know which leader it made the promise to,
+ * which it can't know after a restart.
  */
 export function forbidsVote(core: Core, { leadershipTransfer }: Pick<RequestVote, 'leadershipTransfer'>): boolean {
   return isBoundByLease(core) && !leadershipTransfer
 }
 
 /**
- * Leader only: records a peer's promise in response to the heartbeat sent at `sentMs` (leader's clock). The peer's
- * clock may run faster, so the promise is shortened by the maximum drift.
+ * Leader only: records a peer's promise not to elect another node, given in response to the heartbeat sent at `sentMs`
+ * (leader's clock). The peer's clock may run faster, so the promised duration is shortened by the maximum clock drift.
  */
 export function recordLeasePromise(
   { state, options, rules }: Core,
@@ -74,15 +75,16 @@ export function leaseEnd(state: CoreView): number {
   const knowsCommit = state.role === 'leader' && state.commitIndex >= state.termFirstIndex
   if (!knowsCommit || state.hasEndedLease) return Number.NEGATIVE_INFINITY
   return quorumValue(state.quorum, (id) => {
-    // A leader can't vote for another node without stepping down first.
+    // The leader counts towards its own lease indefinitely, because it can't vote for another node without stepping
+    // down first.
     if (id === state.leaderId) return Number.POSITIVE_INFINITY
     return state.progress.get(id)?.promisedUntil ?? Number.NEGATIVE_INFINITY
   })
 }
 
 /**
- * Leader only: returns whether a read can be served from the lease. Also makes heartbeats request promises for the next
- * `LEASE_DEMAND_MS`.
+ * Leader only: returns whether a read can be served from the lease. As a side effect, heartbeats ask followers to renew
+ * the lease for the next `LEASE_DEMAND_MS`.
  */
 export function hasLease({ state }: Core): boolean {
   state.leaseWantedUntil = state.now + LEASE_DEMAND_MS

@@ -6,18 +6,20 @@ import type { CoreState } from './state.js'
 import type { LogEntry, Term } from './types.js'
 
 /**
- * Maximum slew rate: the ratio by which log time may run faster or slower than the monotonic clock to approach the wall
- * clock.
+ * Maximum slew rate: the ratio by which log time (the clock in entry timestamps) may run faster or slower than the
+ * monotonic clock to approach the wall clock.
  */
 const MAX_SLEW_RATIO = 0.1
 
 /**
- * Step threshold, in ms. If the wall clock is further ahead than this, slewing would take too long and log time jumps
- * to it.
+ * If the wall clock is more than this many ms ahead of log time (the clock in entry timestamps), log time jumps to it,
+ * because catching up gradually would take too long.
  */
 const STEP_THRESHOLD_MS = 10_000
 
-/** Idle time of the log before startup above which a warning is logged, in ms. */
+/**
+ * A warning is logged if, after startup, the wall clock is more than this many ms ahead of the last entry's timestamp.
+ */
 const LONG_PAUSE_MS = 3_600_000
 
 /**
@@ -30,8 +32,9 @@ const JUMP_MS = 1_000
 const DRIFT_RATIO = 0.001
 
 /**
- * Updates log time from the last entry received from the leader. If that leader created the entry and hasn't committed
- * it yet, the entry is recent and gives the current log time. Any other entry gives only a lower bound.
+ * Updates log time (the clock in entry timestamps) from the last entry received from the leader. If that leader created
+ * the entry and hasn't committed it yet, the entry is recent, so its timestamp is the current log time. Any other entry
+ * gives only a lower bound.
  */
 export function observeLogTime(state: CoreState, last: LogEntry, leader: { term: Term; leaderCommit: number }): void {
   raiseLogTime(state, last.timestamp)
@@ -40,7 +43,9 @@ export function observeLogTime(state: CoreState, last: LogEntry, leader: { term:
   state.isLogTimeKnown = true
 }
 
-/** Raises log time to at least `timestamp`, which comes from a log entry or a snapshot. */
+/**
+ * Raises log time (the clock in entry timestamps) to at least `timestamp`, which comes from a log entry or a snapshot.
+ */
 export function raiseLogTime(state: CoreState, timestamp: number): void {
   state.logTime = Math.max(state.logTime, timestamp)
   state.logAheadMs = Math.max(state.logAheadMs, state.logTime - state.now)
@@ -48,8 +53,8 @@ export function raiseLogTime(state: CoreState, timestamp: number): void {
 }
 
 /**
- * Leader or bootstrap node only: advances log time to the present and returns it. Log time doesn't advance without a
- * wall clock reading.
+ * Leader or bootstrap node only: advances log time (the clock in entry timestamps) to the present and returns it. It
+ * stays unchanged until an event has supplied a wall clock reading.
  */
 export function advanceLogTime(core: Core): number {
   const { state, rules } = core
@@ -62,8 +67,8 @@ export function advanceLogTime(core: Core): number {
 }
 
 /**
- * Restarts the wall clock's trial period on its first reading and after a jump. Call it before storing the event's
- * clocks in the state.
+ * Checks a wall clock reading. After the first reading or a jump, entry timestamps don't follow the wall clock until it
+ * has been steady for a trial period. Call this before storing the event's clocks in the state.
  */
 export function observeWallClock(state: CoreState, { now, wallTime }: { now: number; wallTime: number }): void {
   const maxMs = JUMP_MS + DRIFT_RATIO * (now - (state.wallTime - state.wallAheadMs))
@@ -71,14 +76,18 @@ export function observeWallClock(state: CoreState, { now, wallTime }: { now: num
   if (state.wallTime === 0 || hasJumped) restartWallClockTrial(state)
 }
 
-/** Restarts the trial period, during which log time doesn't follow the wall clock. Every new leader does so. */
+/**
+ * Restarts the trial period for which the wall clock must run without a jump before entry timestamps follow it. Every
+ * new leader calls this.
+ */
 export function restartWallClockTrial(state: CoreState): void {
   state.wallSteadySince = state.now
 }
 
 /**
- * Initializes log time from the wall clock, the only source when no new entry has arrived since startup. Skips the
- * trial period, so that anything that expired during the downtime expires before new commands are applied.
+ * Initializes log time (the clock in entry timestamps) from the wall clock, the only source when no new entry has
+ * arrived since startup. It doesn't wait for the wall clock to prove steady, so that anything due during the downtime
+ * expires before new commands are applied.
  */
 function beginWithWallClock({ state, output }: Core): void {
   const behindMs = state.wallAheadMs - state.logAheadMs
@@ -93,7 +102,7 @@ function followWallClock({ state, output }: Core): void {
   if (behindMs > STEP_THRESHOLD_MS) {
     state.logAheadMs = state.wallAheadMs
     output.logTimeJumpMs = Math.round(behindMs)
-    // Start a new trial period, so that log time doesn't keep pace with a runaway clock.
+    // Require the wall clock to prove steady again, so that entry timestamps don't keep pace with a runaway clock.
     restartWallClockTrial(state)
     return
   }

@@ -91,7 +91,8 @@ export function compactUpTo(log: LogTrail, index: LogIndex): void {
   const [first] = log.runs
   if (index === log.lastIndex) log.runs.length = 0
   else if (first !== undefined) {
-    // The run that contains `index` either ends there or continues after it.
+    // Drop the first run (consecutive entries of one term) if it ends at `index`. Otherwise make it start after
+    // `index`.
     if (log.runs[1]?.first === index + 1) log.runs.shift()
     else log.runs[0] = { first: index + 1, term: first.term }
   }
@@ -137,7 +138,10 @@ export function hasConflict(log: LogView, entries: readonly LogEntry[]): boolean
   return entries.some(conflicts)
 }
 
-/** Returns the position in `runs` of the run that contains `index`, or -1 for an index at or below the base. */
+/**
+ * Returns the position in `runs` of the run (consecutive entries of one term) that contains `index`, or -1 if `index`
+ * is before the first entry.
+ */
 function runHolding(log: LogView, index: LogIndex): number {
   let low = 0
   let high = log.runs.length - 1

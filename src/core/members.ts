@@ -50,12 +50,12 @@ function evictNonMemberStore(state: Core['state']): void {
 }
 
 /**
- * Returns `current` with each member bound to the store id that it had at the first acknowledgement of its replication
- * session. That may differ from the store connected now, which could be a lost store or its replacement. Returns
- * `current` itself if nothing changes.
+ * Returns `current` with missing store ids filled in, or `current` itself if nothing changes. Each member gets the id
+ * of the store that first acknowledged entries in its replication session. The store that is connected now isn't used,
+ * because it could be a disk that was lost, or its replacement.
  */
 export function boundToStores({ state }: Core, current: Configuration): Configuration {
-  // This runs after each event of a leader, and usually there is nothing to do.
+  // Fast path: this runs after each event on a leader, and usually every member already has a store id.
   if (hasAllStores(current)) return current
   return withStores(current, ({ id, addedAt = 0 }) => {
     const progress = state.progress.get(id)

@@ -15,8 +15,8 @@ import type { NodeId } from './types.js'
 const MAX_CHANGE_ORIGINS = 256
 
 /**
- * Highest request number reserved for join requests. A leader tracks each node's last number, so the requests that a
- * node makes as a member use higher numbers.
+ * Highest request number reserved for requests to join the cluster. A node's later requests as a member use higher
+ * numbers, because the leader ignores numbers below the last one that it saw from that node.
  */
 export const LAST_JOIN_NUMBER: number = 2 ** 32
 
@@ -91,7 +91,8 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
   }
   supersedeChange(core, from)
   if (asked === null) {
-    // The cancellation overtook its request, which must have no effect when it arrives.
+    // The cancellation arrived before the request that it cancels. Cache a `cancelled` response, so that the request
+    // has no effect when it arrives.
     state.changeOrigins.set(from, { boot, number, answer: { ...buildResponse(core, message), outcome: 'cancelled' } })
     return
   }
@@ -100,9 +101,10 @@ export function handleMembershipRequest(core: Core, from: NodeId, message: Membe
 }
 
 /**
- * Evicts one former member whose request has completed, and returns whether there was one. Needed because membership
- * may change many times in a term that lasts months. The only risk is that a duplicate of its request, delayed beyond
- * those of hundreds of other nodes, would count as new.
+ * Evicts one former member from the table that deduplicates membership requests, provided that its request has
+ * completed. Returns whether there was one. Needed because membership may change many times in a term that lasts
+ * months. The only risk is that a duplicate of its request counts as new, if it arrives after the requests of hundreds
+ * of other nodes.
  */
 function evictFormerOrigin({ state }: Core): boolean {
   const configuration = currentConfiguration(state)

@@ -15,7 +15,7 @@ export interface MembershipChange {
   readonly members: readonly Member[]
 }
 
-/** The target members of a change, or a description of why the change is invalid. */
+/** The member list that results from a membership change, or a description of why the change is invalid. */
 type Wanted = { readonly members: readonly Member[] } | { readonly problem: string }
 
 /** Returns the members that result from applying `change` to `current`, which must not be joint. */
@@ -43,8 +43,8 @@ export function wantedMembers(current: Configuration, { type, members: asked }: 
 }
 
 /**
- * Applies a change to one member. Returns null if it is removed, a string if the change is invalid, and undefined if
- * there is no such member.
+ * Applies a membership change to one member and returns the updated member. Returns null if the member is removed, a
+ * description of the problem if the change is invalid, and undefined if there is no such member.
  */
 function applied(
   type: MembershipChange['type'],
@@ -151,9 +151,11 @@ export function nextConfiguration(
 ): Configuration {
   const members = wanted.map((member): Member => {
     const held = find(current.members, member.id)
-    // A new member's replication session starts at this entry. A missing `addedAt` means index 0.
+    // Record the index of the entry that adds a new member, which identifies its replication session. Members without
+    // `addedAt` count as added at index 0.
     if (held === null) return { ...member, addedAt: index }
-    // The metadata is already merged. Merging it again would restore a key that the change removes.
+    // `member.metadata` already includes the old metadata. Merging the old metadata in again would restore a key that
+    // the membership change removes.
     return merged({ ...held, metadata: member.metadata ?? held.metadata }, member)
   })
   return { members, votersOutgoing: isJoint ? current.members.filter(({ suffrage }) => suffrage === 'voter') : [] }

@@ -49,7 +49,8 @@ export function beginChange(
 ): void {
   const { state } = core
   const to = { id, origin, boot }
-  // The bootstrap change takes precedence. Clients don't know about it, so they are asked to retry.
+  // The membership change that adds the initial members takes precedence. Clients didn't request it and don't know
+  // about it, so they are asked to retry instead of being rejected.
   if (state.founding !== null || state.change?.id === BOOTSTRAP_CHANGE_ID)
     return respondToChange(core, to, { type: 'retry', id })
   if (state.transfer !== null)
@@ -61,8 +62,8 @@ export function beginChange(
 }
 
 /**
- * Returns a learner that `change` is waiting for and `asked` removes, if any. This lets an operator remove a learner
- * that may never catch up.
+ * Returns a learner that the pending membership change is waiting for and that the new request (`asked`) removes, if
+ * any. This lets an operator remove a learner that may never catch up.
  */
 function removedLearner(change: Change | null, asked: Change['asked']): NodeId | undefined {
   if (change === null || change.phase !== 'catchingUp' || asked.type !== 'remove') return undefined
@@ -75,8 +76,8 @@ export function repeatChange({ state }: Core, id: number, origin: NodeId): void 
 }
 
 /**
- * Cancels the pending change of `origin`, even from an earlier boot, because a node has only one request outstanding at
- * a time.
+ * Cancels the pending membership change requested by the node `origin`, even if it was requested before that node
+ * restarted. Called on a new request, because a node has only one outstanding at a time.
  */
 export function supersedeChange(core: Core, origin: NodeId): void {
   const { change } = core.state
@@ -115,15 +116,17 @@ export function continueMembership(core: Core): boolean {
   const isCommitted = rules.isConfigurationCommitted(index, state.commitIndex)
   if (!isCommitted || !rules.mayChangeMembers(state.commitIndex, state.termFirstIndex)) return false
   const isLeaving = rules.mustDepart(isVoter(state.quorum, options.id))
-  // The target of the leadership transfer has the whole log. If the log grew now, the target could not win.
+  // Append nothing once TimeoutNow has been sent. If the log grew now, the target of the leadership transfer would lack
+  // entries and could not win.
   if (!isLeaving && state.transfer !== null && state.transfer.toldAt !== null) return false
   if (configuration.votersOutgoing.length > 0) {
     appendConfiguration(core, { members: configuration.members, votersOutgoing: [] })
     return false
   }
   dropRemovedPeers(core)
-  // Automatic step: bind each member to the store that acknowledged entries, before any further change relies on that
-  // member. A departing leader leaves this to its successor, because the transfer target must have its whole log.
+  // Record each member's store id (the identity of its disk) in the configuration before any further membership change
+  // relies on that member. A leader that is being removed leaves this to its successor, because appending an entry
+  // would leave the target of its leadership transfer behind.
   if (!isLeaving && boundToStores(core, configuration) !== configuration) appendConfiguration(core, configuration)
   else if (state.change !== null) continueChange(core, state.change, configuration)
   else if (!isLeaving && state.departingSince === null) raiseStateVersion(core, configuration)
@@ -149,8 +152,8 @@ function raiseStateVersion(core: Core, current: Configuration): void {
 function dropAbandonedChange(core: Core): void {
   const { state, options } = core
   const { change } = state
-  // Changes from local clients have their own deadlines. Time during which this node was stalled doesn't count as peer
-  // silence.
+  // Skip membership changes from local clients, which have their own deadlines. Time during which this leader was
+  // stalled doesn't count as silence of the requesting node.
   if (change === null || change.origin === null || change.phase === 'voting') return
   const silentMs = state.now - Math.max(change.askedAt, state.quorumCheckSince)
   if (silentMs < ABANDONED_TIMEOUTS * options.electionTimeoutMs) return

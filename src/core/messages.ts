@@ -60,9 +60,9 @@ export interface AppendEntries {
   readonly type: 'appendEntries'
   readonly term: Term
   /**
-   * Identifies the replication session, together with `term`; the receiver only echoes it. It is the index of the entry
-   * that added the receiver, or a number above every index once the receiver has reported an acknowledged entry as
-   * missing.
+   * Identifies the replication session, together with `term`, so that the leader can ignore stale responses; the
+   * receiver only echoes it. Normally the index of the entry that added the receiver to the cluster. If the receiver
+   * has lost acknowledged entries, it is a new number above every log index.
    */
   readonly addedAt: LogIndex
   readonly prevLogIndex: LogIndex
@@ -117,7 +117,8 @@ export interface Heartbeat {
   /** Latest `sentMs` that the leader received from this follower, by the follower's clock; -1 for none. */
   readonly echoMs: number
   /**
-   * The `boot` of the response that supplied `echoMs`; 0 for none. Needed because a monotonic clock resets on restart.
+   * The follower's boot number at the time of the `echoMs` reading; 0 for none. Needed because a monotonic clock resets
+   * on restart.
    */
   readonly echoBoot: number
   /** Time since a quorum last confirmed the leader, in ms (finite, non-negative, possibly fractional). */
@@ -138,8 +139,9 @@ export interface HeartbeatResponse {
   readonly addedAt: LogIndex
   readonly round: number
   /**
-   * The lower of `prevLogIndex` and the persisted index; -1 if `prevLogIndex` was not found; 0 if it was not checked.
-   * Never advances matchIndex.
+   * Result of checking the heartbeat's `prevLogIndex` against the follower's log: -1 if the entry was not found, 0 if
+   * it was not checked, and otherwise `prevLogIndex` capped at the follower's persisted index. The leader never
+   * advances matchIndex from it.
    */
   readonly index: LogIndex
   /** Send time by the follower's monotonic clock, in ms (finite, non-negative, possibly fractional). */
@@ -148,7 +150,7 @@ export interface HeartbeatResponse {
   readonly boot: number
   /** The `sentMs` of the acknowledged heartbeat, by the leader's clock. */
   readonly echoMs: number
-  /** Duration of the lease promise, in ms from the heartbeat's arrival; 0 for none. */
+  /** How long the follower promises not to elect another node, in ms from the heartbeat's arrival; 0 for no promise. */
   readonly leaseMs: number
 }
 
@@ -199,7 +201,7 @@ export interface ProposeRequest {
   readonly type: 'proposeRequest'
   /** Term of the intended leader. A node with no record of leading that term doesn't respond. */
   readonly term: Term
-  /** Boot number of the origin, used to ignore responses addressed to an earlier boot. */
+  /** Boot number of the forwarding node, which lets it ignore responses to requests that it sent before a restart. */
   readonly boot: number
   /** Sequence number, incremented for each request within one boot. */
   readonly number: number
@@ -318,7 +320,10 @@ export interface DigestRequest {
   readonly type: 'digestRequest'
   readonly term: Term
   readonly index: LogIndex
-  /** The index at which a majority had a different state from the receiver; 0 if none. */
+  /**
+   * Log index at which an earlier digest comparison found that the receiver's state differs from the majority's; 0 if
+   * none.
+   */
   readonly outvotedAt: LogIndex
 }
 
@@ -440,8 +445,8 @@ export interface AppendRange {
 }
 
 /**
- * An outgoing item in an Output: a message, or a range for the driver to fill. Snapshots are requested with
- * `SendSnapshot` instead.
+ * An outgoing item in an Output: a message, or a range of log indexes for which the driver loads the entries and sends
+ * an AppendEntries. Snapshots are requested with `SendSnapshot` instead.
  */
 export type OutboundMessage = Exclude<Message, AppendEntries | InstallSnapshot> | AppendRange
 

@@ -140,7 +140,10 @@ export interface RoleChange {
 export class Output {
   append: Append | undefined
   hardState: HardState | undefined
-  /** This node's longest lease promise, in ms, to persist with its identity. Echoed in PersistedEvent. */
+  /**
+   * Longest duration for which this node has promised a leader not to vote, in ms. The driver persists it with the
+   * store's identity and echoes it in PersistedEvent.
+   */
   leasePromiseMs: number | undefined
   /** Messages that may be sent immediately, in this order. */
   readonly messages: Envelope[] = []
@@ -179,7 +182,7 @@ export class Output {
   isFounded: boolean = false
   /** The currently known leader; undefined if unchanged. */
   leader: { readonly id: NodeId | null; readonly term: Term } | undefined
-  /** How far log time jumped to catch up with this leader's wall clock, in ms. */
+  /** How far log time (the clock in entry timestamps) jumped to catch up with this leader's wall clock, in ms. */
   logTimeJumpMs: number | undefined
   /** Latest time for the next tick, in ms of the event clock. */
   deadline: number = Number.POSITIVE_INFINITY
@@ -188,7 +191,7 @@ export class Output {
    * `step` gives it its own Output, which the driver must process before the next event.
    */
   endsBatch: boolean = false
-  /** The positions in `messages` of each peer's last range and heartbeat. */
+  /** For each peer, the positions in `messages` of the last AppendRange and of the heartbeat queued for it. */
   #lastRanges: Map<NodeId, number> | undefined
   #heartbeats: Map<NodeId, number> | undefined
 
@@ -265,7 +268,7 @@ export class Output {
     this.commitIndex = index
   }
 
-  /** Sets the lease promise to persist, keeping the longest in the batch. */
+  /** Sets the promised lease duration that the driver must persist. If a batch sets several, the longest is kept. */
   setLeasePromise(leaseMs: number): void {
     this.leasePromiseMs = Math.max(this.leasePromiseMs ?? 0, leaseMs)
   }

@@ -8,7 +8,8 @@ import type { LogIndex } from './types.js'
 /** Entries that a peer acknowledged and later lost because its disk was rolled back. Immutable. */
 export interface LostEntries {
   /**
-   * First lost index. The loss may start earlier if the peer's old log ends with entries that have since been replaced.
+   * Index of the first entry known to be lost. Earlier entries may be lost too, if the peer's rolled-back log ends with
+   * entries that a leader has since overwritten.
    */
   readonly firstIndex: LogIndex
   readonly lastIndex: LogIndex
@@ -17,7 +18,8 @@ export interface LostEntries {
 }
 
 /**
- * A rejected append: the peer was probed at `askedIndex`, and its log matches the leader's up to `heldIndex` at most.
+ * A rejected AppendEntries: its prevLogIndex was `askedIndex`, and the peer's log matches the leader's no further than
+ * `heldIndex`.
  */
 export interface AppendRejection {
   readonly askedIndex: LogIndex
@@ -37,9 +39,15 @@ export interface Progress {
    * entry as missing.
    */
   session: number
-  /** The leader's last index when matchIndex last advanced. Any probe of a higher index was sent after that. */
+  /**
+   * The leader's last log index when this peer's matchIndex last advanced. An AppendEntries with a higher prevLogIndex
+   * must have been sent after that moment.
+   */
   lastIndexAtMatch: LogIndex
-  /** The former matchIndex that the peer reported as missing, until the loss is confirmed or ruled out; otherwise 0. */
+  /**
+   * If the peer reported an acknowledged entry as missing, its matchIndex at that time. Reset to 0 once the loss is
+   * confirmed or ruled out.
+   */
   deniedIndex: LogIndex
   /** The peer's latest loss of entries that this leader has seen; null for none. */
   lostEntries: LostEntries | null
@@ -65,23 +73,23 @@ export interface Progress {
    */
   waitingSince: number
   /**
-   * Time since which the peer has responded to heartbeats without acknowledging any missing entries, in ms; otherwise
-   * null.
+   * Time, in ms, since which the peer has been responding to heartbeats but acknowledging none of the entries that it
+   * lacks. Null if the peer is not stuck in this way.
    */
   stuckSince: number | null
-  /**
-   * Latest time since `stuckSince` at which entries sent to the peer were found to be lost, in ms; null if none were.
-   */
+  /** When entries sent to this peer were last found to be lost, in ms; null if none were lost since `stuckSince`. */
   lostAt: number | null
   /** Time of the last response from the peer in this term, in ms; null if there was none. */
   contactAt: number | null
   /** Send time of the latest heartbeat that the peer acknowledged in this term. */
   confirmedAt: number
-  /** Expiry of the peer's lease promise, by this leader's clock. */
+  /** Time until which the peer has promised not to elect another node, by this leader's clock. */
   promisedUntil: number
   /** Latest ReadIndex round that the peer confirmed. */
   confirmedRound: number
-  /** Latest `sentMs` received from the peer, and the boot number that it came with; -1 and 0 for none. */
+  /**
+   * The clock reading (`sentMs`) and boot number in the peer's latest heartbeat response; -1 and 0 if there was none.
+   */
   peerSentMs: number
   peerBoot: number
   /** The peer's store id at its first acknowledgement. Undefined before that, or if it reported none. */
@@ -148,8 +156,8 @@ export function becomeProbe(progress: Progress, nextIndex: LogIndex): void {
 }
 
 /**
- * Switches to the `snapshot` state if the peer's next entry has been compacted. `nextIndex` then stays at or below
- * `baseIndex`.
+ * Switches the peer to the `snapshot` state if the next entry that it needs has been compacted. In that state,
+ * `nextIndex` stays at or below `baseIndex`, the last compacted index.
  */
 export function needSnapshot(progress: Progress, baseIndex: LogIndex): void {
   if (progress.nextIndex > baseIndex) return
@@ -159,8 +167,9 @@ export function needSnapshot(progress: Progress, baseIndex: LogIndex): void {
 }
 
 /**
- * Restarts probing because messages in flight may be lost. From `replicate`, it restarts after matchIndex. A probe
- * keeps its position, because matchIndex may still be 0 and the whole log would be sent again.
+ * Restarts probing a peer, because messages in flight may have been lost. A peer in the `replicate` state restarts just
+ * after its matchIndex. A peer already in `probe` keeps its nextIndex, because its matchIndex may still be 0, and the
+ * whole log would then be resent.
  */
 export function restartProbe(progress: Progress): void {
   becomeProbe(progress, progress.state === 'replicate' ? progress.matchIndex + 1 : progress.nextIndex)
@@ -173,8 +182,8 @@ interface WindowOptions {
 }
 
 /**
- * Returns whether the window allows another range at `now`. After `busy`, the window starts small, because a full one
- * would be rejected again.
+ * Returns whether flow control allows sending the peer another batch of entries at `now`. After a `busy` response, only
+ * a few batches may be in flight at first, because a full window would be rejected again.
  */
 export function maySend(progress: Progress, now: number, options: WindowOptions): boolean {
   if (progress.state === 'snapshot') return false
@@ -183,7 +192,10 @@ export function maySend(progress: Progress, now: number, options: WindowOptions)
   return progress.inflight.length < Math.min(2 ** intervals, options.inflightMessages)
 }
 
-/** Records that a range up to `last` was sent. `joined` means that it was merged into the previous range. */
+/**
+ * Records that entries up to index `last` were sent to the peer. `joined` means that they were merged into the previous
+ * message.
+ */
 export function sentRange(progress: Progress, last: LogIndex, joined: boolean): void {
   assert(last >= progress.nextIndex, 'range up to % begins at %', last, progress.nextIndex)
   if (progress.state === 'probe') {

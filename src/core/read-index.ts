@@ -58,8 +58,8 @@ export function handleReadIndexRequest(core: Core, from: NodeId, message: ReadIn
 }
 
 /**
- * Handles the leader's response to a forwarded read. Ignored if it is for an earlier boot, or the read has since been
- * restarted (H65, H66).
+ * Handles the leader's response to a forwarded read. Ignored if the read was sent before this node restarted, or has
+ * since been retried with a new id (H65, H66).
  */
 export function handleReadIndexResponse(core: Core, message: ReadIndexResponse): void {
   const { state, options, output } = core
@@ -140,14 +140,15 @@ export function observeFreshness(state: CoreState, at: number, commitIndex: LogI
 }
 
 /**
- * Preserves freshness when a leader steps down. Its committed state is as fresh as its last quorum confirmation,
- * because no other node can have committed anything before then. Call it before `progress` is cleared.
+ * Records how fresh a leader's state is when it steps down, for reads with a staleness bound. No other node can have
+ * committed anything before a quorum last confirmed this leader, so its commit index was current at that time. Call
+ * this before `progress` is cleared.
  */
 export function keepLeaderFreshness(core: Core): void {
   const { state } = core
   const confirmedAt = quorumConfirmedAt(core)
   if (confirmedAt === Number.NEGATIVE_INFINITY || state.commitIndex < state.termFirstIndex) return
-  // Any pending observation from this node's time as a follower is older.
+  // Discard any pending freshness record from when this node was a follower, because the one recorded next is newer.
   state.freshPending = null
   observeFreshness(state, confirmedAt, state.commitIndex)
 }
@@ -160,7 +161,10 @@ export function freshness(state: CoreView, now: number): number {
   return state.role === 'leader' ? leaderFreshness(state, now) : now - state.freshAt
 }
 
-/** Advances `freshAt` once the pending commit index has been applied. */
+/**
+ * Advances `freshAt` (when the local state was last known to be up to date) once the commit index in `freshPending` has
+ * been applied.
+ */
 export function settleFreshness(state: CoreState): void {
   if (state.freshPending === null || state.lastApplied < state.freshPending.commitIndex) return
   state.freshAt = Math.max(state.freshAt, state.freshPending.at)

@@ -1,5 +1,5 @@
-// Applies new timings and limits to a running core, without affecting membership. Timers restart, so that a silence
-// that the old timings allowed isn't measured against the new ones.
+// Applies new timings and limits to a running core, without affecting membership. Timers restart, so that a gap between
+// heartbeats that was normal under the old timings doesn't trigger a new, shorter timeout.
 import { assert } from './assert.js'
 import type { Core } from './core.js'
 import type { ReconfigureEvent } from './event.js'

@@ -1,5 +1,5 @@
-// Role transitions (figure 4). A change of role or term ends the batch and restarts pending reads. Only this file
-// changes currentTerm and votedFor together.
+// Role transitions (figure 4). A change of role or term ends the current batch of events and makes pending reads retry.
+// Only this file changes currentTerm and votedFor together.
 import { assert } from './assert.js'
 import { findMember, peersOf } from './configuration.js'
 import { type Core, currentConfiguration, isPromotable } from './core.js'

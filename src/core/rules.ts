@@ -7,7 +7,7 @@ import type { LogEntry, LogIndex, NodeId, SnapshotMeta, Term } from './types.js'
 /** Maximum backoff between leadership transfers caused by slow writes, in ms; `storageStallMs` if that is longer. */
 export const MAX_STALL_PATIENCE_MS = 60_000
 
-/** How long a leader's wall clock must run without a jump before log time follows it, in ms. */
+/** How long a leader's wall clock must run without a jump before entry timestamps follow it, in ms. */
 const WALL_CLOCK_TRIAL_MS = 300_000
 
 export interface Rules {
@@ -22,8 +22,8 @@ export interface Rules {
     known: { index: LogIndex; term: Term },
   ): boolean
   /**
-   * Returns the vote to record when following the current leader. A rolled-back disk may have lost the node's vote
-   * (H131).
+   * Returns the `votedFor` that a follower of the current leader records: its existing vote, or else the leader. This
+   * prevents a second vote in the term if a disk rollback erased the first (H131).
    */
   voteOfFollower(votedFor: NodeId | null, leader: NodeId): NodeId | null
   /** Returns whether a heartbeat response reports an acknowledged entry as missing (H131). */
@@ -72,8 +72,8 @@ export interface Rules {
   /** Returns whether a leader's state machine has been stalled long enough to offer leadership to other voters. */
   isStuck(stuckMs: number, patienceMs: number): boolean
   /**
-   * Returns whether a leader considers a peer cut off from entries, given how long the peer had been stuck when some
-   * were lost (H132).
+   * Returns whether the leader concludes that its entries can't reach a peer. `lostAfterMs` is how long the peer had
+   * gone without acknowledging entries when some were lost (H132).
    */
   isCutOffFromEntries(lostAfterMs: number, patienceMs: number): boolean
   /**
@@ -105,13 +105,13 @@ export interface Rules {
   /** Thesis §6.4.1: a lease starts when the leader sent the heartbeat, never when the response arrived (H68). */
   leaseBegins(sentMs: number, receivedMs: number): number
   /**
-   * Returns whether this gain of the wall clock over the monotonic clock indicates a suspended machine or a clock
-   * adjustment (H117).
+   * Returns whether the wall clock advanced so much more than the monotonic clock (by `gainedMs`) that the machine must
+   * have been suspended or its clock adjusted (H117).
    */
   isClockJump(gainedMs: number): boolean
   /**
-   * Returns whether the wall clock has been steady long enough for log time to follow it. A clock that jumped may jump
-   * back (H127).
+   * Returns whether the wall clock has run without a jump long enough for entry timestamps to follow it. A clock that
+   * has just jumped may jump back (H127).
    */
   isWallClockTried(steadyMs: number): boolean
   /**
@@ -144,7 +144,7 @@ export const RULES: Rules = Object.freeze({
   },
   hasWon: hasQuorum,
   firstNewEntry(entries: readonly LogEntry[], log: LogTrail): number {
-    // Everything below the base is committed, and therefore identical.
+    // Skip entries that this node has compacted. They are committed, so they can't conflict with the leader's.
     return entries.findIndex((entry) => entry.index > log.baseIndex && termAt(log, entry.index) !== entry.term)
   },
   followerCommit(leaderCommit: LogIndex, lastVerified: LogIndex): LogIndex {

@@ -7,7 +7,7 @@ import type { AppendRange, OutboundMessage } from './messages.js'
 import type { CoreState } from './state.js'
 import type { NodeId } from './types.js'
 
-/** Queues a message, either for immediate sending or until pending writes are durable. */
+/** Queues a message, to be sent either immediately or once all pending writes are durable. */
 export function send(core: Core, to: NodeId, message: OutboundMessage): void {
   const slot =
     isHardStateDurableEnough(core.state) && !requiresDurability(message) ? 'messages' : 'messagesAfterPersist'

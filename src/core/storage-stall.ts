@@ -10,8 +10,8 @@ import { beginTransfer, mostUpToDate } from './transfer.js'
 import type { NodeId } from './types.js'
 
 /**
- * The disk counts as healthy after this multiple of the backoff without a stalled write. One timely write could be
- * luck.
+ * The disk counts as healthy again once no write has stalled for this multiple of the current leadership transfer
+ * backoff. A single timely write could be luck.
  */
 const HEALTHY_AFTER_FACTOR = 10
 
@@ -34,8 +34,8 @@ export function recordWriteCompleted(state: CoreState): void {
 }
 
 /**
- * Transfers leadership if a write has been stalled long enough. Runs every heartbeat round, because a voter may have
- * moved ahead, or the last successor may have lost.
+ * Transfers leadership if a log write has been stalled long enough. Runs every heartbeat round, because a voter may
+ * since have persisted more than this leader, or the last transfer's target may have lost its election.
  */
 export function checkStorageStall(core: Core): void {
   const { state, rules } = core
@@ -68,13 +68,13 @@ export function successorOf({ state, options, rules }: SuccessorContext): NodeId
       return state.quorum.incoming.includes(id) && rules.isAheadOfStall(matchIndex, state.persistedIndex)
     })
     .map(([id]) => id)
-  // Prefer a different successor than last time: that one didn't take over, or leadership came back to this stalled
-  // node.
+  // Prefer a different target than in the last leadership transfer: that voter didn't take over, or leadership came
+  // back to this stalled node.
   const others = ahead.filter((id) => id !== state.storageStall.handedOverTo)
   return mostUpToDate({ state, options }, others.length > 0 ? others : ahead)
 }
 
-/** The inputs for choosing a successor. */
+/** The inputs for choosing the voter to which a leader with a stalled disk transfers leadership. */
 interface SuccessorContext {
   readonly state: CoreView
   readonly options: Pick<Core['options'], 'id' | 'electionTimeoutMs'>

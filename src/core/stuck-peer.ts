@@ -1,4 +1,5 @@
-// Tracks peers that acknowledge no entries. `large-messages.ts` acts on this information.
+// Tracks stuck peers: those that respond to heartbeats but acknowledge no entries. `large-messages.ts` uses this to
+// detect a network that drops large messages.
 import type { Core } from './core.js'
 import type { Progress } from './progress.js'
 
@@ -9,16 +10,16 @@ export function clearStuck(progress: Progress): void {
 }
 
 /**
- * Records that entries sent to a stuck peer were lost: it rejected a later append for lack of them, or the connection
- * closed.
+ * Records that entries were lost on the way to a peer that has stopped acknowledging them. A loss is detected when the
+ * peer rejects a later AppendEntries because it lacks them, or when the connection closes.
  */
 export function recordLoss({ state }: Core, progress: Progress): void {
   if (progress.stuckSince !== null) progress.lostAt = state.now
 }
 
 /**
- * Returns whether the next probe should be empty. A large probe that is dropped gets no response, so the loss would
- * never be detected.
+ * Returns whether the next AppendEntries probe should carry no entries. If the network drops large messages, a probe
+ * with entries would get no response, so the leader would never learn that entries were lost.
  */
 export function shouldProbeEmpty({ state, options }: Core, { stuckSince }: Progress): boolean {
   return stuckSince !== null && state.now - stuckSince >= options.electionTimeoutMs

@@ -50,8 +50,8 @@ export function continueTransfer(core: Core): void {
   }
   const isEscape = transfer.kind === 'escape'
   if (!isEscape && !rules.isCaughtUp(progress.matchIndex, state.log.lastIndex)) return
-  // Clients are waiting for this leader's entries. A removed leader would never learn of their commit, so commit them
-  // first.
+  // A leader that has been removed commits all its entries before it hands over. Its clients are waiting for them, and
+  // it would never learn of a commit by the next leader.
   if (!isEscape && !isVoter(state.quorum, options.id) && state.commitIndex < state.log.lastIndex) return
   if (transfer.toldAt !== null && transfer.kind === 'offer') return
   if (transfer.toldAt !== null && state.now - transfer.toldAt < options.heartbeatIntervalMs) return
@@ -81,13 +81,17 @@ export function transferBeforeLeaving(core: Core): boolean {
 export function checkTransferTimer(core: Core): void {
   const { state, options, rules } = core
   if (state.transfer === null) return
-  // Use the same sum as the tick's deadline. A floating-point difference could round to slightly less than a timeout.
+  // Compare with the exact deadline that scheduled this tick. Subtracting the start time could round to slightly less
+  // than an election timeout and miss the expiry.
   const isDue = state.now >= transferDeadline(core)
   const sinceStartMs = isDue ? options.electionTimeoutMs : state.now - state.transfer.startedAt
   if (rules.isTransferOver(sinceStartMs, options.electionTimeoutMs)) endTransfer(core, 'timeout')
 }
 
-/** Aborts the transfer if the target closed its connection, which means that it was stopped or killed. */
+/**
+ * Aborts the leadership transfer if its target closed the connection, which means that the target was stopped or
+ * killed.
+ */
 export function onTargetReset(core: Core, peer: NodeId): void {
   if (core.state.transfer?.to === peer) endTransfer(core, 'unreachable')
 }

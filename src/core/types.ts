@@ -67,9 +67,15 @@ export interface LogEntry {
   readonly index: LogIndex
   /** Term of the leader that appended the entry. */
   readonly term: Term
-  /** `noop` is the first entry of each leader, or carries filler data to test the network; `configuration` changes the members. */
+  /**
+   * The entry type. A `noop` starts each leader's term, or carries filler data to test whether large messages arrive. A
+   * `configuration` changes the members.
+   */
   readonly type: ProposedType | 'noop' | 'configuration'
-  /** Log time at append, which tracks the leader's wall clock, in ms since 1970. Never decreases along the log. */
+  /**
+   * When the entry was appended, in ms since 1970. This clock, called log time, tracks the leader's wall clock but
+   * never decreases along the log.
+   */
   readonly timestamp: number
   /** The payload: an encoded command, or other data depending on `type`. */
   readonly data: Uint8Array
@@ -81,7 +87,9 @@ export interface SnapshotMeta {
   readonly lastIncludedIndex: LogIndex
   /** Term of the entry at `lastIncludedIndex`. */
   readonly lastIncludedTerm: Term
-  /** Timestamp of the entry at `lastIncludedIndex`. Log time continues from it when the log is empty. */
+  /**
+   * Timestamp of the entry at `lastIncludedIndex`. If the log is empty, the timestamps of new entries continue from it.
+   */
   readonly lastIncludedTimestamp: number
   /** The members as of `lastIncludedIndex`. */
   readonly configuration: Configuration

@@ -20,7 +20,7 @@ export interface StoreIdentity {
    * seconds if that is larger.
    */
   readonly bootCount: number
-  /** Longest lease ever promised, ms. */
+  /** Longest duration for which this node has ever promised not to vote during a leader's lease, in ms. */
   readonly leasePromiseMs: number
   /**
    * Id of the node that first used this store. A different node using the store could vote a second time in the same

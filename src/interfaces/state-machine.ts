@@ -9,7 +9,10 @@ export interface ApplyContext {
   readonly index: LogIndex
   /** Term of the leader that appended the entry. */
   readonly term: Term
-  /** Log time at append, ms since 1970, never decreasing along the log: the only clock that `apply` may read. */
+  /**
+   * The entry's timestamp, in ms since 1970. It is set by the leader and never decreases along the log. This is the
+   * only clock that `apply` may read.
+   */
   readonly timestamp: number
   /**
    * State machine version to apply the entry with, the same on every node; see `StateMachine.version`. The node always
@@ -62,9 +65,9 @@ export interface StateMachine<Command = Uint8Array, Result = unknown> {
    */
   readonly version?: number | undefined
   /**
-   * The version that the current state requires, at most `version`. Keep it lower until a command needs the newer
-   * version, so that you can still roll back to the older program. It is read after each batch of entries, must depend
-   * only on the state, and must never decrease.
+   * The state machine version that the current state requires, at most `version`. Keep it below `version` until a
+   * command needs the newer behaviour, so that you can still roll back to the older program. It is read after each
+   * batch of entries, must depend only on the state, and must never decrease.
    * @defaultValue `version`
    */
   readonly wantedVersion?: number | undefined
@@ -77,8 +80,9 @@ export interface StateMachine<Command = Uint8Array, Result = unknown> {
    */
   digest?(context: { readonly version: number }): string | Promise<string>
   /**
-   * Streams the state as of the call. `apply` waits until a returned promise resolves, and continues while the chunks
-   * are pulled. The first chunk is pulled in the same turn in which the iterable arrives.
+   * Streams a snapshot of the state at the time of the call. If this returns a promise, no commands are applied until
+   * it resolves. Commands are applied again while the chunks are read. The first chunk is requested as soon as the
+   * iterable is available, in the same event loop turn.
    */
   snapshot(context: SnapshotContext): AsyncIterable<Uint8Array> | Promise<AsyncIterable<Uint8Array>>
   /** Replaces the whole state. On rejection the old state must be intact. */

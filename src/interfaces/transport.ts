@@ -53,9 +53,8 @@ export interface Transport {
    */
   readonly address?: string | undefined
   /**
-   * Explains why no node could ever be dialled at an address, as the end of a sentence that begins "the address … ";
-   * null if the address is valid. Called before an address enters a configuration. Without this method every address is
-   * accepted.
+   * Returns why `address` can never be dialled, or null if it is valid. The text must complete the sentence "the
+   * address … ". Called before an address enters a configuration. Without this method every address is accepted.
    */
   addressProblem?(address: string): string | null
   /** Starts listening. Called once. Rejects if the transport can't listen. */
@@ -79,10 +78,10 @@ export interface Transport {
    */
   answersAt?(id: NodeId, address: string): Promise<boolean>
   /**
-   * Identifies the node at `address` by its hello, without carrying messages. Rejects with a human-readable reason if
-   * there is no response or either side refuses the other; the text includes the refusal's code. A node needs this to
-   * join a cluster when it knows only an address. It must also work if the remote node has this node's id, because that
-   * is how a clone finds its original.
+   * Resolves to the id of the node at `address`, taken from its handshake; no messages are exchanged. Rejects with a
+   * human-readable reason if there is no response or either side refuses the other; the text includes the refusal's
+   * code. A node needs this to join a cluster when it knows only an address. It must also work if the remote node has
+   * this node's id, because a node started from a cloned disk uses it to detect that the original is still running.
    */
   whoIsAt?(address: string): Promise<NodeId>
   /**

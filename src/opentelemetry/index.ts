@@ -18,7 +18,7 @@ export interface OpenTelemetryOptions {
 }
 
 const KEYS = ['tracer', 'perMessage']
-/** https://www.w3.org/TR/trace-context/#traceparent-header */
+/** The format of a W3C `traceparent` header: https://www.w3.org/TR/trace-context/#traceparent-header */
 const TRACEPARENT = /^00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})$/
 const UNRECORDED: { end(): void } = Object.freeze({ end: () => undefined })
 
@@ -68,8 +68,8 @@ function isUnsampled(parentContext: Context): boolean {
 }
 
 /**
- * Resolves a carrier to a parent context. Caches the last one, because the stages of a proposal are created
- * consecutively under the same parent.
+ * Converts a `traceparent` string (the carrier) to a parent context. Caches the last result, because the spans of one
+ * proposal are created consecutively under the same parent.
  */
 class Parents {
   #carrier = ''

@@ -59,7 +59,7 @@ const HISTOGRAMS: readonly Kind[] = [
 interface RegisteredMetric<Metric> {
   readonly metric: Metric
   readonly kind: Kind
-  /** Label values seen so far. */
+  /** The values seen so far for this metric's own label. */
   readonly values: Set<string>
 }
 
@@ -98,7 +98,7 @@ export class EventMetrics {
       if (kind.label !== 'peer') continue
       for (const peer of values) {
         if (!peers.includes(peer)) metric.remove({ ...labels, peer })
-        // Drop unused names, which would pile up if processes keep joining under new ones.
+        // Drop peer ids that no node lists any more. They would pile up if processes keep joining under new ids.
         if (!listed.has(peer)) values.delete(peer)
       }
       for (const peer of peers) this.count(kind.name, 0, { ...labels, peer })

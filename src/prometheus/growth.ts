@@ -6,7 +6,10 @@ import type { LogIndex } from '../core/types.js'
 export class Growth {
   #top: LogIndex = 0
 
-  /** Skips ahead to `index` without counting, for entries that existed at startup or arrived in a snapshot. */
+  /**
+   * Moves the baseline to `index` without increasing the counter. Used for entries that existed at startup or arrived
+   * in a snapshot.
+   */
   skipTo(index: LogIndex): void {
     this.#top = Math.max(this.#top, index)
   }

@@ -32,7 +32,7 @@ export function prometheusInstrumentation(options: PrometheusOptions = {}): Inst
   checkMethods('register', register, ['registerMetric', 'getSingleMetric'])
   const own = checkLabels(labels)
   const metrics = metricsIn(register, Object.keys(own).sort())
-  // A node's transport is reported right after the node itself.
+  // The `[INTERNALS]` hook receives a node's transport right after `attach`, so it belongs to the node attached last.
   let attached: { transport: object | null } = { transport: null }
   const instrumentation: Instrumentation & { readonly [INTERNALS]: (parts: { transport: object }) => void } = {
     name: 'prometheus',

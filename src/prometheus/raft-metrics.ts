@@ -20,7 +20,10 @@ interface Watched {
   readonly commits: Growth
 }
 
-/** Shared with other releases in the same process, through `processWide`. They call its public members by name. */
+/**
+ * The Prometheus metrics of one registry. Other versions of this library in the same process may share the instance
+ * through `processWide`, so don't rename its public members.
+ */
 export class RaftMetrics {
   readonly labelNames: readonly string[]
   /** The metrics that nodes push as events happen. */
@@ -34,7 +37,11 @@ export class RaftMetrics {
   readonly #snapshots: Counter
   readonly #grown: readonly Counter[]
 
-  /** @param labelNames - the user's labels. @throws Error when the registry has other metrics with these names */
+  /**
+   * Creates the metrics in the registry.
+   * @param labelNames - the names of the user's labels.
+   * @throws Error when the registry already has other metrics with the same names
+   */
   constructor(register: AnyRegistry, labelNames: readonly string[]) {
     this.#registers = [register]
     this.labelNames = labelNames
@@ -99,8 +106,8 @@ export class RaftMetrics {
       this.told.setPeers(key, labels, peers)
     })
     node.once('configuration', () => {
-      // With a non-empty log, this event fires at startup, before any leader is known. Don't count the existing
-      // entries.
+      // If the log isn't empty, the first `configuration` event fires at startup, before any leader is known. Don't
+      // count the entries that already exist then.
       const { leader, lastIndex } = node.status()
       if (leader !== null) return
       entries.skipTo(lastIndex)

@@ -3,11 +3,12 @@ import { Sha256 } from '../codec/sha256.js'
 import { isThenable } from '../node/platform/promises.js'
 import type { Part } from './part.js'
 
-/** The limit documented for `StateMachine.digest`. */
+/** Maximum length of a digest, as documented for `StateMachine.digest`. */
 const MAX_CHARACTERS = 256
 
 export function combinedDigest(parts: readonly Part[]): string | Promise<string> {
-  // Omit new parts, because an older program may not have them.
+  // Leave out parts (sub-state machines) that are newly added and still unused, because members that run an older
+  // program may not have them.
   const digests = parts.flatMap((part) => (part.isNew || part.machine.digest === undefined ? [] : [digestOf(part)]))
   return digests.some(isThenable)
     ? Promise.all(digests.map((each) => Promise.resolve(each))).then(joined)

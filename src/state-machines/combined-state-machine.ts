@@ -20,7 +20,9 @@ import { Part } from './part.js'
 import { restoreParts } from './restore-parts.js'
 import { takeSnapshot } from './take-snapshot.js'
 
-/** The active version until a cluster's first leader learns which version its members support. */
+/**
+ * The state machine version that a new cluster uses until its first leader learns which version all members support.
+ */
 const FIRST_VERSION = 1
 
 export class CombinedStateMachine<Parts extends StateMachineParts> implements Combined<Parts> {
@@ -36,7 +38,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     configuration: { members: [], votersOutgoing: [] },
     configurationIndex: 0,
   }
-  /** The context of the last command since `#meta`. */
+  /** The context of the last command applied since startup or the last snapshot restore; null if there was none. */
   #applied: ApplyContext | null = null
 
   constructor(parts: Parts) {
@@ -72,8 +74,8 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
   }
 
   /**
-   * Rejects commands that some member couldn't apply, and requests newer part versions as soon as every member supports
-   * them.
+   * Rejects a command that some member's program couldn't apply. Once every member supports newer versions of the parts
+   * (sub-state machines), adds those versions to the command to activate them.
    */
   beforePropose(given: CombinedCommand<Parts>, { version }: { readonly version: number }): CombinedCommand<Parts> {
     checkKeys(given, ['part', 'command', 'versions'], 'field of a command')
@@ -111,7 +113,10 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     this.#applied = null
   }
 
-  /** @throws RaftError RAFT_VERSION before anything is applied */
+  /**
+   * Returns the part (sub-state machine) that a command is addressed to.
+   * @throws RaftError RAFT_VERSION if this program has no such part, before anything is applied
+   */
   #partIn(given: Pick<PartCommand, 'part'> | null | undefined, index: LogIndex): Part {
     const part = this.#parts.get(given?.part ?? '')
     if (part !== undefined) return part
@@ -123,7 +128,7 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     )
   }
 
-  /** Whether any part wants a newer version than its active one. */
+  /** Whether any part (sub-state machine) requests an upgrade to a newer version than its active one. */
   #mayRaise(): boolean {
     for (const { version, wantedVersion } of this.#parts.values()) if (version < wantedVersion) return true
     return false
@@ -133,7 +138,10 @@ export class CombinedStateMachine<Parts extends StateMachineParts> implements Co
     return Object.fromEntries([...this.#parts].map(([name, { wantedVersion }]) => [name, wantedVersion]))
   }
 
-  /** @throws RaftError RAFT_VERSION before anything is applied */
+  /**
+   * Activates the part versions that a command requests.
+   * @throws RaftError RAFT_VERSION if this program doesn't support them, before anything is applied
+   */
   #raise(versions: Readonly<Record<string, number>>, index: LogIndex): void {
     for (const [name, version] of Object.entries(versions)) this.#partIn({ part: name }, index).raise(version, index)
   }

@@ -1,7 +1,7 @@
 // Named items ordered by expiry time, for callers that remove them one by one.
 import { type DueTotals, DueTree } from './due-tree.js'
 
-/** Subtree totals that consist only of the item count. */
+/** Totals for a `DueTree` that track only the number of items in each subtree. */
 export class ItemCount implements DueTotals<ItemCount> {
   keys: number
 

@@ -1,5 +1,6 @@
-// Advances log time when there are no writes: the leader proposes a tick when something is due. Followers never do, and while nothing can
-// expire there are no ticks. A late or lost tick only delays an expiry, because log time alone decides what has expired.
+// Makes items expire when there are no writes. Only the timestamp of a log entry can expire an item, so the leader
+// proposes a tick (a command that just carries a timestamp) when an item is due. Followers never propose ticks, and
+// there are none while nothing can expire. A late or lost tick only delays an expiry.
 import type { Clock, Timer } from '../interfaces/clock.js'
 import { systemClock } from '../node/platform/system-clock.js'
 import type { AnyRaftNode } from '../node/raft-node.js'
@@ -18,15 +19,18 @@ export interface DueTickerOptions {
   readonly nextDue: () => number | null
   /** Timestamp of the last entry that the state machine has applied. */
   readonly logTime: () => number
-  /** Proposes a command that only advances log time. It may fail: the next tick has the same effect. */
+  /**
+   * Proposes a tick: a command whose only purpose is to add an entry with a current timestamp. It may fail, because the
+   * next tick has the same effect.
+   */
   readonly tick: () => Promise<unknown>
   /** The clock of the node, for tests. @defaultValue the platform's clock */
   readonly clock?: Clock | undefined
 }
 
 /**
- * Makes sure that items expire on time, by log time, even when there are no writes. Create one for each node. Only the leader's ticker
- * proposes, and only when something is due.
+ * Makes items expire on time even when there are no writes, by proposing a command so that the log gets a current
+ * timestamp. Create one for each node. Only the leader's ticker proposes, and only when an item is due.
  */
 export class DueTicker {
   readonly #options: DueTickerOptions
@@ -56,21 +60,25 @@ export class DueTicker {
     this.#disarm()
   }
 
-  /** On a new leader, advances log time immediately, so that countdowns on all nodes start from a current value. */
+  /**
+   * On a new leader with items that can expire, proposes a tick immediately, so that every node computes remaining
+   * times from a current timestamp.
+   */
   #begin(): void {
     if (this.#nextDue() === null) this.#check()
     else void this.#tick()
   }
 
   #check(): void {
-    // Observe log time even if nothing is due. Observing it later would lose the time that passed in between.
+    // Record when the latest entry was applied, even if no item is due. If this were done later, the clock estimate
+    // would lag by the delay.
     this.#logClock.observe()
     if (this.#isTicking || this.#isStopped) return
     const next = this.#nextDue()
     if (next !== this.#armedFor) this.#arm(next, 0)
   }
 
-  /** Returns the next expiry time; null if there is none or this node isn't the leader. */
+  /** Returns when the next item expires; null if no item can expire or this node isn't the leader. */
   #nextDue(): number | null {
     return this.#options.node.isLeader ? this.#options.nextDue() : null
   }
@@ -91,7 +99,7 @@ export class DueTicker {
 
   #due(next: number): void {
     this.#disarm()
-    // Tick only when the item is due. An earlier tick would carry a timestamp that expires nothing.
+    // Propose a tick only once the item is due. An earlier tick's timestamp would be too early to expire it.
     if (next <= this.#logClock.now() || next <= this.#clock.wallTime()) void this.#tick()
     else this.#check()
   }
@@ -103,7 +111,7 @@ export class DueTicker {
     try {
       await this.#options.tick()
     } catch {
-      // Ignore the failure. Either a new leader ticks, or this node retries at its next check.
+      // Ignore a failed tick proposal. Either a new leader proposes the tick, or this node retries at its next check.
     }
     this.#isTicking = false
     this.#arm(this.#nextDue(), MIN_INTERVAL_MS)

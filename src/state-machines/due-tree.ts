@@ -1,10 +1,10 @@
-// Items ordered by expiry time: a tree keyed by the digits of that time and, within one millisecond, by the digits of the name's hash. Each
-// branch knows its totals. However many items are due, they are removed as a few branches, without visiting each one. The tree never
-// decides what has expired: log time does.
+// Items ordered by expiry time, in a radix tree keyed by the digits of that time and, within one millisecond, by the
+// digits of the name's hash. Each branch stores totals such as its item count. Due items are therefore removed as a few
+// whole branches, without visiting each item. The tree reads no clock: entry timestamps decide what has expired.
 
 /** Totals for a group of items, so that the whole group can be removed in one step. */
 export interface DueTotals<Self> {
-  /** The number of items. */
+  /** The number of items in the group. */
   readonly keys: number
   add(other: Self): void
   subtract(other: Self): void
@@ -16,9 +16,12 @@ export interface DueTreeOptions<Item, Totals extends DueTotals<Totals>> {
   readonly dueOf: (item: Item) => number
   /** A 32-bit hash that is the same on every node. */
   readonly hashOf: (name: string) => number
-  /** Creates totals for an empty group and for one item. */
+  /**
+   * Factories for the totals that each branch stores (such as the item count): `none` for an empty group, `of` for a
+   * single item.
+   */
   readonly totals: {
-    /** Totals of an empty group. Must return a new object each time. */
+    /** Returns the totals, such as the item count, of an empty group of items. Must return a new object each time. */
     none(): Totals
     of(name: string, item: Item): Totals
   }
@@ -28,7 +31,7 @@ export interface DueTreeOptions<Item, Totals extends DueTotals<Totals>> {
 
 const BASE = 64
 const DIGIT_BITS = 6
-/** Digits of a time up to 2^53; the last five of them are its lower 30 bits. */
+/** Number of base-64 digits in a time of up to 2^53 ms. The last five digits are the time's lower 30 bits. */
 const TIME_DIGITS = 9
 const LOW_DIGITS = 5
 const LOW = 2 ** (LOW_DIGITS * DIGIT_BITS)
@@ -38,13 +41,13 @@ const LEAF_KEYS = 512
 
 /** A subtree of items that expire at about the same time. It is immutable once removed from the tree. */
 export class DueBranch<Item, Totals> {
-  /** Totals of all its items, including those of its children. */
+  /** Totals, such as the item count, over all items in this subtree. */
   readonly totals: Totals
   /** The names in a leaf, in any order; empty for a branch. */
   readonly names: string[] = []
   /** The items in a leaf, in the same order as `names`. */
   readonly items: Item[] = []
-  /** Indexed by digit; null in a leaf. */
+  /** The child branches, indexed by the next digit of the key; null in a leaf. */
   children: (DueBranch<Item, Totals> | undefined)[] | null = null
 
   constructor(totals: Totals) {
@@ -52,14 +55,17 @@ export class DueBranch<Item, Totals> {
   }
 }
 
-/** Items ordered by expiry time. Adding, removing and taking cost the same with a million items as with a thousand. */
+/**
+ * Items ordered by expiry time. Adding an item, removing one and taking the due ones cost the same with a million items
+ * as with a thousand.
+ */
 export class DueTree<Item, Totals extends DueTotals<Totals>> {
   readonly #dueOf: (item: Item) => number
   readonly #hashOf: (name: string) => number
   readonly #totals: DueTreeOptions<Item, Totals>['totals']
   readonly #leafKeys: number
   readonly #root: DueBranch<Item, Totals>
-  /** A lower bound on the earliest expiry time. */
+  /** No item in the tree expires before this time. */
   #earliest = Number.POSITIVE_INFINITY
 
   constructor({ dueOf, hashOf, totals, leafKeys = LEAF_KEYS }: DueTreeOptions<Item, Totals>) {
@@ -70,12 +76,15 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     this.#root = this.#newBranch()
   }
 
-  /** The number of items. */
+  /** The number of items in the tree. */
   get size(): number {
     return this.#root.totals.keys
   }
 
-  /** @param totals - the item's totals, if already known */
+  /**
+   * Adds an item under `name`.
+   * @param totals - the item's contribution to the branch totals, if already computed
+   */
   add(name: string, item: Item, totals: Totals = this.#totals.of(name, item)): void {
     this.#earliest = Math.min(this.#earliest, this.#dueOf(item))
     this.#insert(this.#root, 0, name, item, totals)
@@ -187,8 +196,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
   }
 
   /**
-   * Moves the due items of a branch, whose time range begins at `start`, to `due`. Returns the totals of what was
-   * removed.
+   * Moves the expired items of a branch to the `due` list, and returns their totals. `start` is the beginning of the
+   * time range that the branch covers.
    */
   #cutDue(branch: DueBranch<Item, Totals>, cut: Cut<Item, Totals>): Totals {
     const { level, start, now, due } = cut
@@ -199,7 +208,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
       if (leaf.items.length > 0) due.push(leaf)
       lost.add(leaf.totals)
     } else {
-      // All items below the last time level expire at the same moment, and are removed with the branch above.
+      // The time span of each child. The recursion never reaches the levels keyed by hash: items there share one expiry
+      // time, so they are removed together with their parent branch.
       const width = BASE ** (TIME_DIGITS - 1 - level)
       for (const [digit, child] of children.entries()) {
         const from = start + digit * width
@@ -219,7 +229,7 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
     return lost
   }
 
-  /** Moves a leaf's due items into a new leaf, and returns it. */
+  /** Moves the expired items of a leaf into a new leaf, and returns the new leaf. */
   #cutLeaf(branch: DueBranch<Item, Totals>, now: number): DueBranch<Item, Totals> {
     const leaf = this.#newBranch()
     const { names, items } = branch
@@ -235,8 +245,8 @@ export class DueTree<Item, Totals extends DueTotals<Totals>> {
   }
 
   /**
-   * Returns a leaf's due items in order. Ties are broken by hash digits as in the tree, so the order doesn't depend on
-   * whether the leaf was split.
+   * Returns the expired items of a leaf, earliest first. Ties are broken by the hash of the name, as in the tree
+   * itself, so the order doesn't depend on whether the leaf was split.
    */
   #dueInOrder(leaf: DueBranch<Item, Totals> | null, now: number): (readonly [string, Item])[] {
     const due = leaf === null ? [] : [...itemsOf(leaf)].filter(([, item]) => this.#dueOf(item) <= now)
@@ -271,7 +281,7 @@ function* itemsOf<Item>({ names, items }: DueBranch<Item, unknown>): Generator<r
   for (const [at, item] of items.entries()) yield [names[at] ?? '', item]
 }
 
-/** Takes an item out of a leaf. */
+/** Removes the item at position `at` from a leaf, by moving the leaf's last item into its place. */
 function takeOut<Item>({ names, items }: DueBranch<Item, unknown>, at: number): void {
   const [name, item] = [names.pop(), items.pop()]
   if (name === undefined || item === undefined || at === names.length) return

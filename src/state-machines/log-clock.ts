@@ -4,13 +4,16 @@
 
 /** Options of `LogClock`. */
 export interface LogClockOptions {
-  /** Timestamp of the last entry that the state machine has applied, ms since 1970. */
+  /** Returns the timestamp of the last entry that the state machine has applied, in ms since 1970. */
   readonly logTime: () => number
-  /** A monotonic clock, ms. */
+  /** Returns the time of a monotonic clock, in ms. */
   readonly now: () => number
 }
 
-/** Estimates log time between two entries. Items expire only when an entry's timestamp says so, never by this clock. */
+/**
+ * Estimates the current log time (the clock in entry timestamps) between two entries. Items never expire by this
+ * estimate, only by the timestamp of an applied entry.
+ */
 export class LogClock {
   readonly #logTime: () => number
   readonly #now: () => number
@@ -23,8 +26,8 @@ export class LogClock {
   }
 
   /**
-   * Records the current log time. Call it right after entries are applied, because any delay until the call is not
-   * counted.
+   * Records the timestamp of the last applied entry, and the local time at which it was seen. Call it right after
+   * entries are applied, or the estimate lags by the delay.
    */
   observe(): void {
     const logTime = this.#logTime()
@@ -33,7 +36,7 @@ export class LogClock {
     this.#since = this.#now()
   }
 
-  /** The current log time, ms since 1970. */
+  /** Returns the last applied entry's timestamp plus the time elapsed since then, in ms since 1970. */
   now(): number {
     this.observe()
     return this.#base + Math.max(0, Math.floor(this.#now() - this.#since))

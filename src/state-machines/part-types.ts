@@ -10,11 +10,11 @@ export type StateMachineParts = Readonly<Record<string, AnyStateMachine>>
 export interface PartCommand<Part extends string = string, Command = unknown> {
   /** Name of the part that the command is for. */
   readonly part: Part
-  /** The command for that part. */
+  /** The command to pass to the state machine named by `part`. */
   readonly command: Command
   /**
-   * The versions of all parts from this command onward. The node adds them once every member runs a newer program. A
-   * custom codec must preserve them.
+   * The version of each part (sub-state machine) to use from this command onward. The proposing node adds this field
+   * once every member runs a program that supports newer versions. A custom codec must preserve it.
    * @defaultValue the active versions
    */
   readonly versions?: Readonly<Record<string, number>> | undefined
@@ -35,7 +35,7 @@ export interface Proposer<Command, Result, Options> {
   propose(command: Command, options?: Options): Promise<Proposed<Result>>
 }
 
-/** One proposer for each part. */
+/** One object with a `propose` method for each part of a combined state machine. */
 export type PartProposers<Parts extends StateMachineParts, Options> = {
   readonly [Name in keyof Parts]: Proposer<CommandOf<Parts[Name]>, ResultOf<Parts[Name]>, Options>
 }
@@ -43,9 +43,12 @@ export type PartProposers<Parts extends StateMachineParts, Options> = {
 /** One state machine made of parts. Its commands are `{ part: 'orders', command }`, and its results are those of the parts. */
 export interface Combined<Parts extends StateMachineParts>
   extends StateMachine<CombinedCommand<Parts>, CombinedResult<Parts>> {
-  /** The parts as they were passed in. Use them for reads. */
+  /** The state machines that were passed to `combine`. Use them for reads. */
   readonly parts: Parts
-  /** 1 plus the versions of all parts. It increases when a part's version is raised or a part is added. */
+  /**
+   * Version of the combined state machine: 1 plus the sum of its parts' versions. It increases when a part's version is
+   * raised or a part is added.
+   */
   readonly version: number
   /**
    * Lets you propose to the parts through `node` or a session: `combined.through(node).orders.propose(command)` is equivalent to

@@ -6,7 +6,10 @@ import type { ApplyContext } from '../interfaces/state-machine.js'
 
 /** The version of a state machine that declares none. */
 const FIRST_VERSION = 1
-/** Version of a part that hasn't received a command yet, and that older programs may not know. */
+/**
+ * Version number of a part (sub-state machine) that hasn't received a command yet. Older programs may not have such a
+ * part.
+ */
 const NEW = 0
 
 export class Part {
@@ -14,7 +17,9 @@ export class Part {
   readonly machine: AnyStateMachine
   /** The active version: the highest that a command has requested, so it is the same on every node. */
   #version: number = NEW
-  /** Why the state is inconsistent after a failed restore; null if it is intact. */
+  /**
+   * Description of the failed snapshot restore that left this part's state inconsistent; null if the state is intact.
+   */
   damage: string | null = null
 
   constructor(name: string, machine: AnyStateMachine) {
@@ -27,22 +32,28 @@ export class Part {
     return this.machine.version ?? FIRST_VERSION
   }
 
-  /** The version that the part currently requests. */
+  /**
+   * The version that the part's state machine asks for, no lower than its active version and otherwise capped at the
+   * newest that this program supports.
+   */
   get wantedVersion(): number {
     return Math.max(this.versionInForce, Math.min(this.newestVersion, this.machine.wantedVersion ?? this.newestVersion))
   }
 
-  /** The version as stored in snapshots. */
+  /** The part's active version as stored in snapshots: 0 if the part is new. */
   get version(): number {
     return this.#version
   }
 
-  /** Whether some members may not know this part yet. If so, it is still in its initial state. */
+  /**
+   * Whether this part (sub-state machine) has never been used. If so, it is still in its initial state, and some
+   * members' programs may not have it yet.
+   */
   get isNew(): boolean {
     return this.#version === NEW
   }
 
-  /** The version that is passed to the part's state machine. */
+  /** The active version to pass to the part's state machine: at least 1, even if the part is new. */
   get versionInForce(): number {
     return Math.max(FIRST_VERSION, this.#version)
   }
@@ -56,14 +67,20 @@ export class Part {
     this.#version = Math.max(this.#version, version)
   }
 
-  /** @throws what `apply` of the state machine throws */
+  /**
+   * Applies a command to the part's state machine.
+   * @throws any error that the state machine's `apply` throws
+   */
   apply(command: unknown, { index, term, timestamp }: ApplyContext): unknown {
     const { machine } = this.requireIntact()
     this.#version = this.versionInForce
     return machine.apply(command, { index, term, timestamp, version: this.#version })
   }
 
-  /** Returns the part if its state is intact. @throws Error if a failed restore left it inconsistent */
+  /**
+   * Returns this part if its state is intact.
+   * @throws Error if a failed snapshot restore left the state inconsistent
+   */
   requireIntact(): this {
     if (this.damage !== null) throw new Error(this.damage)
     return this
@@ -83,7 +100,7 @@ export class Part {
     )
   }
 
-  /** Wraps an error with the name of the part. */
+  /** Wraps an error in one whose message names the part (sub-state machine) that failed. */
   failed(error: unknown): Error {
     const text = `part '${this.name}': ${textOf(error)}`
     return isRaftError(error) ? new RaftError(error.code, text, { cause: error }) : new Error(text, { cause: error })

@@ -1,6 +1,6 @@
-// Restores a snapshot into the parts atomically, as `StateMachine.restore` requires. Each part restores its own bytes
-// completely or not at all. The previous state of each part is kept until the last one has been restored, so that
-// earlier parts can be rolled back.
+// Restores a snapshot into the parts of a combined state machine atomically, as `StateMachine.restore` requires. Each
+// part restores its own bytes completely or not at all. The previous state of each part is kept until the last part has
+// been restored, so that earlier parts can be rolled back.
 import { RaftError, textOf } from '../errors.js'
 import type { SnapshotMeta } from '../interfaces/state-machine.js'
 import { ChunkBuffer } from '../node/platform/peekable-stream.js'
@@ -9,16 +9,16 @@ import { readTable, type Section, SectionReader } from './sections.js'
 import { beginSnapshot, releaseSnapshots } from './take-snapshot.js'
 
 /**
- * Maximum size of the rollback state kept for one part. Rollback matters at startup, when the parts are empty and the
- * node replays its log because the snapshot is damaged. A running node can't continue after a failed restore in any
- * case.
+ * Maximum size of a part's previous state that is kept so that a failed restore can be rolled back. The limit is enough
+ * because rollback matters only at startup, when the parts are empty and the node falls back from a damaged snapshot to
+ * replaying its log. A running node can't continue after a failed restore in any case.
  */
 const MAX_KEPT_BYTES: number = 64 * 1024 * 1024
 
 interface Restore {
   readonly parts: ReadonlyMap<string, Part>
   readonly meta: SnapshotMeta
-  /** Metadata of the state being replaced. */
+  /** Snapshot metadata of the current state, used to roll back if the restore fails. */
   readonly before: SnapshotMeta
 }
 
@@ -29,9 +29,10 @@ interface Replaced {
 }
 
 /**
- * If it rejects, every part is either unchanged or refuses all further calls.
- * @throws RaftError RAFT_VERSION when this program doesn't know a part, or its version; RAFT_CORRUPTION; what a part throws, with its
- *   name
+ * Restores all parts of a combined state machine from a snapshot. If the promise rejects, every part is either
+ * unchanged or refuses all further calls.
+ * @throws RaftError RAFT_VERSION if this program doesn't support a part or its version; RAFT_CORRUPTION; any error from
+ * a part, prefixed with the part's name
  */
 export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const { parts } = restore
@@ -47,7 +48,7 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
       if (part !== undefined) {
         const before = isLast ? null : await keep(part, restore.before)
         await replace(part, reader.chunks(), metaFor(restore.meta, section.version))
-        // This is the last part, so nothing can fail after it.
+        // Nothing can fail after the last part is restored, so it never needs to be rolled back.
         if (isLast) break
         replaced.push({ part, before })
       }
@@ -66,7 +67,8 @@ export async function restoreParts(restore: Restore, chunks: AsyncIterable<Uint8
 function checkSections(parts: ReadonlyMap<string, Part>, sections: readonly Section[]): void {
   for (const { name, version } of sections) {
     const part = parts.get(name)
-    // This program may lack a part, as long as that part has never received a command.
+    // The snapshot may contain a part (sub-state machine) that this program lacks, as long as that part has never
+    // received a command.
     if (part === undefined && version > 0) throw unknownPart(name, parts)
     if (part !== undefined && version > part.newestVersion) throw part.tooOldError(version, 'the snapshot')
   }

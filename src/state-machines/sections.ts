@@ -5,7 +5,7 @@ import { RaftError } from '../errors.js'
 import type { ChunkBuffer } from '../node/platform/peekable-stream.js'
 import { isBytes, kindOf } from '../values.js'
 
-/** "HRSTPART" */
+/** Magic number at the start of a combined snapshot: "HRSTPART" in ASCII. */
 const MAGIC = Uint8Array.of(0x48, 0x52, 0x53, 0x54, 0x50, 0x41, 0x52, 0x54)
 const FORMAT = 1
 /** Header size in bytes: magic (8), format (1), table length (4). */
@@ -13,7 +13,10 @@ const HEAD_BYTES = 13
 const LENGTH_BYTES = 4
 /** Size of every block except the last one of a part. */
 const BLOCK_BYTES: number = 64 * 1024
-/** Sanity limit. A table with 255 names of 64 characters is far smaller. */
+/**
+ * Sanity limit for the size of a snapshot's table of parts. Even a table with 255 names of 64 characters is far
+ * smaller.
+ */
 const MAX_TABLE_BYTES: number = 64 * 1024
 
 /** One part's entry in the snapshot's table. */
@@ -40,7 +43,10 @@ export function encodeTable(sections: readonly Section[]): Uint8Array {
   return writer.bytes
 }
 
-/** @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; what the stream throws */
+/**
+ * Reads the table of part names and versions at the start of a combined snapshot.
+ * @throws RaftError RAFT_CORRUPTION, RAFT_VERSION; any error from the stream
+ */
 export async function readTable(pieces: ChunkBuffer): Promise<readonly Section[]> {
   const head = new ByteReader(await take(pieces, HEAD_BYTES), 'The beginning of the parts')
   const magic = head.copy(MAGIC.length, 'magic')
@@ -66,7 +72,7 @@ export async function readTable(pieces: ChunkBuffer): Promise<readonly Section[]
   return sections
 }
 
-/** Encodes one part, holding at most one block and one chunk in memory. */
+/** Encodes one part's snapshot chunks as length-prefixed blocks, holding at most one block and one chunk in memory. */
 export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   let block = new Uint8Array(0)
   let used = 0
@@ -85,14 +91,16 @@ export async function* encodeBlocks(chunks: AsyncIterator<Uint8Array>): AsyncGen
     }
   }
   if (used > 0) yield sealed(block, used)
-  // An empty block terminates the part.
+  // An empty block marks the end of this part's snapshot data.
   yield new Uint8Array(LENGTH_BYTES)
 }
 
-/** Reads the bytes of one part of a snapshot, whose blocks come next in `pieces`. */
+/**
+ * Reads one part's data from a combined snapshot. The stream `pieces` must be positioned at that part's first block.
+ */
 export class SectionReader {
   readonly #pieces: ChunkBuffer
-  /** Whether this is the last part, after which the stream must end. */
+  /** Whether this is the last part of the combined snapshot, after which the stream must end. */
   readonly #isLast: boolean
   #isAtEnd = false
 
@@ -101,12 +109,18 @@ export class SectionReader {
     this.#isLast = isLast
   }
 
-  /** The chunks for the part, which may stop reading before the end. @throws RaftError RAFT_CORRUPTION; what the stream throws */
+  /**
+   * Yields the snapshot chunks for one part's state machine, which may stop reading before the end.
+   * @throws RaftError RAFT_CORRUPTION; any error from the stream
+   */
   async *chunks(): AsyncGenerator<Uint8Array, void> {
     for (let block = await this.#next(); block !== null; block = await this.#next()) yield block
   }
 
-  /** Reads what the part left unread. @throws as `chunks` */
+  /**
+   * Skips the snapshot blocks that the part's state machine left unread.
+   * @throws RaftError RAFT_CORRUPTION; any error from the stream
+   */
   async skip(): Promise<void> {
     while ((await this.#next()) !== null);
   }
@@ -116,7 +130,8 @@ export class SectionReader {
     const length = new ByteReader(await take(this.#pieces, LENGTH_BYTES), 'The length of a block').uint32('length')
     if (length > BLOCK_BYTES) throw damaged(`a block claims ${length} bytes`)
     if (length > 0) return new Uint8Array(await take(this.#pieces, length))
-    // Check for trailing bytes before the part treats this as the end of an intact snapshot.
+    // Check for trailing bytes before signalling the end of the data. Otherwise the last part's state machine would
+    // accept a corrupt snapshot as intact.
     if (this.#isLast && (await this.#pieces.has(1))) throw damaged('bytes follow its last part')
     this.#isAtEnd = true
     return null

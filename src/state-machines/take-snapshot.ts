@@ -8,7 +8,7 @@ import { encodeBlocks, encodeTable } from './sections.js'
 
 type Chunks = AsyncIterable<Uint8Array>
 
-/** One part's snapshot, whose first chunk has already been requested. */
+/** The snapshot of one part of a combined state machine. Its first chunk has already been requested. */
 export interface PartSnapshot {
   readonly part: Part
   /** The part's active version at the time of the snapshot. */
@@ -17,8 +17,9 @@ export interface PartSnapshot {
 }
 
 /**
- * Starts a snapshot of all parts. Returns a promise if any part does, and nothing may be applied until it resolves.
- * @throws a part's error, with its name
+ * Starts a snapshot of all parts of a combined state machine. Returns a promise if any part's `snapshot` does, and no
+ * command may be applied until it resolves.
+ * @throws any error from a part, prefixed with the part's name
  */
 export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): Chunks | Promise<Chunks> {
   const begun: (PartSnapshot | Promise<PartSnapshot>)[] = []
@@ -35,7 +36,10 @@ export function takeSnapshot(parts: readonly Part[], context: SnapshotContext): 
   })
 }
 
-/** Starts the snapshot of one part. @throws the part's error, with its name */
+/**
+ * Starts the snapshot of one part of a combined state machine.
+ * @throws any error from the part, prefixed with the part's name
+ */
 export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapshot | Promise<PartSnapshot> {
   const { version } = part
   const open = (given: Chunks): PartSnapshot => ({ part, version, chunks: new EagerChunks(given) })
@@ -50,7 +54,10 @@ export function beginSnapshot(part: Part, context: SnapshotContext): PartSnapsho
   }
 }
 
-/** A chunk iterator that requests its first chunk eagerly, so that the snapshot reflects the state at construction. */
+/**
+ * A chunk iterator that requests its first chunk in the constructor, so that the snapshot captures the state before
+ * more commands are applied.
+ */
 class EagerChunks implements AsyncIterator<Uint8Array> {
   readonly #inner: AsyncIterator<Uint8Array>
   #first: Promise<IteratorResult<Uint8Array>> | null
@@ -59,7 +66,7 @@ class EagerChunks implements AsyncIterator<Uint8Array> {
     if (typeof (chunks as Partial<Chunks> | undefined)?.[Symbol.asyncIterator] !== 'function')
       throw new TypeError(`it gave ${kindOf(chunks)}: give an async iterable of Uint8Array, such as an async generator`)
     this.#inner = chunks[Symbol.asyncIterator]()
-    // Some iterators return plain values, as those of arrays do.
+    // Wrap the result in a promise, because some iterators, such as those of arrays, return it synchronously.
     this.#first = Promise.resolve(this.#inner.next())
     this.#first.catch(ignore)
   }

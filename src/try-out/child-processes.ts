@@ -1,5 +1,5 @@
-// Manages the child processes of `helios-raft try`: starts, kills and stops the copies of the program. They share a
-// temporary directory, which is removed at the end.
+// Manages the child processes of `helios-raft try`: starts, kills and stops the instances of the user's program. They
+// share a temporary directory, which is removed at the end.
 import { spawn, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -19,7 +19,7 @@ export class ChildProcesses {
   readonly #options: TryArguments
   readonly #lines: Lines
   readonly #running = new Map<string, ChildProcess>()
-  /** Two ports for each copy: one for the cluster, and one for the program. */
+  /** Two ports for each child process: one for cluster traffic, and one for the program's own use. */
   #ports: readonly number[] = []
   #directory = ''
   readonly #secret = randomBytes(24).toString('hex')
@@ -32,7 +32,9 @@ export class ChildProcesses {
     this.#lines = new Lines(options.ids)
   }
 
-  /** Runs the copies. Resolves with an exit code when all have exited and their directory is removed. */
+  /**
+   * Runs the child processes. Resolves with an exit code when all have exited and their temporary directory is removed.
+   */
   async run(): Promise<number> {
     const { ids, program } = this.#options
     checkExists(program)
@@ -67,7 +69,7 @@ export class ChildProcesses {
     child.kill(command === 'kill' ? 'SIGKILL' : 'SIGTERM')
   }
 
-  /** Asks all copies to exit, and kills those that take too long. */
+  /** Sends SIGTERM to all child processes, and kills those that don't exit in time. */
   async end(): Promise<void> {
     if (this.#isEnding) return
     this.#isEnding = true
@@ -90,7 +92,7 @@ export class ChildProcesses {
       HELIOS_RAFT_TRY: JSON.stringify(place),
     }
     const preload = new URL('copy-main.js', import.meta.url).href
-    // The IPC channel lets a copy notice when this process is killed.
+    // The IPC channel lets a child process notice when this parent process is killed.
     const stdio = ['ignore', 'pipe', 'pipe', 'ipc'] as const
     const child = spawn(process.execPath, ['--import', preload, program, ...rest], { env, stdio: [...stdio] })
     this.#running.set(id, child)
@@ -107,7 +109,7 @@ export class ChildProcesses {
         `${id} ended ${signal === null ? `with exit code ${code}` : `by ${signal}`}; 'start ${id}' starts it again`,
       )
     if (code !== null && code !== 0) this.#exitCode = code
-    // Keep running after a copy was killed by a signal, because the user may want to restart it.
+    // If the last child process was killed by a signal, keep running, because the user may want to restart it.
     const isOver = this.#isEnding || signal === null
     if (this.#running.size === 0 && isOver) this.#onEnded()
   }
@@ -118,8 +120,9 @@ export class ChildProcesses {
 }
 
 /**
- * Checks once that the program exists, so that each copy doesn't print its own stack trace.
- * @throws Error if node wouldn't find it either
+ * Checks up front that the program exists, so that the user sees one error instead of a stack trace from each child
+ * process.
+ * @throws Error if Node can't resolve the program's path
  */
 function checkExists(program: string): void {
   try {

@@ -1,9 +1,9 @@
-// Preloaded into each copy before the program. Passes the copy's id, members and directory to `openCluster`, and kills
-// the copy when `helios-raft try` is gone.
+// Preloaded into each child process of `helios-raft try`, before the user's program. Passes the node id, members and
+// directory to `openCluster`, and kills the child process when its parent is gone.
 import { rmSync } from 'node:fs'
 
 const { HELIOS_RAFT_TRY: place } = process.env
-// Keep the variable from being inherited by the program's own child processes.
+// Delete the environment variable, so that processes spawned by the user's program don't inherit it.
 delete process.env['HELIOS_RAFT_TRY']
 if (place !== undefined) {
   const tryOut = JSON.parse(place) as { readonly directory: string }

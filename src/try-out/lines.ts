@@ -1,8 +1,9 @@
-// Relays the output of the copies line by line, prefixed with each copy's id. Colours are used only on a terminal.
+// Relays the output of the child processes line by line, prefixed with each one's node id. Colours are used only on a
+// terminal.
 import type { Readable, Writable } from 'node:stream'
 import { createInterface } from 'node:readline'
 
-/** Cyan, yellow, magenta, green, blue, red. */
+/** ANSI colour codes for the node id prefixes: cyan, yellow, magenta, green, blue, red. */
 const COLOURS = [36, 33, 35, 32, 34, 31] as const
 
 export class Lines {

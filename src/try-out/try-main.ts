@@ -31,7 +31,7 @@ async function tryOut(options: TryArguments): Promise<number> {
   const end = (): void => void copies.end()
   process.on('SIGINT', end)
   process.on('SIGTERM', end)
-  // SIGHUP means that the terminal was closed.
+  // Also shut down on SIGHUP, which is sent when the terminal is closed.
   process.on('SIGHUP', end)
   onShellGone(end)
   const input = createInterface({ input: process.stdin })
@@ -44,15 +44,15 @@ async function tryOut(options: TryArguments): Promise<number> {
 }
 
 async function vote({ options }: VoteArguments): Promise<void> {
-  // Import lazily, because only this command needs the library.
+  // Import lazily, because only the `vote` command needs to load the Raft library.
   const { runTiebreaker } = await import('../cluster/tiebreaker.js')
   onShellGone(() => process.kill(process.pid, 'SIGTERM'))
   await runTiebreaker(options, (line) => console.log(line))
 }
 
 /**
- * Calls `then` when the parent shell exits. npx and npm run this in a shell that exits on a signal without forwarding
- * it, which would leave this process orphaned.
+ * Calls `then` when the parent shell exits. npx and npm run commands in a shell that exits on a signal without
+ * forwarding it, which would leave this process orphaned.
  */
 function onShellGone(then: () => void): void {
   if (process.env['npm_lifecycle_event'] === undefined) return

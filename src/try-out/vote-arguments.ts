@@ -43,7 +43,10 @@ const OPTIONS = {
   help: { type: 'boolean', short: 'h' },
 } as const
 
-/** @param given - the arguments after `vote` */
+/**
+ * Parses the command line of `helios-raft vote`.
+ * @param given - the arguments after `vote`
+ */
 export function voteArgumentsOf(
   given: readonly string[],
 ): VoteArguments | { readonly help: true } | { readonly problem: string } {
