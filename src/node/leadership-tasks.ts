@@ -54,7 +54,10 @@ export class LeadershipTasks {
     }
   }
 
-  /** Called when the leadership may have changed. `term` is as in `#term`. */
+  /**
+   * Starts or aborts tasks when the leadership may have changed. `term` is the term that this node leads, once that
+   * term's first entry is applied; otherwise null.
+   */
   onLeading(term: Term | null): void {
     if (term === this.#term) return
     this.#term = term

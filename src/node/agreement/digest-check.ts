@@ -37,8 +37,8 @@ export class DigestCheck {
   /** The result of the last comparison, among the members that answered. */
   #verdict: Divergence | null = null
   /**
-   * Last index for which this node has reported a digest since it started. A verdict on any other index refers to a
-   * state that no longer exists.
+   * Last index for which this node has reported a state digest since it started. The leader's comparison result for any
+   * other index is about a state that this node no longer has.
    */
   #answeredIndex: LogIndex = 0
   #nextAt = 0
@@ -144,7 +144,8 @@ export class DigestCheck {
     const own = this.#runtime.options.id
     const isMissing = (id: NodeId): boolean => (id === own || state.progress.has(id)) && !digests.has(id)
     if (found === null) {
-      // Keep the divergence until every member involved has responded again. Removed members don't count.
+      // Keep reporting the earlier divergence until every member involved in it has sent a new digest, apart from
+      // members that were removed.
       if (before?.groups.flat().some(isMissing) !== true) this.divergence = null
       if (![own, ...state.progress.keys()].some(isMissing)) this.#agreedIndex = index
     } else {

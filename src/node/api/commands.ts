@@ -1,4 +1,5 @@
-// The methods of `RaftNode` for clients of the state machine: see running.ts.
+// Declares and documents the `RaftNode` methods for writing, reading, snapshots and backups. running.ts explains how
+// the API reference is generated from these interfaces.
 import type { LogIndex } from '../../core/types.js'
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import type {

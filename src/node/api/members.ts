@@ -1,4 +1,5 @@
-// The methods of `RaftNode` for changing the membership: see running.ts.
+// Declares and documents the `RaftNode` methods that change the membership. running.ts explains how the API reference
+// is generated from these interfaces.
 import type { Configuration, MemberSpec, NodeId } from '../../core/types.js'
 import type { CallOptions, MembershipOptions } from '../options/call-options.js'
 import type { MemberUpdate } from '../options/member-spec.js'
@@ -6,7 +7,7 @@ import type { MemberUpdate } from '../options/member-spec.js'
 /**
  * Change the members
  *
- * These calls work on any node; only `transferLeadership` needs the leader. The cluster makes one change at a time. Each call resolves with the
+ * These calls work on any node; only `transferLeadership` needs the leader. The cluster makes one membership change at a time. Each call resolves with the
  * new configuration once that is committed, or immediately if there is nothing to change. They have no deadline unless you set one.
  */
 export interface Members {

@@ -63,7 +63,7 @@ export class Membership {
   constructor(runtime: CallsRuntime, calls: PendingCalls) {
     this.#runtime = runtime
     this.#calls = calls
-    // A joining node uses the ids up to `LAST_JOIN_NUMBER` for its join requests.
+    // A joining node uses the request ids up to `LAST_JOIN_NUMBER` for its join requests, so start above them.
     this.#lastId = runtime.options.join.length === 0 ? 0 : LAST_JOIN_NUMBER
   }
 
@@ -202,7 +202,7 @@ export class Membership {
 
   #release(call: ChangeCall): void {
     if (call.retry !== undefined) this.#waiting -= 1
-    // The call ended early, and the core is still working on its change.
+    // If the call ended early, the core is still working on its membership change, so cancel that change.
     if (this.#open.delete(call.id)) this.#runtime.push({ type: 'cancelChange', id: call.id })
   }
 

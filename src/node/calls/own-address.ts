@@ -53,7 +53,8 @@ export class OwnAddress {
     }
     if (this.#outdatedMember === null || this.#request !== null || state.role !== 'follower' || state.leaderId === null)
       return
-    // The request must not delay any client of this node.
+    // Only one membership change can run at a time, so request the address update only when it won't delay a client's
+    // call.
     if (clock.now() >= this.#nextAtMs && this.#membership.isIdle && !this.#calls.refusesNew)
       void this.#requestUpdate(this.#outdatedMember, ownAddress)
   }
@@ -71,8 +72,8 @@ export class OwnAddress {
     const request = new AbortController()
     this.#request = request
     try {
-      // A leader never adds a member with two addresses, so this can't accidentally re-add a node that was removed and
-      // doesn't know it yet.
+      // The request lists this node twice, with its new and its old address. A leader never adds a member with two
+      // addresses, so the request can't accidentally re-add a node that was removed and doesn't know it yet.
       const change: MembershipChange = {
         type: 'add',
         members: [address, old].map((at) => ({ id, address: at, suffrage })),
@@ -87,9 +88,9 @@ export class OwnAddress {
       this.#pauseMs = FIRST_PAUSE_MS
     } catch (error) {
       this.#nextAtMs = options.clock.now() + this.#pauseMs
-      // The old address still responds, the leader can't reach this node at the new one, or the leader doesn't support
-      // this request. Any other failure is transient, such as a conflict with another member's request when all members
-      // have moved at the same time.
+      // Back off if the leader refused the update, which means that the old address still responds, the new one is
+      // unreachable, or the leader doesn't support address updates. Any other failure is transient, such as a conflict
+      // with another member's request when all members have moved at the same time.
       if (isRaftError(error, 'RAFT_INVALID_CONFIGURATION')) {
         this.#pauseMs = Math.min(2 * this.#pauseMs, LONGEST_PAUSE_MS)
       }

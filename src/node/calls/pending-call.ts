@@ -53,7 +53,7 @@ class Bucket {
     call.later = null
   }
 
-  /** Returns a copy of the bucket's current calls. */
+  /** Returns the calls in this deadline bucket as a new array. */
   toArray(): readonly EndedCall[] {
     const calls: EndedCall[] = []
     for (let call = this.#first; call !== null; call = call.later) calls.push(call)
@@ -168,7 +168,7 @@ export function earlyEnd(
 export function endText(text: string, reason: EndReason, cause: unknown): string {
   if (reason !== 'stopped' || cause === undefined) return text
   const failure = textOf(cause)
-  // The text may end with a sentence from the status.
+  // Strip any trailing period first, because `text` may end with a full sentence from the node's status explanation.
   return text.includes(failure) ? text : `${text.replace(/\.$/, '')}. Why the node stopped: ${failure}`
 }
 
@@ -238,8 +238,8 @@ export class PendingCalls {
   }
 
   /**
-   * Returns the error message that one of the awaited calls would get if the node stopped now; null if there is no such
-   * call.
+   * Describes one of the pending calls that a graceful stop waits for, by returning the error message that it would get
+   * if the node stopped now; null if there is no such call.
    */
   describeAwaited(): string | null {
     return this.#firstAwaited()?.endError('stopped', undefined).message ?? null

@@ -72,7 +72,8 @@ export class ReadCall extends PendingCall<ReadResult<unknown>> {
       (settled) => this.#answer({ value: settled, index }),
       (error) => this.reject(error),
     )
-    // Block the next apply only until this call settles, which happens by its deadline even if the query hangs.
+    // An async query blocks the next apply, but only until the read call settles. Even if the query hangs, the call
+    // settles at its deadline.
     return new Promise((resolve) => {
       this.#onEnd = resolve
     })

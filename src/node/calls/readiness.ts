@@ -27,10 +27,10 @@ export class Readiness {
   /** The last configuration checked, and whether this node is a member of it. */
   #configuration: Configuration | null = null
   #isMember = false
-  /** The leadership that was last probed. */
+  /** The leader and term for which the last probe read was started. */
   #probed: Leadership | null = null
   #probe: ReadCall | undefined
-  /** The leadership under which the probe succeeded. */
+  /** The leader and term for which a probe read last succeeded, proving that this node had caught up. */
   #proven: Leadership | null = null
 
   constructor(runtime: CallsRuntime, reads: Reads) {
@@ -78,7 +78,7 @@ export class Readiness {
     return this.#isMember && !this.#runtime.isBootstrapping
   }
 
-  /** Whether `known` is the current leadership. */
+  /** Whether `known` matches the current leader and term. */
   #isCurrent(known: Leadership | null): boolean {
     const { leaderId, currentTerm } = this.#runtime.state
     if (leaderId === null || !this.#isActiveMember()) return known === null

@@ -32,7 +32,7 @@ export class Reads implements ReadOwner {
   #lastId = 0
   /** Reads waiting for their index to be applied, in no particular order. */
   #waiting: ReadCall[] = []
-  /** Smallest index that a read in `#waiting` needs. */
+  /** The lowest log index that any read in `#waiting` is waiting to have applied. */
   #dueAt: LogIndex = Number.POSITIVE_INFINITY
   #retryTimer: Timer | undefined
   #pendingCount = 0
@@ -93,7 +93,8 @@ export class Reads implements ReadOwner {
       return
     }
     for (const call of attempt.calls) if (!call.isSettled) this.#needingIndex.push(call)
-    // Retry immediately in a new term, where the result may differ. Within the same term, that would be a busy loop.
+    // If the term has changed, retry the read index request immediately, because it may now succeed. In the same term,
+    // retry after a delay to avoid a busy loop.
     if (attempt.term < this.#runtime.state.currentTerm) this.#runtime.push({ type: 'reads' })
     else this.#retryLater()
   }
@@ -173,9 +174,9 @@ export class Reads implements ReadOwner {
   }
 
   /**
-   * Returns the index that a local read waits for, normally the commit index known at startup. A leader's applied index
-   * always lags slightly, so there a read with a staleness limit waits for the current commit index. Entries committed
-   * in the meantime aren't needed to meet the limit.
+   * Returns the index that must be applied before a local read runs: normally the commit index known at startup. On a
+   * leader, whose applied index always lags slightly, a read with `maxStalenessMs` waits for the commit index as of
+   * now. It doesn't need the entries that are committed while it waits.
    */
   #localIndex(call: ReadCall): LogIndex {
     const { state } = this.#runtime

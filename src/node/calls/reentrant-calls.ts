@@ -44,7 +44,10 @@ export class ReentrantCalls {
     return this.#calls.has(call) && this.#runtime.appliedIndex < this.#index
   }
 
-  /** Rejects the reentrant calls. Called when the apply takes too long. */
+  /**
+   * Rejects the pending calls that the running `apply` made on its own node. Called when that `apply` takes too long,
+   * since it may be deadlocked on them.
+   */
   endAll(): void {
     for (const call of [...this.#calls]) if (!call.isSettled && this.has(call)) call.end('innerCall', undefined)
   }

@@ -97,7 +97,9 @@ export class ReplicaCounts {
     this.#timer = null
   }
 
-  /** Schedules the next poll of the leader, four times per heartbeat interval. */
+  /**
+   * Schedules the next request to the leader for the replica counts. They are polled four times per heartbeat interval.
+   */
   #arm(): void {
     const { clock, settings } = this.#runtime
     this.#timer ??= clock.schedule(clock.now() + settings.heartbeatIntervalMs / 4, () => {

@@ -9,7 +9,10 @@ import type { EndReason } from '../rules/node-rules.js'
 import { earlyEnd, endText, PendingCall, type PendingCalls } from './pending-call.js'
 import type { CallsRuntime } from '../runtime/runtime.js'
 
-/** Maximum number of pending calls. The core runs one transfer at a time, and refuses the others. */
+/**
+ * Maximum number of pending `transferLeadership` calls. The core runs one transfer at a time, and refuses any requested
+ * in the meantime.
+ */
 const MAX_PENDING_TRANSFERS = 1_024
 
 class TransferCall extends PendingCall<void> {
@@ -87,7 +90,7 @@ export class Transfers {
     const { id: node, logger } = this.#runtime.options
     const call = this.#open.get(outcome.id)
     if (outcome.type === 'refused') {
-      // The target is already the leader.
+      // A transfer to this node itself succeeds trivially, because it is already the leader.
       if (outcome.reason === 'self') call?.resolve()
       else call?.reject(this.#refusal(outcome.reason, call.to))
       return

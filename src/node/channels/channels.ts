@@ -17,9 +17,10 @@ import { CHANNEL_LIMITS } from './limits.js'
 import { Link } from './link.js'
 
 /**
- * A probe that opens a connection, since followers aren't connected to each other. The connection's hello shows whether
- * the peer supports channels. Every release rejects this read, because term 0 has no leader, and that response confirms
- * that the connection works. No incarnation of a node has boot number 0.
+ * A dummy read index request, sent to open a connection, since followers aren't normally connected to each other. The
+ * handshake then shows whether the peer supports channels. Every release rejects the request, because term 0 has no
+ * leader, and the rejection confirms that the connection works. It can't be mistaken for a real request, whose boot
+ * number is never 0.
  */
 const CONNECT_PROBE: ReadIndexRequest = { type: 'readIndexRequest', term: 0, boot: 0, number: 0, byLease: false }
 

@@ -15,8 +15,8 @@ interface ChannelLimits {
   readonly waitingBytes: number
   readonly tickMs: number
   /**
-   * How long a message stays queued for a peer. Measured in ticks, which don't advance while this process is paused
-   * (H105).
+   * How long a message may stay queued for a peer, in ticks of `tickMs`. Ticks are used because they don't advance
+   * while this process is paused (H105).
    */
   readonly waitingTicks: number
 }

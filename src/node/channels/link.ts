@@ -5,7 +5,10 @@ import type { ChannelBatch, ChannelReceipt } from '../../core/channel-messages.j
 import { Queue } from '../platform/queue.js'
 import { CHANNEL_LIMITS, weightOf } from './limits.js'
 
-/** Receipts are requested several times per window, so that the sender doesn't stall waiting for one. */
+/**
+ * Bytes sent between two requests for a receipt (acknowledgement). This is a fraction of the send window, so that the
+ * sender doesn't stall waiting for a receipt.
+ */
 const RECEIPT_EVERY_BYTES = CHANNEL_LIMITS.windowBytes / 8
 /** Framing overhead of a batch (excluding its name and items) and of each item, in bytes. */
 const BATCH_OVERHEAD_BYTES = 64
@@ -84,15 +87,15 @@ export class Link {
    * messages.
    */
   ask(): void {
-    // Requests must not pile up for a peer that never answers.
+    // If the peer isn't answering, request a receipt for only one channel, so that requests don't pile up.
     const asked = this.#unconfirmed().slice(0, this.#isAnswering ? undefined : 1)
     if (asked.length > 0) this.#isAnswering = false
     for (const [name, { gone }] of asked) this.#send(name, gone + 1, [])
   }
 
   /**
-   * Handles a receipt. Everything sent before the acknowledged batch has either arrived or been lost, so it no longer
-   * counts against the window.
+   * Handles the peer's acknowledgement of a batch. Everything sent before that batch has either arrived or been lost,
+   * so it no longer counts against the send window.
    */
   confirm({ boot, link, name, last, sentBytes }: ChannelReceipt): void {
     const count = this.#counts.get(name)

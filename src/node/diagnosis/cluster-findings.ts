@@ -89,7 +89,7 @@ interface SilentPeer {
   readonly leader: RaftStatus
   readonly peer: PeerStatus
   readonly member: Member
-  /** The member's own status. */
+  /** The status that the silent member itself reported; undefined if it isn't available. */
   readonly own: RaftStatus | undefined
 }
 

@@ -7,13 +7,13 @@ import { bootstrapIdOf } from '../rules/deprecated.js'
 export interface Evidence {
   /** Nodes of the cluster that most statuses belong to, plus nodes that haven't joined a cluster yet. */
   readonly nodes: ReadonlyMap<NodeId, RaftStatus>
-  /** Nodes of other clusters. */
+  /** Statuses of the nodes that belong to a different cluster from the one being diagnosed. */
   readonly foreignNodes: readonly RaftStatus[]
   /** Status of the best-informed node: the leader, if its status is available. */
   readonly reference: RaftStatus
   /** The leader's status; null unless it is available and the leader has a quorum. */
   readonly leader: RaftStatus | null
-  /** The members in the latest configuration known to `witness`. */
+  /** The members in the latest configuration known to the best-informed node, `reference`. */
   readonly members: readonly Member[]
   readonly configuration: Configuration
 }

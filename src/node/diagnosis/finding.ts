@@ -40,7 +40,7 @@ export interface Finding {
   readonly members: readonly NodeId[]
 }
 
-/** A `Finding` with its current names only. */
+/** A `Finding` without the deprecated `mend` field, and with all other fields required. */
 export type CurrentFinding = Required<Omit<Finding, 'mend'>>
 
 /**
@@ -59,7 +59,10 @@ export function hasOtherAddress({ address }: RaftStatus, member: Member): boolea
   return typeof address === 'string' && address !== member.address
 }
 
-/** @param truth - a clause describing what the member's own status reports */
+/**
+ * Builds the finding for a member whose address in the configuration is wrong.
+ * @param truth - a clause describing what the member's own status reports
+ */
 export function wrongAddress({ id, address }: Member, truth: string): CurrentFinding {
   return finding('wrongAddress', 'error', {
     cause: `The address of '${id}' is wrong: the members look for it at ${address}, and ${truth}.`,

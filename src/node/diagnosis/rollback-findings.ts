@@ -39,11 +39,17 @@ export function isUnderRepair({ lostEntries }: PeerStatus): boolean {
 
 interface StandstillFinding {
   readonly found: CurrentFinding
-  /** True if no running node has a long enough log, in which case no other fix will produce a leader. */
+  /**
+   * True if every running node lacks some of the committed entries, so that no leader can be elected until this problem
+   * is fixed.
+   */
   readonly isCertain: boolean
 }
 
-/** Returns a finding if any of these leaderless nodes is waiting for committed entries; otherwise null. */
+/**
+ * Returns a finding if any of these leaderless nodes lacks committed entries and is waiting for a leader that has them;
+ * otherwise null.
+ */
 export function findStandstill(running: readonly RaftStatus[]): StandstillFinding | null {
   const waiting = running.flatMap(({ id, standstill }) => (standstill ? { ...standstill, id } : []))
   const [latest] = waiting.toSorted((a, b) => b.commitIndex - a.commitIndex)

@@ -44,7 +44,7 @@ export class RoleSpans {
   onRole({ role, previous, term, reason }: RoleChange): void {
     const isElection = role === 'preCandidate' || role === 'candidate'
     if (isElection && this.#election === null) {
-      // A pre-candidate campaigns for the next term.
+      // A pre-candidate hasn't incremented its term yet, so the election is for `term + 1`.
       const attributes = { 'raft.term': role === 'candidate' ? term : term + 1, 'raft.reason': reason }
       this.#election = this.#spans.begin('raft.election', attributes, NO_PARENT)
     }

@@ -49,7 +49,7 @@ export class EventDispatcher {
 
   /** At the end of a turn: emits all queued events. Events added in the meantime wait for the next turn. */
   flush(): void {
-    // Update this first, because a listener may call `status()`.
+    // Update the leaderless state before emitting events, because a listener may call `status()`, which reports it.
     this.#standstill.update(this.#runtime.state)
     const events = this.#waiting
     if (events.length > 0) {

@@ -19,9 +19,12 @@ const MAX_INBOX_MESSAGES = 65_536
 
 /** The driver's per-turn callbacks. If either throws, the node fails. */
 interface Turns {
-  /** Processes an Output of the core. */
+  /** Carries out what the core requested in an `Output`, such as writing to the log and sending messages. */
   readonly processOutput: (output: Output) => void
-  /** Called at the end of each turn, for everything outside the core. */
+  /**
+   * Called at the end of each event loop turn to do the work outside the core, such as applying entries and emitting
+   * events.
+   */
   readonly afterTurn: () => void
 }
 
@@ -187,7 +190,8 @@ export class EventLoop implements Component {
       case 'found':
         this.#step({ ...item, now, wallTime })
         return
-      // These two events occur for every batch, so avoid the object spread, which costs as much as the step itself.
+      // `persisted` and `applied` events occur for every batch, so build them without an object spread, which costs as
+      // much as the core's handling of the event.
       case 'persisted': {
         const { hardState, index, epoch, leasePromiseMs } = item
         this.#step({ type: 'persisted', hardState, index, epoch, leasePromiseMs, now })

@@ -56,7 +56,8 @@ class GracefulStop {
     const { id, logger } = options
     try {
       while (state.role === 'leader') {
-        // Wait for any transfer in progress, and start a new one only if that fails.
+        // Wait for any leadership transfer in progress, and start a new one only if this node is still the leader
+        // afterwards.
         const isFree = () => (state.transfer === null ? true : undefined)
         await this.#until(isFree, 'the leadership transfer in progress')
         if (state.role === 'leader')

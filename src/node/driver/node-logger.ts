@@ -23,7 +23,10 @@ import type { SettingValues } from '../options/settings.js'
 import { ProgressLogger } from './progress-logger.js'
 import type { StorageLogger, PeerLogger, RunningOptions, SnapshotLogger, NodeRuntime } from '../runtime/runtime.js'
 
-/** How far the wall clock may lag behind log time before a warning is logged, in ms. */
+/**
+ * How far the wall clock may lag behind log time (the replicated clock in log entries) before a warning is logged, in
+ * ms.
+ */
 const CLOCK_LAG_MS = 1_000
 /**
  * Maximum number of unreachable peers tracked in order to log their recovery; the most recent are kept. Most processes
@@ -54,7 +57,8 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
     this.#progress = new ProgressLogger(options.id, options.logger, this.#throttle)
     this.#clock = clock
     this.#pauses = new PauseWatch(options.settings, (pausedMs) => {
-      // A stopping node runs no more turns, which would look like a pause.
+      // Don't log a process pause while the node is stopping: it no longer processes events, which only looks like a
+      // pause.
       if (!runtime.isClosed) this.#onPause(pausedMs)
     })
   }
@@ -87,7 +91,7 @@ export class NodeLogger implements StorageLogger, PeerLogger, SnapshotLogger {
   onOutput(output: Output, state: CoreView): void {
     const { append, hardState, logTimeJumpMs } = output
     const { id } = this.#options
-    // Log the cause before its consequences.
+    // Check for a process pause first, so that it is logged before the events that it caused.
     this.#pauses.onTurn(state.now)
     this.#logRejectedVotes(output.messages)
     this.#logRejectedVotes(output.messagesAfterPersist)

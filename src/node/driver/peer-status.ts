@@ -82,7 +82,8 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
     lastContactMs: progress.contactAt === null ? null : Math.max(0, now - progress.contactAt),
     stateVersion: progress.stateVersion === 0 ? null : progress.stateVersion,
     silent: now - heardAt(state, progress) >= SILENT_TIMEOUTS * settings.electionTimeoutMs,
-    // A peer can't have been behind since before it was added, and a new leader doesn't know yet what the peer has.
+    // Cap the lag: count only entries since the peer was added, and only the time since this node became leader,
+    // because a new leader doesn't know yet which entries the peer has.
     behindMs: Math.min(
       committedForMs(Math.max(progress.matchIndex + 1, progress.addedAt)),
       Math.max(0, now - state.quorumCheckSince),
@@ -100,7 +101,7 @@ export function peersOf(state: CoreView, facts: PeerStatusFacts): readonly PeerS
 export function largeMessagesLostTo(state: CoreView, electionTimeoutMs: number): readonly NodeId[] {
   const { escape, now } = state
   const remembered = escape !== null && now - escape.at < REMEMBERED_MS ? escape.peers : []
-  // While it is the leader, this node can see when a peer has caught up, and stops listing it.
+  // Drop the peers that have caught up since their messages were lost. Only a leader can see that.
   const open = remembered.filter((id) => (state.progress.get(id)?.matchIndex ?? -1) < state.log.lastIndex)
   return [...new Set([...peersWithoutEntries(state, electionTimeoutMs), ...open])]
 }

@@ -4,7 +4,10 @@ import type { LostEntries } from '../../core/progress.js'
 import type { NodeId } from '../../core/types.js'
 import type { Standstill } from './standstill.js'
 
-/** The node can't distinguish a rolled-back disk elsewhere from being cut off while the others continue, so the text must be true for both. */
+/**
+ * Explains that this leaderless node lacks committed entries. Either another node's disk was rolled back, or this node
+ * is cut off while the cluster continues. The node can't tell which, so the text must be true for both.
+ */
 export function standstillText({ commitIndex, toldBy }: Standstill): string {
   return (
     `Entries up to ${commitIndex} were committed, and this node lacks some of them: it waits for a leader that has them. ` +
@@ -12,7 +15,10 @@ export function standstillText({ commitIndex, toldBy }: Standstill): string {
   )
 }
 
-/** Advice on how to end a standstill. `toldBy` had the entries. */
+/**
+ * Advice for a cluster that can't elect a leader because committed entries are missing. `toldBy` is the former leader
+ * that had those entries.
+ */
 export function standstillAdvice(toldBy: NodeId): string {
   return (
     `Start or reconnect '${toldBy}', or another voter that has them. Only if all of those are permanently lost, accept the loss ` +

@@ -16,8 +16,8 @@ export interface Standstill {
 }
 
 /**
- * Election timeouts without a leader before a standstill is reported. Any lagging follower is briefly in the same state
- * during an election.
+ * How many election timeouts a voter that lacks committed entries must go without a leader before this is reported. The
+ * delay is needed because any lagging follower is briefly in that state during an election.
  */
 const LEADERLESS_TIMEOUTS = 3
 
@@ -39,7 +39,10 @@ export class StandstillWatch {
     this.#onBegin = onBegin
   }
 
-  /** The standstill as of the last update; null if there is none. */
+  /**
+   * The committed entries that this leaderless voter is waiting for, as of the last `update`; null if it isn't stuck in
+   * that way.
+   */
   get current(): Standstill | null {
     return this.#current
   }

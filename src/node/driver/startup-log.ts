@@ -9,7 +9,8 @@ export function logStartup(options: FixedOptions, inForce: Configuration | null)
   const { id, bootstrap, logger } = options
   const members = (inForce ?? bootstrap)?.members
   const own = members?.find((member) => member.id === id)
-  // A joining node updates its address itself, and warns if that fails.
+  // A node with the `join` option asks to be added by itself, and logs its own warning if that fails, so don't warn
+  // here.
   const level = options.join.length === 0 ? 'warn' : 'info'
   if (members === undefined) logger[level]({ node: id }, 'No configuration: waiting to be added to a cluster')
   else logger.info({ members: members.length }, `Node ${id} started on ${describeAddress(options, own)}`)
@@ -35,7 +36,8 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
     )
     return
   }
-  // With a custom transport, `address` may mean anything.
+  // Compare the ports only if the transport's `address` is a string: in a custom transport, that property may mean
+  // anything.
   if (typeof address !== 'string' || portOf(address) === portOf(dialled)) return
   logger.warn(
     { node: id },
@@ -47,7 +49,8 @@ function warnOfOtherPort({ id, transport, logger, ownAddress }: FixedOptions, di
 function warnOfOtherList({ id, bootstrap, logger }: FixedOptions, { members }: Configuration): void {
   if (bootstrap === null) return
   const [listed, held] = [idsOf(bootstrap.members), idsOf(members)]
-  // Under `openCluster` members come and go automatically, and the list names only the initial ones.
+  // Don't warn under `openCluster`, where members come and go automatically and the bootstrap list names only the
+  // initial ones.
   if (listed === held || bootstrap.members.some((member) => tagsOf(member) !== null)) return
   logger.warn(
     { node: id },

@@ -291,8 +291,8 @@ function explainLeaderless(state: CoreView, facts: StatusFacts, hint: string): s
     return `No leader is known, and ${explainNoVote(state, facts)}${hint}`
   if (state.role === 'follower')
     return `No leader is known: this node waits for one, or for its own election timeout.${hint}`
-  // Suspect removal only for a long-standing pre-candidate: every election starts without votes, and a candidate has
-  // already won the pre-vote.
+  // Suggest that this node was removed from the cluster only if it has been a pre-candidate for a long time. Missing
+  // votes are normal at the start of an election, and a full candidate has already won the pre-vote.
   const askedMs = state.role === 'preCandidate' ? facts.now - (facts.leaderlessSince ?? facts.now) : 0
   const asked = askedMs >= VOTE_RESPONSE_TIMEOUTS * facts.settings.electionTimeoutMs ? facts.longConnected : []
   const deaf = asked.filter((id) => state.quorum.incoming.includes(id) && !state.votes.has(id))
@@ -334,7 +334,7 @@ interface StallFacts {
   readonly settings: { readonly electionTimeoutMs: number }
 }
 
-/** Whether this leader stays in office despite its slow disk, because no other voter is a better choice. */
+/** Whether this leader keeps its leadership despite its slow disk, because no other voter is a better choice. */
 export function hasNoSuccessor(state: CoreView, { id, settings }: StallFacts): boolean {
   const options = { id, electionTimeoutMs: settings.electionTimeoutMs }
   return state.transfer === null && successorOf({ state, options, rules: RULES }) === null

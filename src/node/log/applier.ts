@@ -96,8 +96,8 @@ export class Applier {
   }
 
   /**
-   * Pauses applies and queries, and resolves when none is in progress. The state isn't accessed again until `resume` or
-   * `jump`.
+   * Pauses applies and queries, and resolves when none is in progress. The state machine isn't accessed again until
+   * `resume` or `jump` is called.
    */
   pause(): Promise<void> {
     this.#isPaused = true
@@ -108,7 +108,7 @@ export class Applier {
     })
   }
 
-  /** Resumes with the same state, when no snapshot has replaced it. */
+  /** Resumes applying entries after a `pause` during which no snapshot replaced the state. */
   resume(): void {
     this.#isPaused = false
     this.#runtime.wake()
@@ -158,8 +158,8 @@ export class Applier {
   }
 
   /**
-   * Reports the waiting entry to the `ApplyWatch`. An entry doesn't count as waiting while a snapshot from the leader
-   * is replacing the state.
+   * Tells the `ApplyWatch`, which detects stalls, which entry is waiting to be applied. No entry counts as waiting
+   * while a snapshot from the leader is being installed.
    */
   #updateWatch(): void {
     const waits = this.#work.isApplying || (this.#appliedIndex < this.#target && !this.#isPaused)
@@ -230,7 +230,8 @@ export class Applier {
     }
     this.#work.isApplying = false
     if (this.#isClosed) return
-    // Continue in the same time slice, or promises that resolve immediately could block the event loop forever.
+    // Keep the current time slice instead of starting a new one. Otherwise an async `apply` that always resolves
+    // immediately could block the event loop forever.
     this.#runSlice({ entry, result: settled })
   }
 
@@ -301,7 +302,8 @@ export class Applier {
 }
 
 function stateMachineError({ index, term }: LogEntry, cause: unknown): RaftError {
-  // Pass this through: nothing was applied, and this program is too old for the next entry.
+  // Don't wrap RAFT_VERSION as a state machine failure: it means that this program is too old for the entry, and
+  // `apply` never ran.
   if (isRaftError(cause, 'RAFT_VERSION')) return cause
   const text = textOf(cause)
   return new RaftError(

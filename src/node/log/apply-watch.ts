@@ -77,8 +77,8 @@ export class ApplyWatch {
   #replace(wait: Wait | null): void {
     const wasReported = this.#wait?.isReported === true
     this.#wait = wait
-    // Clear the stall explicitly: the applier reports progress to the core only when no apply is running, and the next
-    // one may have started already.
+    // If a stall was reported to the core, send an `applied` event now to clear it. The applier sends that event only
+    // when no apply is running, and the next apply may have started already.
     if (wasReported) this.#runtime.push({ type: 'applied', index: this.#runtime.appliedIndex })
   }
 }

@@ -109,9 +109,10 @@ function costOf(entry: LogEntry | undefined): number {
 }
 
 /**
- * Returns the last index that is applied locally and, on the leader, replicated to every peer served from the cache.
- * Returns 0 while a peer is catching up from the store: it would rarely reach the few settled entries that are kept, so
- * the cache grows to its limit until it does. Peers that are unresponsive or receiving a snapshot are ignored.
+ * Returns the index up to which cached entries are no longer needed: they are applied locally and, on the leader,
+ * replicated to every peer that is served from the cache. Returns 0 while a peer is catching up from the log store, so
+ * that the cache grows to its limit; the peer would rarely catch up with a small cache. Peers that are unresponsive or
+ * receiving a snapshot are ignored.
  */
 export function settledIndex(state: CoreView, appliedIndex: LogIndex, firstCached: LogIndex): LogIndex {
   if (state.role !== 'leader') return appliedIndex

@@ -18,7 +18,7 @@ interface Run {
   readonly bytes: number
 }
 
-/** Number and total size of the leading runs that have reached a stage (persisted or committed). */
+/** Number and total size of the oldest appended batches (`Run`s) that are already persisted, or already committed. */
 interface Stage {
   count: number
   bytes: number
@@ -36,7 +36,7 @@ export class LogBudget {
   /** Last index appended since startup; 0 if none. */
   #lastIndex: LogIndex = 0
   #appliedIndex: LogIndex = 0
-  /** One run per appended batch that hasn't been applied yet. */
+  /** The index range and size of each appended batch that hasn't been applied yet. */
   #runs = new Queue<Run>()
   readonly #persisted: Stage = { count: 0, bytes: 0 }
   readonly #committed: Stage = { count: 0, bytes: 0 }
@@ -45,7 +45,10 @@ export class LogBudget {
     this.#settings = settings
   }
 
-  /** Bytes that count against a new proposal. */
+  /**
+   * Returns how much of `limits.uncommittedBytes` is in use: the waiting proposals and, on a leader, the unapplied
+   * entries.
+   */
   usedBytes(isLeader: boolean): number {
     return this.#waitingBytes + (isLeader ? this.#logBytes : 0)
   }
@@ -66,7 +69,7 @@ export class LogBudget {
    * size is accepted (H34).
    */
   proposableBytes(isLeader: boolean, extraBytes = 0): number {
-    // Negative, so that even an empty command is refused.
+    // With too many unapplied entries, return -1 rather than 0, so that even an empty command is refused.
     if (isLeader && this.unappliedEntries >= MAX_UNAPPLIED_ENTRIES) return -1
     return this.#remaining(this.usedBytes(isLeader) + extraBytes)
   }
@@ -95,7 +98,8 @@ export class LogBudget {
     let bytes = 0
     for (const entry of entries) bytes += entry.data.length
     this.#push({ first: first.index, last: first.index + entries.length - 1, bytes })
-    // The remainder of a truncated run may already be applied, and that wouldn't be reported a second time.
+    // Truncation may have shortened a batch to entries that are already applied. Release it now, because those entries
+    // won't be reported as applied again.
     this.applied(this.#appliedIndex)
   }
 
@@ -152,8 +156,7 @@ export class LogBudget {
   #truncate(index: LogIndex): void {
     for (let tail = this.#runs.last; tail !== undefined && tail.last >= index; tail = this.#runs.last) {
       this.#pop(tail)
-      // Only the size of the whole run is known, so the remainder of a truncated run counts in full until it is
-      // applied.
+      // Only the total size of a batch is known, so a partly truncated batch keeps its full size until it is applied.
       if (tail.first < index) this.#push({ first: tail.first, last: index - 1, bytes: tail.bytes })
     }
   }

@@ -58,7 +58,10 @@ class Batch {
     return this.#costBytes >= MAX_BATCH_BYTES
   }
 
-  /** Replaces the log, and drops the unwritten entries, which belong to the old one. */
+  /**
+   * Makes this batch reset the log to `position`, and drops the batch's unwritten entries, which belong to the log
+   * being replaced.
+   */
   reset(position: NonNullable<LogWrite['resetTo']>): void {
     this.resetTo = position
     this.entries = []

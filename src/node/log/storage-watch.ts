@@ -57,7 +57,7 @@ export class StorageWatch {
     const nowMs = clock.now()
     const tookMs = nowMs - this.#beganAt
     const awakeMs = nodeLogger.awakeMs(nowMs)
-    // The write was paused along with the process, so time it from the moment of resuming.
+    // A process pause isn't the disk's fault, so time the write from the moment that the process resumed.
     if (awakeMs < tookMs && awakeMs < settings.storageStallMs) return this.began(nowMs - awakeMs)
     this.#beganAt = null
     const limitMs = settings.storageStallMs

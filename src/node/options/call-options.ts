@@ -44,8 +44,8 @@ export interface SessionOptions extends CallOptions {
    */
   openedAt?: LogIndex | undefined
   /**
-   * The session expires after this much log time without a command or an `openSession` call, ms. Set when it is opened; ignored when it is
-   * resumed.
+   * The session expires after this long without a command or an `openSession` call, in ms of log time (the replicated
+   * clock in log entries). Set when the session is opened; ignored when it is resumed.
    * @defaultValue 3,600,000, an hour
    */
   ttlMs?: number | undefined
@@ -119,7 +119,7 @@ export interface StopOptions {
   transferMs?: number | undefined
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of `stop` and fills in the default. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveStopOptions(options: StopOptions, electionTimeoutMs: number): { readonly transferMs: number } {
   checkKeys(options, ['transferMs'], 'option of the call')
   const { transferMs = 2 * electionTimeoutMs } = options
@@ -142,7 +142,7 @@ export interface ResolvedMembershipOptions extends ResolvedCallOptions {
   readonly force: boolean
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of a membership change and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveMembershipOptions(options: MembershipOptions): ResolvedMembershipOptions {
   checkKeys(options, [...CALL_KEYS, 'onProgress', 'force'], 'option of the call')
   const { onProgress, force = false } = options
@@ -156,7 +156,7 @@ const PROPOSE_KEYS: readonly string[] = [...CALL_KEYS, 'ifTerm']
 const SESSION_PROPOSE_KEYS: readonly string[] = [...PROPOSE_KEYS, 'sequence']
 const READ_KEYS: readonly string[] = [...CALL_KEYS, 'consistency', 'minIndex', 'maxStalenessMs']
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates a call's `signal` and `timeoutMs`, and fills in the default. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveCallOptions(
   options: CallOptions,
   defaultTimeoutMs: number = DEFAULT_CALL_TIMEOUT_MS,
@@ -178,7 +178,7 @@ const PROPOSE_DEFAULTS: ResolvedProposeOptions = Object.freeze({
   ifTerm: undefined,
 })
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of `propose` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveProposeOptions(options: ProposeOptions | undefined): ResolvedProposeOptions {
   if (options === undefined) return PROPOSE_DEFAULTS
   checkKeys(options, PROPOSE_KEYS, 'option of the call')
@@ -196,7 +196,7 @@ export interface ResolvedSessionProposeOptions extends ResolvedProposeOptions {
   readonly sequence: number | undefined
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of a session's `propose` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSessionProposeOptions(options: SessionProposeOptions): ResolvedSessionProposeOptions {
   checkKeys(options, SESSION_PROPOSE_KEYS, 'option of the call')
   const { sequence } = options
@@ -219,7 +219,7 @@ export interface ResolvedSessionOptions extends ResolvedCallOptions {
   readonly forgetAbandonedCalls: boolean
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of `openSession` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSessionOptions(options: SessionOptions): ResolvedSessionOptions {
   checkKeys(options, [...CALL_KEYS, 'id', 'openedAt', 'ttlMs', 'forgetAbandonedCalls'], 'option of the call')
   const { id, openedAt, ttlMs = DEFAULT_TTL_MS, forgetAbandonedCalls = false } = options
@@ -254,7 +254,7 @@ const READ_DEFAULTS: ResolvedReadOptions = Object.freeze({
   maxStalenessMs: Number.POSITIVE_INFINITY,
 })
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the options of `read` and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveReadOptions(options: ReadOptions | undefined): ResolvedReadOptions {
   if (options === undefined) return READ_DEFAULTS
   checkKeys(options, READ_KEYS, 'option of the call')

@@ -2,7 +2,7 @@
 // file and importing it back would create a cycle.
 import { refuse, show } from '../../option-checks.js'
 
-/** What `span` returns. */
+/** A started tracing span, as returned by an instrument's `span` method. */
 export interface InstrumentedSpan {
   /**
    * A W3C `traceparent` that is passed as the `carrier` of this span's children, on this node and on others. Omit it for a span that isn't

@@ -37,7 +37,7 @@ export const DEFAULT_LIMITS: ResolvedLimits = Object.freeze({
   snapshotChunkBytes: MIB,
 })
 
-/** Every transport accepts an entry of this size: the smallest frame limit is 4 KiB. */
+/** Entry size that every transport accepts, in bytes. It fits within the smallest allowed frame limit, 4 KiB. */
 const MIN_ENTRY_BYTES: number = 3 * 1024
 
 /**

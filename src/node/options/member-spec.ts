@@ -6,7 +6,10 @@ import type { Transport } from '../../interfaces/transport.js'
 import { checkKeys, refuse, show } from '../../option-checks.js'
 
 const FIELDS = ['id', 'address', 'suffrage', 'metadata']
-/** Members that were read from a configuration have these fields too. They are ignored. */
+/**
+ * Fields that the library sets on the members in a configuration. They are accepted and ignored when a caller passes
+ * such a member back in.
+ */
 const SET_BY_LIBRARY = ['storeId', 'addedAt']
 
 /** @param where - prefix for error messages. @throws RaftError RAFT_INVALID_OPTION */
@@ -35,7 +38,7 @@ export function resolveMembers(list: readonly MemberSpec[], where: string): read
 /** The suffrage and metadata that a node requests with `join`. */
 export type JoinAs = Pick<MemberSpec, 'suffrage' | 'metadata'>
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the `joinAs` option and fills in the defaults. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveJoinAs(id: NodeId, given: JoinAs = {}): Pick<Member, 'suffrage' | 'metadata'> {
   checkKeys(given, ['suffrage', 'metadata'], 'field of joinAs')
   const { suffrage, metadata } = resolveMember({ ...given, id, address: id }, 'joinAs')
@@ -86,7 +89,7 @@ export function checkDialable(
   transport: Pick<Transport, 'addressProblem'>,
   held: Configuration | null = null,
 ): void {
-  // If the transport doesn't validate addresses, they may be meaningless to it.
+  // Skip the check if the transport can't validate addresses, since such a transport may not use them at all.
   if (transport.addressProblem === undefined) return
   const owners = new Map<string, NodeId>()
   for (const { id, address } of members) {
@@ -110,13 +113,13 @@ export function isUnspecified(address: string): boolean {
   return /^(0\.0\.0\.0|\[::\]|::|\*|):\d+$/.test(address)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Checks that the address is a non-empty string within the length limit. @throws RaftError RAFT_INVALID_OPTION */
 export function checkAddress(address: unknown, what: string): asserts address is string {
   if (typeof address === 'string' && address !== '' && address.length <= MAX_ADDRESS_LENGTH) return
   refuse(`${what} is ${show(address)}: use 1 to ${MAX_ADDRESS_LENGTH} characters`)
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates a member's metadata and returns a frozen copy. @throws RaftError RAFT_INVALID_OPTION */
 function resolveMetadata(given: MemberSpec['metadata'], what: string): Pick<Member, 'metadata'> {
   if (given === undefined) return {}
   // Don't write this as `!(typeof given === 'object' && given !== null)`: the minifier of webpack 5.114 inverts that.

@@ -42,7 +42,7 @@ export interface NodeOptions<Command = AnyCommand, Result = unknown, Node = neve
   stateMachine: StateMachine<Command, Result>
   /** Spread `walStorage({ directory })` or `memoryStorage()` into the options: it provides both stores. */
   logStore: LogStore
-  /** Provided together with the log store. */
+  /** Stores the snapshots. `walStorage()` and `memoryStorage()` provide it together with `logStore`. */
   snapshotStore: SnapshotStore
   /** Connects this node to the others, for example a `TcpTransport`. */
   transport: Transport
@@ -127,7 +127,8 @@ export const DEFAULTS: {
   readonly limits: ResolvedLimits
 } = Object.freeze({
   ...DEFAULT_TIMINGS,
-  // Linux lets a time service slew a clock by a tenth, and two nodes may be slewed in opposite directions: 1.1 / 0.9 is 1.22.
+  // Linux lets a time service such as NTP speed up or slow down a clock by 10 %. Two nodes adjusted in opposite
+  // directions differ by 1.1 / 0.9 = 1.22, which this default covers.
   maxClockDriftRatio: 0.25,
   forwardProposals: true,
   limits: DEFAULT_LIMITS,
@@ -315,8 +316,8 @@ function resolveBootstrap(
   const configuration = bootstrapConfiguration(members)
   const problem = configurationProblem(configuration)
   if (problem !== null) refuse(`bootstrap: ${problem}`)
-  // Check the largest intermediate configuration, in which the bootstrapping node, still the only voter, adds the whole
-  // list.
+  // Check that the largest configuration written during bootstrap fits in an entry. That is the joint configuration
+  // from the first node alone to the whole bootstrap list.
   const first = configuration.members.slice(0, 1)
   const neededBytes = largestConfigurationBytes({ members: configuration.members, votersOutgoing: first })
   const takenBytes = guaranteedEntryBytes(limits)

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../core/types.js'
 import { refuse, show } from '../../option-checks.js'
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/** Validates the `seed` option, or returns a random seed if none is given. @throws RaftError RAFT_INVALID_OPTION */
 export function resolveSeed(seed: number | undefined): number {
   if (seed === undefined) return globalThis.crypto.getRandomValues(new Uint32Array(1))[0] ?? 0
   if (Number.isSafeInteger(seed)) return seed

@@ -37,11 +37,14 @@ export type SettingChanges = {
 export interface SettingValues {
   readonly electionTimeoutMs: number
   readonly heartbeatIntervalMs: number
-  /** Null to derive it from the election timeout; see `Settings.storageStallMs`. */
+  /**
+   * Maximum duration of a log write, in ms; null to derive it from the election timeout (see
+   * `Settings.storageStallMs`).
+   */
   readonly storageStallMs: number | null
   readonly snapshot: ResolvedSnapshotPolicy
   readonly limits: ResolvedLimits
-  /** Infinity when none was given. */
+  /** The newest state machine version that the cluster may switch to; Infinity if no limit was given. */
   readonly maxVersion: number
 }
 
@@ -166,14 +169,20 @@ export function resolveTimings(
   return { electionTimeoutMs, heartbeatIntervalMs }
 }
 
-/** @param base - the value if none is given */
+/**
+ * Validates the `storageStallMs` option.
+ * @param base - the value to return if the option isn't given
+ */
 export function resolveStall(storageStallMs: number | undefined, base: number | null = null): number | null {
   if (storageStallMs === undefined) return base
   if (isTiming(storageStallMs)) return storageStallMs
   refuse(`storageStallMs is ${show(storageStallMs)}: use milliseconds above 0, at most ${MAX_TIMING_MS}`)
 }
 
-/** @param base - the value if none is given */
+/**
+ * Validates the `maxVersion` option.
+ * @param base - the value to return if the option isn't given
+ */
 export function resolveMaxVersion(maxVersion: number | undefined, base: number = Number.POSITIVE_INFINITY): number {
   if (maxVersion === undefined) return base
   if (maxVersion === Number.POSITIVE_INFINITY || isStateVersion(maxVersion)) return maxVersion

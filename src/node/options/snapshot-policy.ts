@@ -54,7 +54,10 @@ export const SNAPSHOT_DEFAULTS: SnapshotThresholds = Object.freeze({
   trailingBytes: 64 * 1024 * 1024,
 })
 
-/** For `ms` after the last snapshot began, the default of `everyEntries` is multiplied by `times`. */
+/**
+ * Spaces out snapshots: for `ms` after the last one began, the default `everyEntries` threshold is multiplied by
+ * `times`.
+ */
 const SOON = { ms: 10_000, times: 10 }
 
 /** Longest interval that a timer of the platform can wait for, jitter included, ms (H107). */
@@ -88,7 +91,10 @@ export function resolveSnapshotPolicy(
   return Object.freeze({ everyEntries, everyBytes, everyMs, trailingEntries, trailingBytes, isGiven })
 }
 
-/** Maximum payload that the log keeps after a snapshot of that size. A user who asks for more entries than the default gets them all. */
+/**
+ * Returns how many payload bytes the log may keep after a snapshot of `snapshotBytes`. There is no limit if the user
+ * raised `trailingEntries` above its default without setting `trailingBytes`.
+ */
 export function trailingBytesOf(policy: ResolvedSnapshotPolicy, snapshotBytes: number): number {
   if (policy.isGiven.trailingBytes) return policy.trailingBytes
   if (policy.trailingEntries > SNAPSHOT_DEFAULTS.trailingEntries) return Number.POSITIVE_INFINITY
@@ -98,7 +104,7 @@ export function trailingBytesOf(policy: ResolvedSnapshotPolicy, snapshotBytes: n
 /** What was applied since the last snapshot, and how large that snapshot is. */
 interface SinceSnapshot {
   readonly entries: number
-  /** Payload of the entries. */
+  /** Total payload of the entries applied since the last snapshot, in bytes. */
   readonly bytes: number
   readonly snapshotBytes: number
   /** Time since the snapshot began; Infinity if it predates the node's last restart. */

@@ -7,7 +7,10 @@ import type { InstrumentedSpan, InstrumentFor } from './instrumentation.js'
 
 type Attributes = Readonly<Record<string, string | number>>
 
-/** The parent of work that this node starts itself: none, regardless of which client call is being handled. */
+/**
+ * Passed as the parent to start a root span, for work that the node starts itself. It keeps such work out of the trace
+ * of whichever client call is active.
+ */
 export const NO_PARENT = ''
 
 /** A span that has started and not yet ended. */
@@ -20,8 +23,9 @@ export interface Span {
 
 export interface Spans {
   /**
-   * @param parent - a span of this node, or the carrier of one from another node; undefined for the currently active span: the client's, if
-   *   it has one
+   * Starts a span.
+   * @param parent - a span of this node, or the trace context of a span on another node; undefined to use the caller's
+   * currently active span, if there is one
    */
   begin(name: string, attributes: Attributes, parent?: Span | string): Span
 }
@@ -50,7 +54,7 @@ export function spansOf(
   }
 }
 
-/** One logical span, backed by a separate span in each instrument. */
+/** A span that fans out to all tracing instruments, each of which creates its own underlying span. */
 class SharedSpan implements Span {
   carrier: string | undefined
   readonly #drop: (tracer: Tracer, error: unknown) => void
@@ -63,7 +67,7 @@ class SharedSpan implements Span {
   begin(tracer: Tracer, what: { name: string; attributes: Attributes; parent: Span | string | undefined }): void {
     const { name, attributes, parent } = what
     const carrier = parent instanceof SharedSpan ? parent.#carrierOf(tracer) : (parent as string | undefined)
-    // The instrument doesn't record the parent span.
+    // Skip the child span if this instrument isn't recording its parent.
     if (parent instanceof SharedSpan && carrier === undefined) return
     try {
       const span = tracer.span(name, attributes, carrier)

@@ -48,8 +48,8 @@ export class AddressBook {
     const given = [addresses.get(id), bootstrap?.members.find((member) => member.id === id)?.address]
     const all = [...new Set([configured, ...given.filter((address) => address !== undefined)])]
     const named = all.filter((address) => !isUnspecified(address))
-    // With nothing better, try a wildcard address, which may reach another node on this machine. Never dial this node's
-    // own port.
+    // If only wildcard addresses such as `0.0.0.0:7000` are known, try them, since they may reach another node on this
+    // machine. Never dial this node's own port.
     const candidates = named.length > 0 ? named : all.filter((address) => portOf(address) !== this.#ownPort)
     const [address, ...otherAddresses] = candidates
     if (address === undefined) return { id }

@@ -1,10 +1,11 @@
-// Verifies the addresses in membership requests. A member that has moved requests its new address by asking to be added
-// twice, at the new address and at the old one. A leader that can reach it at the new address, and no longer at the old
-// one, converts this to an ordinary address change. Otherwise the core rejects the request, as does a leader on an
-// earlier release: no node can be a member at two addresses, even if it was removed in the meantime.
+// Verifies the addresses in membership requests. A member that has moved sends an add request that lists it twice, with
+// its new and its old address. If the leader can reach it at the new address and no longer at the old one, the request
+// is converted to an ordinary address change. Otherwise the core rejects it, as does a leader on an earlier release,
+// because no node can be added with two addresses, even one that was removed in the meantime.
 //
-// A joining node must be reachable at the address that it gives. Otherwise its outbound connection would carry the log
-// and make it a voter that no other member can reach, and losing the leader would cost the cluster its quorum.
+// A joining node must be reachable at the address that it gives. Otherwise it would receive the log over the connection
+// that it opened, and become a voter that no other member can reach. Losing the leader would then cost the cluster its
+// quorum.
 import { findMember } from '../../core/configuration.js'
 import type { MembershipRequest, Message } from '../../core/messages.js'
 import type { Member, NodeId } from '../../core/types.js'
@@ -42,7 +43,7 @@ export class AddressClaims {
   #interceptsNewcomer(from: NodeId, message: MembershipRequest): boolean {
     const { state } = this.#runtime
     const [asked, ...others] = message.change?.type === 'add' ? message.change.members : []
-    // The core answers a request from another term by naming the leader.
+    // Leave a request from another term to the core, which responds with the current leader.
     if (asked?.id !== from || others.length > 0 || message.term !== state.currentTerm) return false
     const isNew = this.#begin(from, message, async () => {
       if (await this.#answersAt(from, asked.address)) this.#runtime.push({ type: 'receive', from, message })
@@ -78,7 +79,10 @@ export class AddressClaims {
     return isThere && !isStillThere
   }
 
-  /** @param unknown - the result if the transport throws, which the contract forbids */
+  /**
+   * Whether the node `id` responds at `address`.
+   * @param unknown - the result if the transport can't check addresses, or throws, which its contract forbids
+   */
   async #answersAt(id: NodeId, address: string, unknown: boolean = false): Promise<boolean> {
     try {
       return (await this.#runtime.options.transport.answersAt?.(id, address)) ?? unknown

@@ -70,8 +70,8 @@ export class Bootstrap {
     const { peersInCluster: founded } = this.#identity
     const bootstrapNode = bootstrapNodeOf({ members: list })
     if (founded.length > 0) {
-      // The peers joined the cluster that the bootstrapping node offered while connected to this store, so they were
-      // just added sooner.
+      // If those peers belong to the very cluster that the bootstrapping node is creating with this node, the bootstrap
+      // is still in progress and they were just added first.
       const offered = this.#isPresent(bootstrapNode) ? this.#identity.heardOf(bootstrapNode)?.offeredNonce : undefined
       if (founded.every((id) => this.#identity.heardOf(id)?.nonce === offered)) return IN_PROGRESS_TEXT
       const belong = founded.length === 1 ? 'belongs' : 'belong'
@@ -119,7 +119,10 @@ export class Bootstrap {
     return !this.#isDone
   }
 
-  /** Whether the leader is hidden: the cluster is being created, or this node does not know its members yet. */
+  /**
+   * Whether the leader is withheld from listeners and the status, because the cluster is still being created or this
+   * node doesn't know its members yet.
+   */
   get hidesLeader(): boolean {
     return this.isInProgress || this.#runtime.state.log.configurations.length === 0
   }
@@ -172,9 +175,9 @@ export class Bootstrap {
   }
 
   /**
-   * Probes the `join` addresses for an existing cluster. The cluster may have outlived all of its initial members, in
-   * which case no node dials this one. A hello from a `join` address reveals that. So does a refusal, which means that
-   * this node is still a member under the disk that it lost.
+   * Probes the `join` addresses to find out whether the cluster already exists. If all of its initial members have been
+   * replaced, no node would dial this one. Either a handshake or a refusal from a `join` address reveals the cluster; a
+   * refusal means that this node has lost its disk but is still listed as a member.
    */
   async #probeJoinAddresses(list: readonly Member[]): Promise<void> {
     const { join, clock, transport } = this.#runtime.options
@@ -203,7 +206,8 @@ export class Bootstrap {
     const list = this.#awaitedMembers
     if (list === null || this.#hasBootstrapped) return
     const isInitialMember = bootstrapNodeOf({ members: list }) === own
-    // Consider unlisted peers too: a node added later may be the only survivor of this node's former cluster.
+    // Don't create a cluster if any peer already belongs to one, even a peer outside the bootstrap list: a node added
+    // later may be the only survivor of this node's former cluster.
     const isFree = this.#mayBootstrap && identity.peersInCluster.length === 0
     if (isInitialMember && isFree && list.every(({ id }) => this.#isPresent(id))) {
       this.#hasBootstrapped = true
@@ -230,8 +234,9 @@ export function rejoinAdvice({ id, joinAs }: Pick<FixedOptions, 'id' | 'joinAs'>
 }
 
 /**
- * Whether bootstrap had finished before this start: a configuration after the first was active, or the only voter had
- * no other members to add. After that, changing the bootstrap list has no effect.
+ * Whether the bootstrap had finished before this node started: either the log has a configuration after the initial
+ * one, or this node was the only voter and had no members left to add. From then on, changing the bootstrap list has no
+ * effect.
  */
 function wasBootstrapped(id: NodeId, { log, founding }: CoreView): boolean {
   const held = log.configurations.at(-1)

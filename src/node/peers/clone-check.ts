@@ -1,7 +1,7 @@
-// Detects at startup whether this node is a clone of a running node, by probing its own address in the configuration
-// (H19). A transport refuses a peer with the local node's id without giving a reason. So two processes on the same
-// store handshake under pseudonyms that aren't valid node ids, and messages sent under those names never reach the
-// node.
+// Detects at startup whether another process is already running on a copy of this node's disk, by dialling this node's
+// own address in the configuration (H19). A transport would silently refuse a peer that has the local node's id, so
+// such a peer is presented to the transport under a placeholder name. Placeholders aren't valid node ids, and messages
+// sent under them never reach the node.
 import { decodeHello, type Hello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
@@ -17,8 +17,8 @@ export class CloneCheck {
   readonly #options: Options
   readonly #node: TransportLocal
   /**
-   * Pseudonyms given to the transport for this process and for another process on the same store. Real ids never
-   * contain a space.
+   * Placeholder peer ids given to the transport when this process reaches itself, or another process on the same store.
+   * They contain a space, so they can't collide with real ids.
    */
   readonly #itself: NodeId
   readonly #otherRun: NodeId
@@ -26,7 +26,9 @@ export class CloneCheck {
   #probeState: 'none' | 'awaited' | 'late' = 'none'
   #lastWarnedOf: string | null = null
 
-  /** @param node - the `TransportLocal` to wrap */
+  /**
+   * @param node - the node's transport callbacks, which are wrapped to recognise handshakes from a copy of its store
+   */
   constructor(options: Options, node: TransportLocal) {
     this.#options = options
     this.#node = node
@@ -78,16 +80,16 @@ export class CloneCheck {
   }
 
   /**
-   * Lets the node start without the probe's result. It may now dial other addresses, and must not mistake itself for a
-   * member there.
+   * Lets the node start without waiting for the probe of its own address. The node may now dial other members, so a
+   * connection that reaches this process itself must be refused rather than taken for a member.
    */
   stopWaiting(): void {
     if (this.#probeState === 'awaited') this.#probeState = 'late'
   }
 
   /**
-   * Whether the transport can probe an address. One without `answersAt` either routes by node id or can't identify the
-   * node at an address.
+   * Whether the transport can identify the node at an address. A transport without `answersAt` can't, or it routes by
+   * node id and ignores addresses.
    */
   get #canProbe(): boolean {
     const { transport } = this.#options
@@ -98,7 +100,7 @@ export class CloneCheck {
     try {
       return (await this.#options.transport.whoIsAt?.(address)) ?? null
     } catch {
-      // No node is there, or a different one is, so this node has simply moved.
+      // Nothing answers at the address, or an unrelated node does, so this node has moved and isn't a clone.
       return null
     }
   }
@@ -110,7 +112,8 @@ export class CloneCheck {
       this.#warnOf(runOf(peerHello))
       return this.#otherRun
     }
-    // Avoid RAFT_IDENTITY, which a program might mistake for a connection from another cluster and act on.
+    // Refuse the connection to itself with RAFT_TIMEOUT. The application might mistake RAFT_IDENTITY for a connection
+    // from another cluster, and act on it.
     if (this.#probeState === 'late')
       throw new RaftError('RAFT_TIMEOUT', 'this node has reached itself, which is harmless')
     return this.#probeState === 'awaited' ? this.#itself : this.#node.accept(bytes)

@@ -24,8 +24,8 @@ interface Suspect extends Run {
   /** When this incarnation was first refused. */
   readonly since: number
   /**
-   * Whether both incarnations have been alive at the same time. If so, this one is a clone rather than a restart, even
-   * if the earlier one later goes silent.
+   * Whether this process and the member's earlier process have been seen alive at the same time. If so, this one is a
+   * clone rather than a restart, even if the earlier one later goes silent.
    */
   isCopy: boolean
 }
@@ -55,7 +55,10 @@ export class CloneGuard {
     if (suspect !== undefined) suspect.isCopy = true
   }
 
-  /** @throws RaftError RAFT_IDENTITY while the peer's `earlier` incarnation may still be alive */
+  /**
+   * Checks that a newly connecting process of `peer` is a restart rather than a clone.
+   * @throws RaftError RAFT_IDENTITY while the peer's `earlier` process may still be alive
+   */
   check(peer: NodeId, { earlier, comes }: { readonly earlier: Run; readonly comes: Run }): void {
     const { configuration, options, clock, settings, rules } = this.#runtime
     if (isSame(earlier, comes)) return this.heard(peer)
@@ -65,8 +68,8 @@ export class CloneGuard {
     if (!canAsk || earlier.storeId !== comes.storeId || !this.#connected.has(peer)) return
     const known = this.#suspects.get(peer)
     const suspect = known !== undefined && isSame(known, comes) ? known : this.#challenge(peer, address, comes)
-    // Require a higher boot count: a transport may distinguish incarnations by boot count alone, and would otherwise
-    // deliver messages from both.
+    // A restart must have a higher boot count. A transport may tell processes apart by boot count alone, so with equal
+    // counts it would deliver messages from both.
     const isRestart = !suspect.isCopy && comes.bootCount > earlier.bootCount
     if (isRestart && clock.now() - suspect.since >= GRACE_TIMEOUTS * settings.electionTimeoutMs) {
       this.#suspects.delete(peer)
@@ -90,7 +93,7 @@ export class CloneGuard {
    * node that responds is passed to `check`.
    */
   async #probe(peer: NodeId, address: string): Promise<void> {
-    // A transport is never called re-entrantly (H99).
+    // Yield first, because the transport must never be called from inside one of its own callbacks (H99).
     await Promise.resolve()
     try {
       await this.#runtime.options.transport.answersAt?.(peer, address)

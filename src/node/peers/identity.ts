@@ -49,7 +49,10 @@ export class Identity {
   readonly #runtime: NodeRuntime
   readonly #cloneGuard: CloneGuard
   readonly #run: Uint8Array
-  /** The bootstrap nonce in this node's hello at startup. Connections opened at that time still use it. */
+  /**
+   * The bootstrap nonce (the random id of a newly created cluster) that this node's handshake had at startup. Peers
+   * that connected at that time still know this node by it.
+   */
   readonly #offeredNonce: string
   #identity: StoreIdentity
   #hello: Uint8Array<ArrayBuffer>
@@ -75,8 +78,8 @@ export class Identity {
   }
 
   /**
-   * The bootstrap nonce of the cluster that this node belongs to or is creating. The bootstrapping node keeps its list
-   * until that configuration is active.
+   * The random id (nonce) of the cluster that this node belongs to or is creating. The node that creates the cluster
+   * uses its own nonce as soon as it has a configuration, even though its bootstrap isn't complete.
    */
   get bootstrapId(): string {
     return this.#runtime.configuration === null ? nonceOf(this.#identity) : this.#identity.nonce
@@ -99,14 +102,18 @@ export class Identity {
     return this.#become({ bootstrapDigest: '' })
   }
 
-  /** Returns the identity that must be stored before this voter promises a lease of that length. */
+  /**
+   * Records how long this voter promises not to vote during the leader's lease. Returns the updated identity, which
+   * must be stored before the promise is sent.
+   */
   promised(leasePromiseMs: number): StoreIdentity {
     return this.#become({ leasePromiseMs })
   }
 
   /**
-   * Adopts the cluster of the leader that contacted this node, which has none yet. Returns the new identity, which must
-   * be durable before anything is acknowledged; null if the leader's cluster is unknown.
+   * Makes this node, which has no cluster yet, part of the cluster of the leader that contacted it. Returns the new
+   * identity, which must be durable before any message is acknowledged; null if the leader's cluster can't be
+   * determined.
    */
   adoptFrom(leader: NodeId): StoreIdentity | null {
     const peerHello = this.#hellos.get(leader)
@@ -116,9 +123,10 @@ export class Identity {
   }
 
   /**
-   * Infers the bootstrap nonce of a leader whose hello had none. If another peer has one, the leader must have adopted
-   * it since; this takes precedence because a bootstrapping node that lost its disk offers a nonce that it will never
-   * use. Otherwise it is the nonce offered by the leader or by the bootstrapping node.
+   * Infers the random cluster id (nonce) of a leader that connected before it had one. Prefers the nonce of another
+   * peer that is already in the cluster, which the leader must have adopted since. The fallback is the nonce proposed
+   * by the leader or by the node that creates the cluster. That is less reliable, because a creating node that lost its
+   * disk proposes a new nonce that is never used.
    */
   #inferNonce({ clusterId, offeredNonce }: PeerHello): string {
     const made = new Set<string>()
@@ -132,9 +140,9 @@ export class Identity {
   }
 
   /**
-   * Whether a peer that connected before both sides had a cluster belongs to a different one. A peer that offered its
-   * own nonce may since have created that cluster, and then leads another cluster of the same name, unless it is the
-   * member that we know (H49).
+   * Whether a peer belongs to a different cluster, which its handshake couldn't show if either side had no cluster yet.
+   * A peer that proposed its own random cluster id (nonce) may since have created a second cluster with the same name.
+   * Such a peer is trusted only if the configuration lists it with its store (H49).
    * @param counts - whether the peer's message is a vote, an acknowledgement or a join request
    */
   isFromOtherCluster(peer: NodeId, counts: boolean): boolean {
@@ -142,8 +150,8 @@ export class Identity {
     if (peerHello === undefined) return false
     const [own, { clusterId }] = [this.bootstrapId, this.#identity]
     if (differ(peerHello.clusterId, clusterId) || differ(peerHello.nonce, own)) return true
-    // Responses are let through: only the member itself responds on the connection over which it was added, and its
-    // response identifies its store.
+    // Accept responses even from a peer that proposed another cluster nonce. Only the member itself responds on the
+    // connection over which it was added, and its response identifies its store.
     return (
       !counts &&
       differ(peerHello.offeredNonce, own) &&
@@ -152,9 +160,9 @@ export class Identity {
   }
 
   /**
-   * Whether the leader accepts only responses from this node, because it offered its own nonce and has since been added
-   * to a cluster with a different one. This happens to the bootstrapping node after it loses its disk, and lasts until
-   * the configuration lists this store.
+   * Whether the leader takes this node for a member of another cluster, and drops everything from it except responses.
+   * This happens when the node that created the cluster loses its disk, proposes a new random cluster id (nonce) in its
+   * handshake, and is then added to the existing cluster. It lasts until the configuration lists this node's new store.
    */
   get isSeenAsForeign(): boolean {
     if (!differ(this.#offeredNonce, this.bootstrapId)) return false
@@ -162,9 +170,9 @@ export class Identity {
   }
 
   /**
-   * Whether the peer's store differs from the one that the active configuration lists for its id. This happens after a
-   * member was removed and added again, either on a node with an older configuration or if the member's old store comes
-   * back. Such a peer may send messages, but its votes and acknowledgements don't count as the member's.
+   * Whether the peer's store id differs from the one that the active configuration lists for it. This can happen after
+   * a member was removed and re-added with a new store: either this node's configuration is outdated, or the member
+   * came back with its old store. Such a peer may send messages, but its votes and acknowledgements don't count.
    */
   hasOtherStore(peer: NodeId): boolean {
     const [expected, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
@@ -176,8 +184,8 @@ export class Identity {
   }
 
   /**
-   * Whether the peer is a member that lost its disk and was admitted anyway, because it connected before this node knew
-   * the member's store. It is never refused, but none of its responses count.
+   * Whether the peer is a member that lost its disk, and connected with a new store before this node knew which store
+   * to expect. Its connection stays open, but its votes and acknowledgements are ignored.
    */
   hasLaterStore(peer: NodeId): boolean {
     const [storeId, peerHello] = [findMember(this.#runtime.configuration, peer)?.storeId, this.#hellos.get(peer)]
@@ -243,8 +251,8 @@ export class Identity {
   }
 
   /**
-   * Requires matching bootstrap lists while neither node has a cluster, and matching bootstrap nonces afterwards (H113,
-   * H120).
+   * Checks that the peer is bootstrapping, or belongs to, the same cluster as this node. Before the cluster exists,
+   * their bootstrap lists must match; afterwards, the random id (nonce) generated at its creation must (H113, H120).
    */
   #checkBootstrap(peer: Hello): void {
     const { id } = this.#runtime.options
@@ -272,7 +280,8 @@ export class Identity {
   }
 
   /**
-   * Requires a member to connect with the store that it was added with or a replacement, never an earlier one (H19).
+   * Checks that a member connects with the store that it was added with, or a newer one that replaced it in the
+   * cluster. An empty or older store is refused (H19).
    */
   #checkStore(peer: Hello): void {
     const storeId = findMember(this.#runtime.configuration, peer.nodeId)?.storeId
@@ -347,7 +356,7 @@ export class Identity {
   }
 }
 
-/** Whether the message counts as a vote or as an acknowledgement. */
+/** Whether the message is a response that counts toward a quorum: a vote or an acknowledgement. */
 export function isVoteOrAck({ type }: Message): boolean {
   switch (type) {
     case 'preVoteResponse':
@@ -380,7 +389,7 @@ function helloOf(
   })
 }
 
-/** Whether both values are known and differ. */
+/** Whether two ids conflict. An empty id means "not known yet", and conflicts with nothing. */
 function differ(theirs: string, ours: string): boolean {
   return theirs !== '' && ours !== '' && theirs !== ours
 }

@@ -18,15 +18,21 @@ import type { MessageSpans } from './message-spans.js'
 import { HeartbeatLatency } from './round-trip.js'
 import { nonceOf } from './store-identity.js'
 
-/** How far a peer's term may be ahead of ours: a damaged or hostile peer could otherwise use up all terms permanently. */
+/**
+ * How far a peer's term may be ahead of this node's. Without a limit, a faulty or hostile peer could push the term to
+ * its maximum, and no further election would be possible.
+ */
 const MAX_TERM_LEAD: number = 2 ** 32
-/** Highest term accepted by a node with an empty log, which may be very far behind the cluster. */
+/**
+ * Highest term that a node with an empty log accepts. It is generous because a new node's term may be very far behind
+ * the cluster's.
+ */
 const MAX_FIRST_TERM: number = 2 ** 52
 
 /** Maximum number of ids whose last refusal is kept; the oldest are evicted. Exceeds the maximum cluster size. */
 const MAX_REMEMBERED_REFUSALS = 128
 
-/** The parts that see a message before the core does. */
+/** The collaborators that inspect or intercept an incoming message before it reaches the core. */
 interface InboundContext {
   readonly identity: Identity
   readonly addresses: Pick<AddressBook, 'heard'>
@@ -70,7 +76,7 @@ export class Inbound {
     return this.#heartbeatLatency.shortestMs(peer, this.#runtime.clock.now())
   }
 
-  /** Peers whose connection is up. */
+  /** Ids of the peers that are currently connected. */
   get connected(): readonly NodeId[] {
     return [...this.#upSince.keys()]
   }
@@ -112,7 +118,8 @@ export class Inbound {
     traced?.received(from, message)
     if (!identity.isFounded && isFromLeader(message) && !this.#isBootstrapping) {
       const adopted = identity.adoptFrom(from)
-      // The leader's cluster is unknown, so nothing may be acknowledged to it.
+      // Drop the message if the leader's cluster can't be determined: this node must not acknowledge anything before it
+      // has adopted that cluster.
       if (adopted === null) return
       nodeLogger.onAdopted(adopted.clusterId, from)
       log.writeIdentity(adopted)
@@ -124,13 +131,13 @@ export class Inbound {
     else if (!this.#isIntercepted(from, message)) this.#runtime.push({ type: 'receive', from, message })
   }
 
-  /** Whether another part takes the message, either to consume it or to pass it on later. */
+  /** Whether a handler outside the core takes the message, either to consume it or to pass it to the core later. */
   #isIntercepted(from: NodeId, message: Message): boolean {
     const { joining, claims } = this.#context
     return joining.intercepts(message) || this.#runtime.intercepts(from, message) || claims.intercepts(from, message)
   }
 
-  /** Whether this node is bootstrapping a cluster of its own, which it leads alone so far. */
+  /** Whether this node is creating a cluster of its own, and so must not adopt another leader's cluster. */
   get #isBootstrapping(): boolean {
     return this.#runtime.state.log.configurations.length > 0
   }
@@ -155,7 +162,7 @@ export class Inbound {
     } catch (error) {
       if (isRaftError(error)) {
         this.#lastRefusal = error.message
-        // The sender of a corrupt hello can't be identified.
+        // Remember which peer was refused, unless its handshake is corrupt and so doesn't identify it.
         if (error.code !== 'RAFT_CORRUPTION') this.#remember(hello, error)
         this.#runtime.nodeLogger.onRefusal(error.code, error.message)
       }
@@ -175,14 +182,15 @@ function isFromLeader({ type }: Message): boolean {
 }
 
 function maxPlausibleTerm({ currentTerm, log }: CoreView): Term {
-  // An empty log gets the same lead too. Otherwise a cluster that reached `MAX_FIRST_TERM` could never elect another
-  // leader.
+  // Always allow `MAX_TERM_LEAD` above the current term, even with an empty log. Otherwise a cluster whose term reached
+  // `MAX_FIRST_TERM` could never elect another leader.
   return Math.max(currentTerm + MAX_TERM_LEAD, log.lastIndex === 0 ? MAX_FIRST_TERM : 0)
 }
 
 /**
- * Whether the sender is asking to be added. A bootstrapping node that lost its disk offers a nonce that it will never
- * use, and could never rejoin if this request were dropped.
+ * Whether the message is the sender's request to be added to the cluster. Such a request is accepted even if the sender
+ * proposed its own cluster id (nonce). Otherwise the node that created the cluster could never rejoin after losing its
+ * disk.
  */
 function isJoinRequest(from: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null

@@ -35,8 +35,8 @@ interface JoinFailure {
   readonly address: string
   readonly reason: string
   /**
-   * Source of the failure. `nobody` means that no member was reached, and `busy` that the leader will be available
-   * shortly.
+   * Who reported the failure: a `member` or the `leader`. `nobody` means that no member was reached, and `busy` that
+   * the leader is temporarily unable to add this node.
    */
   readonly toldBy: 'nobody' | 'member' | 'leader' | 'busy'
 }
@@ -52,8 +52,8 @@ export class Joining {
   readonly #timers = new Set<{ readonly timer: Timer; readonly end: () => void }>()
   #lastNumber = 0
   /**
-   * Source of request numbers, set by `rejoin`. The leader ignores numbers below one that this node has used as a
-   * member.
+   * Set by `rejoin`: generates request numbers that continue from those that this node used as a member, because the
+   * leader ignores lower ones.
    */
   #numberAsMember: (() => number) | null = null
   #open: OpenRequest | null = null
@@ -125,16 +125,16 @@ export class Joining {
   }
 
   /**
-   * Whether this node is rejoining although its own configuration lists it, in case that is outdated. Failures aren't
-   * worth a warning then.
+   * Whether `rejoin` was called although this node's own, possibly outdated, configuration lists it as a member. A
+   * failed join attempt isn't worth a warning in that case.
    */
   get #isInDoubt(): boolean {
     return this.#numberAsMember !== null && findMember(this.#runtime.configuration, this.#runtime.options.id) !== null
   }
 
   /**
-   * Whether this node became a voter without a successful request, through bootstrap or after a lost response. The
-   * leader will always reject the request then.
+   * Whether this node is already a voter although no join request succeeded, because the bootstrap added it or a
+   * response was lost. The leader will reject any further join request.
    */
   get #hasGotVote(): boolean {
     const own = findMember(this.#runtime.configuration, this.#runtime.options.id)
@@ -142,7 +142,8 @@ export class Joining {
   }
 
   get #shouldContinue(): boolean {
-    // A node whose response was lost may have become a voter, and even been elected.
+    // Stop if this node is the leader: when the response to its join request is lost, it may still become a voter and
+    // be elected.
     return this.#isActive && this.#runtime.state.role !== 'leader' && !(this.#isInDoubt && this.#leader !== null)
   }
 
@@ -173,18 +174,19 @@ export class Joining {
     return this.#runtime.options.bootstrap !== null && this.#identity.peersInCluster.length === 0
   }
 
-  /** Whether the cluster may still be created with this node. */
+  /** Whether this node is in the bootstrap list and the cluster doesn't seem to exist yet. */
   #awaitsBootstrap(): boolean {
     return this.#isInitialMember && !this.#identity.isFounded
   }
 
   /**
-   * Waits for the bootstrapping node to add this initial member. The node requests to join only if that doesn't happen.
+   * If this node is in the bootstrap list, waits for the node that creates the cluster to add it. Join requests are
+   * sent only if that doesn't happen.
    */
   async #waitForBootstrap(): Promise<void> {
     if (!this.#awaitsBootstrap()) return
-    // Also watch the configuration: the other initial members' hellos report no cluster for as long as their
-    // connections last.
+    // Also stop waiting once this node has a configuration. Peers report their cluster only in the handshake, so those
+    // that connected before the cluster was created still appear to have none.
     while (this.#isActive && this.#awaitsBootstrap() && this.#runtime.configuration === null)
       await this.#pause(FIRST_PAUSE_MS)
     if (this.#isActive) await this.#pause(BOOTSTRAP_WAIT_MS)
@@ -212,13 +214,13 @@ export class Joining {
     while (probes.size > 0 && this.#shouldContinue) {
       const found = await Promise.race(probes.values())
       probes.delete(found.address)
-      // A name may resolve to this node, too.
+      // Skip this node itself, since a host name in `join` may resolve to it too.
       if ('id' in found && found.id === id) continue
       const askedAt = clock.now()
       const outcome = 'id' in found ? await this.#ask(found, own) : found
       if (outcome === null || outcome.toldBy === 'leader' || outcome.toldBy === 'busy') return outcome
-      // After a slow attempt, probe the remaining addresses again: they may have gone down too, and each would cost the
-      // same wait.
+      // After a slow join attempt, probe the remaining addresses again. Those nodes may have gone down in the meantime
+      // too, and trying each in turn would cost a timeout apiece.
       if (clock.now() - askedAt > settings.electionTimeoutMs)
         for (const address of probes.keys()) probes.set(address, this.#probe(address))
       if (failure === null || (failure.toldBy === 'nobody' && outcome.toldBy === 'member')) failure = outcome
@@ -257,7 +259,8 @@ export class Joining {
     })
     let place = first
     let term: Term = 0
-    // A member isn't redirected: it finds the leader itself.
+    // The contacted node redirects only non-members to the leader. A node that has a configuration finds the leader
+    // itself.
     let hasRoute = this.#runtime.configuration !== null
     for (let hop = 0; hop < MAX_HOPS && this.#shouldContinue; hop++) {
       const answer = await this.#request(place, term, own)
@@ -276,7 +279,10 @@ export class Joining {
     return failure('member', 'the leader changes: asking again')
   }
 
-  /** Retransmits the request until it is answered, and resolves with the final response; null on timeout. */
+  /**
+   * Sends the join request, retransmitting it until it is answered. Resolves with the final response, or null on
+   * timeout.
+   */
   #request({ id, address }: Endpoint, term: Term, own: string): Promise<MembershipResponse | null> {
     const { options, settings, clock } = this.#runtime
     const boot = this.#boot
@@ -331,7 +337,7 @@ export class Joining {
     const { id, ownAddress, transport } = this.#runtime.options
     if (ownAddress !== null) return ownAddress
     if (typeof transport.address === 'string') return isUnspecified(transport.address) ? null : transport.address
-    // A transport that doesn't validate addresses routes by node id.
+    // A transport that doesn't validate addresses routes by node id, so the id can serve as the address.
     return transport.addressProblem === undefined ? id : null
   }
 

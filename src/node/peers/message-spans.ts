@@ -8,8 +8,8 @@ import { NO_PARENT, type Span, type Spans } from '../options/spans.js'
 const MAX_AWAITED = 1_024
 
 /**
- * Identifies a request by its type and the fields that its response echoes. A response may refer to either the start or
- * the end of the request's entries.
+ * The key that matches a response to its request: the request's type and the fields that the response echoes. It is a
+ * range, because a response may echo either the start or the end of the request's entries.
  */
 interface RequestKey {
   readonly type: Message['type']

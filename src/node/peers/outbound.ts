@@ -44,7 +44,7 @@ interface Lane {
   inflightBytes: number
   readonly roundTrip: RoundTrip
   isReading: boolean
-  /** First index of the last probe that was sent without its entries; 0 if none. */
+  /** First index of the last AppendEntries that was sent as an empty probe instead of with its entries; 0 if none. */
   askedBefore: LogIndex
 }
 
@@ -110,9 +110,9 @@ export class Outbound {
   }
 
   /**
-   * Avoids resending large entries that may still be in flight when the core rewinds. Sends an empty probe after them
-   * instead: only if the probe is answered and they are not are they considered lost and resent. Returns whether the
-   * range was handled here.
+   * When the core rewinds a peer's nextIndex, avoids resending large entries that may still be in flight, and sends an
+   * empty AppendEntries probe instead. The entries are resent only if the peer answers the probe without having
+   * acknowledged them. Returns whether the range was handled here.
    */
   #avoidsRepeat(lane: Lane, range: AppendRange): boolean {
     const sent = lane.inflight.at(-1)
@@ -130,7 +130,10 @@ export class Outbound {
     return true
   }
 
-  /** Sends the probe without its entries. If the logs match at that point, the core requests the entries again. */
+  /**
+   * Sends an AppendEntries probe with the entries left out. If the peer's log matches at that point, the core requests
+   * the entries again.
+   */
   #probeWithoutEntries(lane: Lane, range: AppendRange): void {
     lane.queue.length = 0
     lane.askedBefore = range.first
@@ -138,8 +141,8 @@ export class Outbound {
   }
 
   /**
-   * Sends the core's empty probe ahead of the ranges held by a full window, because the messages filling the window may
-   * have been lost. The probe refers to the last entry that was actually sent.
+   * Sends an empty AppendEntries probe ahead of the queued entries when the send window is full, because the messages
+   * that fill the window may have been lost. The probe's prevLogIndex is the last entry that was actually sent.
    */
   #probeAheadOfQueue(lane: Lane, range: AppendRange, { prevLogIndex, prevLogTerm }: AppendRange): void {
     this.#transmitEntries(lane, { ...range, prevLogIndex, prevLogTerm }, [])
@@ -172,8 +175,8 @@ export class Outbound {
   }
 
   /**
-   * Merges the following ranges that also need a store read into the first, up to one message's worth. While a peer
-   * lags, each turn queues another range, and sending those separately would never let it catch up.
+   * Merges consecutive queued entry ranges that must be read from the store, up to one message's worth. A lagging peer
+   * gets another small range queued on every turn, and would never catch up if each were sent separately.
    */
   #joinFirst(queue: AppendRange[], range: AppendRange): AppendRange {
     const { cache } = this.#context
@@ -199,8 +202,9 @@ export class Outbound {
       const entries = await this.#context.reader.read(range.first, last, this.#appendBytes)
       lane.isReading = false
       if (this.#isClosed || this.#lanes.get(lane.peer) !== lane) return
-      // During the read, this node may have lost or changed its leader term (H98, H128). Or the core may have timed out
-      // and requested the same entries again, in which case these are still usable.
+      // Check that the entries are still wanted, because this node may have lost leadership or entered a new term
+      // during the store read (H98, H128). If the core merely timed out and requested the same entries again, they can
+      // still be sent.
       const maySend = this.#runtime.rules.maySendRange(this.#isCurrent(lane))
       const wanted = lane.queue[0]
       const isOfUse = wanted?.first === range.first && wanted.last >= wanted.first && maySend
@@ -218,7 +222,7 @@ export class Outbound {
     const tail = piece.at(-1)
     lane.queue.shift()
     if (tail === undefined) {
-      // The entries have since been removed from the log. The core decides what to send instead.
+      // The requested entries are no longer in the log. Notify the core, which decides what to send instead.
       lane.queue.length = 0
       this.#runtime.push({ type: 'outboundDropped', peer: lane.peer, index: range.first })
       return false
@@ -259,7 +263,8 @@ export class Outbound {
       const isAlone = lane.inflight.length === 0
       lane.inflight.push({ last: tail.index, lastTerm: tail.term, bytes })
       lane.inflightBytes += bytes
-      // Don't time probes: they are retransmitted, so a response can't be matched to a particular send.
+      // Don't measure the round trip of a probe: probes are retransmitted, so a response can't be matched to a
+      // particular send.
       const nowMs = this.#runtime.clock.now()
       if (this.#isReplicating(lane)) lane.roundTrip.sent(tail.index, { nowMs, isAlone })
       else lane.roundTrip.cancelTiming()
@@ -285,8 +290,9 @@ export class Outbound {
   }
 
   /**
-   * Whether another message may be read from the store; only a few may be in flight. The limit doesn't apply while the
-   * core is probing, because it then has one range outstanding and earlier messages may be permanently lost.
+   * Whether more entries may be read from the store for this peer, given that only a few messages may be in flight to
+   * it. The limit doesn't apply while the peer is in the probe state, where the core requests one range at a time and
+   * earlier messages may never be acknowledged.
    */
   #mayRead(lane: Lane): boolean {
     return !this.#isReplicating(lane) || lane.inflight.length < lane.roundTrip.window(this.#runtime.clock.now())
@@ -352,8 +358,8 @@ function clearInflight(lane: Lane): void {
 }
 
 /**
- * Drops the queued and in-flight ranges from `first` onward, because the core has rewound and will resend them. A new
- * empty probe replaces a queued one, so that probes don't pile up behind a hung read.
+ * Drops a peer's queued and in-flight entry ranges from `first` onward, because the core has rewound nextIndex and will
+ * resend them. A new empty probe replaces a queued one, so that probes don't pile up while a store read hangs.
  */
 function supersede(lane: Lane, { first, last }: AppendRange): void {
   const tail = lane.queue.at(-1)
