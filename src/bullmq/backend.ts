@@ -309,7 +309,10 @@ class Backend extends Runs implements IQueueBackend {
     return this.ask({ type: 'free', key: String(key) })
   }
 
-  /** No-op: in this backend every job is in a stage, so none can be orphaned. */
+  /**
+   * No-op: in this backend every job is always listed under a state (waiting, active and so on), so none can be
+   * orphaned.
+   */
   async removeOrphanedJobs(): Promise<number> {
     return 0
   }

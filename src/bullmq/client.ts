@@ -12,11 +12,14 @@ import { accepted } from './errors.js'
 import { dateNow, type Link, type Listener } from './link.js'
 
 /**
- * How long a job stays buffered before it is returned to the queue, in ms. By then the worker is paused or its capacity
- * has shrunk.
+ * How long an assigned job stays buffered before it is returned to the queue, in ms. A worker that hasn't fetched the
+ * job by then is paused or has lowered its concurrency.
  */
 const UNFETCHED_TIMEOUT_MS = 250
-/** The next worker in line requests a delayed job when it is due; the other workers wait this much longer, in ms. */
+/**
+ * When a delayed job is due, the worker whose turn is next requests it. The other workers act as a backup, and wait
+ * this much longer, in ms.
+ */
 const STANDBY_DELAY_MS = 250
 /** How often the wall clock is polled while a job is delayed, in ms, because the clock may be adjusted. */
 const DATE_POLL_MS = 1_000
@@ -48,7 +51,10 @@ export class LocalClient implements Listener {
    */
   #capacity: number
   #offering: Promise<void> | null = null
-  /** Cached result for the next `take`, which then skips the cluster: the time until a job may start, in ms. */
+  /**
+   * The time until a job may start, in ms. If set, the next `take` call returns this value without contacting the
+   * cluster.
+   */
   #cachedDelayMs: number | null = null
   #waitCount = 0
   /** Resolvers of the pending `take` calls. */
@@ -76,8 +82,8 @@ export class LocalClient implements Listener {
   }
 
   /**
-   * Resolves when this client is registered in the current incarnation of the process, or when the client or the
-   * cluster closes.
+   * Resolves when the cluster has registered this client under the process's current registration, or when the client
+   * or the cluster closes.
    */
   async opened(): Promise<void> {
     if (this.#registered !== undefined) return
@@ -113,7 +119,10 @@ export class LocalClient implements Listener {
     return undefined
   }
 
-  /** Ensures that `pick` finds a job if one can start. Resolves with the remaining rate-limit delay, in ms. */
+  /**
+   * Fetches a job into the local buffer, if one can start, so that `pick` can return it. Resolves with the remaining
+   * rate-limit delay, in ms.
+   */
   async take(): Promise<number> {
     const held = this.#cachedDelayMs
     this.#cachedDelayMs = null
@@ -129,8 +138,9 @@ export class LocalClient implements Listener {
   }
 
   /**
-   * Called when a finished run frees a slot. A worker normally fetches again in the same event-loop turn. If it doesn't
-   * (it is paused or processes jobs manually), its capacity is withdrawn.
+   * Called when a finished job frees one of the worker's slots. A worker normally fetches its next job in the same
+   * event-loop turn. If it doesn't (it is paused or processes jobs manually), the cluster is told to stop assigning
+   * jobs to it.
    */
   expectFetch(): void {
     this.#link.first(() => {
@@ -163,12 +173,18 @@ export class LocalClient implements Listener {
     }
   }
 
-  /** Lowers the estimated capacity: the worker has declined a replacement for a finished job. */
+  /**
+   * Lowers the estimate of the worker's concurrency to 1. Called when the worker finishes a job without asking for the
+   * next one.
+   */
   reduceCapacity(): void {
     this.#capacity = 1
   }
 
-  /** Aborts `wait`. BullMQ fetches a job after every wait, and that fetch must then return nothing. */
+  /**
+   * Aborts the worker's pending `wait` for a job. BullMQ fetches a job after every wait, so the fetch that follows an
+   * aborted wait must return nothing.
+   */
   async interrupt(): Promise<void> {
     if (this.#waitCount > 0 && !this.#isClosed && (this.#offering !== null || this.#inbox.size > 0))
       await this.#acceptInFlightJob()
@@ -192,13 +208,14 @@ export class LocalClient implements Listener {
   }
 
   /**
-   * Lets a job that is already in flight to a waiting worker run, as with Redis. If a scheduler's job were returned
-   * instead, it would have no successor.
+   * Before a waiting worker stops, lets it run a job that is already on its way to it, as Redis would. If a job
+   * scheduler's job went back to the queue instead, the scheduler's next job wouldn't be created.
    */
   async #acceptInFlightJob(): Promise<void> {
     this.#isStopping = true
     await this.#link.engine.liveness.waiters.settled(Promise.resolve(this.#offering), { timeoutMs: ACK_TIMEOUT_MS })
-    // The first turn ends the wait; by the second, the worker has picked the job.
+    // Wait two event-loop turns: the worker's `wait` call returns in the first, and the worker has picked up the job by
+    // the second.
     await this.#link.nextTurn()
     await this.#link.nextTurn()
     this.#isStopping = false
@@ -316,7 +333,8 @@ export class LocalClient implements Listener {
         runs,
         closes,
       })
-      // The worker is waiting for jobs again, so it will fetch the buffered ones.
+      // Stop returning jobs to the queue if the worker is waiting for jobs again, because it will fetch the buffered
+      // ones.
       if (this.#waitCount > 0 && !this.#isClosed && !this.#link.isClosing) break
     }
     if (closes) this.#link.clients.delete(this.number)

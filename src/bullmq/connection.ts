@@ -42,7 +42,9 @@ export class Connection extends EventEmitter {
   protected readonly prefix: string
   readonly #name: string
   #client: LocalClient | null = null
-  /** Number of the last event before the stream position `$`. */
+  /**
+   * Number of the last event to skip when a reader starts from `$`, the Redis stream id that means "only new events".
+   */
   #readsAfter: number | null = null
   #disconnections = 0
   #hasEmittedReady = false

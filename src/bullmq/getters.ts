@@ -80,7 +80,8 @@ export class Getters extends Connection {
       types.map((type) => {
         const stage = stageOf(type)
         const jobs = stage === undefined ? [] : pageOf(table.stages[stage], { start, end, asc })
-        // In Redis these two states are lists, and BullMQ reverses the result itself.
+        // Redis keeps waiting and active jobs in lists, and for these BullMQ reverses an ascending result itself.
+        // Reverse it here to compensate.
         if (asc && (stage === 'wait' || stage === 'active')) jobs.reverse()
         return jobs.map(({ id }) => id) as [string]
       }),
@@ -171,7 +172,10 @@ export class Getters extends Connection {
     return this.#read(({ families }) => kinds.map((kind) => families.get(String(id))?.[kind as Kind]?.size ?? 0))
   }
 
-  /** Returns a job's children, grouped by kind. Without options, returns all children. */
+  /**
+   * Returns a job's children, grouped by status (processed, unprocessed, failed and so on). Without options, returns
+   * all children.
+   */
   getDependencies(id: string, options: DependenciesOpts = {}): Promise<Returned<'getDependencies'>> {
     return this.#read((table) => {
       const asked = KINDS.filter((kind) => options[kind])

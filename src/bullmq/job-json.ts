@@ -98,7 +98,7 @@ export function jsonOf(job: BullJob): JobJson {
     parent: parent === null ? undefined : { id: parent.id, queueKey: parent.queue },
   }
   if (onFailure !== 'waits') Object.assign(json.parent ?? {}, { [FLAGS[onFailure]]: true })
-  // The type requires these fields, but BullMQ's own backends omit them too.
+  // The cast is needed because some fields that `JobJson` requires are missing. BullMQ's own backends omit them too.
   return json as JobJson
 }
 

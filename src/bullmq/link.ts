@@ -72,7 +72,8 @@ export class Link {
     state.events.on('ended', () => this.#resyncClients())
     let before = this.store
     state.events.on('restored', () => {
-      // Otherwise `waitUntilFinished` would wait forever for an event that the snapshot skipped.
+      // Recreate the job completion events that the restored snapshot skipped, or `waitUntilFinished` would wait for
+      // them forever.
       this.store.rebuildFinishEvents(before.lastNumber)
       before = this.store
       this.#resyncClients()
@@ -137,8 +138,8 @@ export class Link {
   }
 
   /**
-   * Runs the callback in the next turn. Commands from `ask` wait for it, so they can't overtake a command that it
-   * sends.
+   * Runs the callback in the next event-loop turn. Commands sent through `ask` wait until the callback has run, so any
+   * command that the callback sends goes first.
    */
   first(run: () => void): void {
     this.#before = this.nextTurn().then(run)
@@ -166,7 +167,8 @@ export class Link {
 
   /**
    * Proposes a worker's request and retries until it is applied. A malformed command would be retried forever, so user
-   * input must pass through `textOf` or `clampInteger` first. Resolves with null if the incarnation has ended.
+   * input must pass through `textOf` or `clampInteger` first. Resolves with null if the given incarnation (registration
+   * of this process) has ended.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async proposeUntilApplied(incarnation: Incarnation, queue: string, request: BullRequest): Promise<Outcome> {

@@ -7,7 +7,7 @@ import { Getters } from './getters.js'
 import { failureOf, jsonOf, reasonOf, textOf, clampInteger } from './job-json.js'
 import { dateNow } from './link.js'
 
-/** BullMQ's token for a caller that ends a run regardless of who holds its lock. */
+/** The special lock token with which BullMQ finishes an active job regardless of which worker holds the job's lock. */
 const ANY_TOKEN = '0'
 /** BullMQ's default lock duration. */
 const LOCK_MS = 30_000
@@ -31,8 +31,8 @@ interface Ending {
   /** BullMQ's name for the operation. */
   readonly call: string
   /**
-   * The worker's next step: fetch the next job (`takes`), have a free slot as soon as this call returns (`waits`), or
-   * keep running this job's processor (`pausesOf`).
+   * What the worker does after this call. `takes`: it fetches its next job. `waits`: it has a free slot as soon as the
+   * call returns. `rests`: it keeps running this job's processor.
    */
   readonly then: 'takes' | 'waits' | 'rests'
 }
@@ -158,8 +158,8 @@ export class Runs extends Getters {
         ? this.link.ask(job.queue, command)
         : this.link.proposeUntilApplied(run.process, job.queue, command)
     const answer = await this.unlessCutOff(pending).catch((error: unknown) => {
-      // BullMQ now fails the job with this error. Release the lock, so that the failure can't override the result that
-      // is still in flight.
+      // After a timeout, BullMQ tries to mark the job as failed with this error. Release the job's lock, so that this
+      // attempt can't override the job's real result, which is still in flight.
       if (run !== undefined && isRaftError(error, 'RAFT_TIMEOUT')) this.link.locks.release(job, run)
       throw error
     })

@@ -52,7 +52,7 @@ export class LocalCluster implements Cluster {
   #closed: Promise<void> | null = null
   #isLeaving = false
 
-  /** The engine may already be started; otherwise it starts on the first call. */
+  /** The engine needn't have been started: the first call to the cluster starts it. */
   constructor(
     engine: Engine,
     states: ClusterStates = {},
@@ -81,7 +81,10 @@ export class LocalCluster implements Cluster {
     return refuseCluster(caller, cluster)
   }
 
-  /** @param drain - called on close, which awaits the returned promise. Returns null if there is nothing to wait for */
+  /**
+   * @param drain - called when the cluster closes. It returns a promise that closing waits for, or null if there is
+   * nothing to wait for
+   */
   static beforeClose(cluster: Cluster, drain: () => Promise<unknown> | null): void {
     if (cluster instanceof LocalCluster) cluster.#drains.push(drain)
   }
@@ -131,7 +134,8 @@ export class LocalCluster implements Cluster {
     options: { readonly forMs: number },
     task: (held: Grant) => Promise<void> | void,
   ): Promise<boolean> {
-    // While `close` is draining the queues, this process would claim the job from other processes and then abort it.
+    // Reject as soon as closing has begun. Otherwise, while `close` waits for queue jobs, this process could claim the
+    // job and then abort it, and no other process would run it.
     if (this.#closed !== null) return Promise.reject(new RaftError('RAFT_STOPPED', 'the cluster was closed here'))
     return this.#jobs.once(key, options, task)
   }
@@ -168,7 +172,7 @@ export class LocalCluster implements Cluster {
       this.#closed = new Promise((resolve) => (follow = resolve))
       follow(this.#close(leave, this.#closed).finally(this.#onClosed))
     }
-    // A failure to leave is reported only to the caller that asked to leave.
+    // If leaving the cluster fails, only the `close` call that passed `leave` rejects; other `close` calls resolve.
     if (!leave) return this.#closed.catch((error: unknown) => (this.#isLeaving ? undefined : Promise.reject(error)))
     await this.#closed
     if (this.#isLeaving) return
@@ -183,7 +187,8 @@ export class LocalCluster implements Cluster {
   /** Shuts down in order: queue jobs, then tasks and locks, then the vote, then leadership and the node. */
   async #close(leaves: boolean, closed: Promise<void>): Promise<void> {
     const drained = this.#drains.flatMap((drain) => drain() ?? [])
-    // If no jobs are running, skip the `await`, so that signals abort synchronously with the call.
+    // If there are no running jobs to wait for, skip the `await`, so that the `close` call aborts the tasks' signals
+    // synchronously.
     if (drained.length > 0) await Promise.all(drained)
     await this.#engine.close(closed)
     this.#queues.leave()

@@ -26,7 +26,7 @@ import { StartupLogger } from './startup/startup-logger.js'
 
 /** Name of the cluster layer's state machine, which is combined with the application's states. */
 const PART = 'cluster'
-/** Set by queues/thread-program.ts. */
+/** A global flag that marks a worker thread that runs queue jobs. Set by queues/thread-program.ts. */
 const IN_JOB_THREAD = Symbol.for('helios-raft/job thread')
 
 /**
@@ -102,7 +102,7 @@ async function begin(resolved: ResolvedClusterOptions, logger: Logger, startupLo
   }
   await disk?.afterStart(node, membership, logger)
   predecessor.markFolderOpen(node, engine.liveness.closeSignal)
-  // A test clock may not advance until this has resolved.
+  // Wait for the log replay only with the real clock: a test's clock may not advance until `openCluster` has resolved.
   if (clock === systemClock) await replay(node)
   engine.begin()
   members.begin()
@@ -141,7 +141,7 @@ export async function membershipOptionsOf(options: ResolvedClusterOptions): Prom
 
 /** Returns the address to advertise when none is configured: the listen address. */
 async function ownAddress({ id, transport }: ResolvedClusterOptions): Promise<string> {
-  // Other transports may find nodes by their ids.
+  // A non-TCP transport may have no address and locate nodes by id, so fall back to the id.
   if (!isTcp(transport)) return typeof transport.address === 'string' ? transport.address : id
   const address = await transport.listen()
   if (!/^(0\.0\.0\.0|\[::\]):/.test(address)) return address

@@ -81,8 +81,8 @@ export interface ClusterOptions {
   // eslint-disable-next-line @typescript-eslint/no-explicit-any -- each has commands and results of its own
   states?: Readonly<Record<string, StateMachine<any, any>>> | undefined
   /**
-   * How long a process may miss its heartbeats before its locks, roles and jobs are released, ms. Use the same value on
-   * every process.
+   * How long a process may miss its heartbeats before its locks, roles and jobs are released, in ms. Use the same value
+   * on every process.
    * @defaultValue 10,000
    */
   aliveMs?: number | undefined

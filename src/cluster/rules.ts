@@ -6,7 +6,7 @@ import { wantedVoters } from './members/wanted-voters.js'
 export interface ClusterRules {
   /**
    * Returns the start of a process's lease, given a heartbeat sent at `sentAt` and acknowledged at `answeredAt`. Other
-   * nodes count from when they applied the heartbeat, which lies between the two.
+   * nodes measure the process's timeout from when they applied the heartbeat, which is between those two times.
    */
   leaseBegins(times: { readonly sentAt: number; readonly answeredAt: number }): number
   /** Returns the lease duration, allowing for a local clock that runs slower than the leader's. */

@@ -66,8 +66,8 @@ export class CircuitBreaker {
     if (this.#isTripped) return
     this.#isTripped = true
     this.#onTrip?.(reason)
-    // Only these two errors take time to occur, so only they are retried. After any other error, the next call tries
-    // the cluster itself.
+    // Keep probing the cluster only after a timeout or a no-leader error, because other errors occur immediately. After
+    // any other error the breaker resets, and the next call tries the cluster directly.
     const isUnavailable = (error: unknown): boolean =>
       isRaftError(error, 'RAFT_TIMEOUT') || isRaftError(error, 'RAFT_NO_LEADER')
     while (this.#isTripped) this.#isTripped = await this.#probe().then(() => false, isUnavailable)

@@ -17,13 +17,14 @@ interface LocalCounter {
 
 /** Number of counters evicted, oldest first, when the cluster's counter limit is reached: one tenth. */
 const EVICTION_BATCH_SIZE = RATE_LIMITS.counters / 10
-/** How long the number of members is cached, ms. */
+/** How long the number of cluster members is cached, in ms. */
 const MEMBERS_MS = 1_000
 
 export class FallbackCounts {
   readonly #engine: Engine
   /**
-   * Counters by key. They outlive an outage, so that a second outage in the same window doesn't grant a second share.
+   * Local counters, by key. They are kept after an outage ends, so that a second outage in the same rate-limit window
+   * doesn't give this process its share of the quota again.
    */
   readonly #counts = new Map<string, LocalCounter>()
   #lastEnd = 0

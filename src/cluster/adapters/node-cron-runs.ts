@@ -1,18 +1,18 @@
-// The shared run history of one node-cron task, as pure functions over one map value. The process that writes a run
-// into the value owns that run, and reports any lost runs that the same write detected. So every claimed run is
-// recorded, and none is reported twice.
+// Pure functions over the run history of one node-cron task, which all processes share as one value in a replicated
+// map. A process claims a run by writing it into the history. If that write reveals earlier runs that were missed or
+// interrupted, the same process reports them. So every claimed run is recorded, and no lost run is reported twice.
 
 /**
- * Number of due times remembered. A run that arrives after this many later runs is deduplicated only by the `forMs`
- * option of `once`.
+ * Number of past runs whose due times are remembered, to reject duplicates. For an older run, only the claim made by
+ * `cluster.once`, which lasts `forMs`, prevents a second execution.
  */
 const MAX_PAST = 64
 /** Length of the ISO date that follows the task name and a colon in a run's key. */
 const DATE_LENGTH = '2026-01-01T00:00:00.000Z'.length
 
 /**
- * The stored run history of a task. Processes on earlier releases write only `open` and `nextAt`, and drop the other
- * fields.
+ * The stored run history of a node-cron task. Processes that run an older release of this library write only `open` and
+ * `nextAt`, and drop the other fields.
  */
 export interface Runs {
   /** Keys of the runs that have been claimed and have not finished. */
@@ -33,12 +33,12 @@ export interface Run {
   readonly dueAt: number
 }
 
-/** The local context, in addition to `Runs`, that a process supplies when it tries to claim a run. */
+/** The information that a process needs, besides the shared run history, to decide whether to claim a cron run. */
 export interface ClaimContext {
   readonly lock: string | undefined
   readonly noOverlap: boolean
   readonly nextAt: number | null
-  /** Returns the state of an open run. */
+  /** Returns the state of a run that the history lists as claimed but not finished. */
   stateOf(key: string, lock: string | undefined): 'running' | 'ended' | 'broken'
   /** Returns whether this run was due but no process is known to own it or to be waiting for it. */
   isMissed(run: Run): boolean
@@ -58,12 +58,15 @@ export function runOfKey(key: string): Run {
   return { key, name: key.slice(0, -DATE_LENGTH - 1), dueAt: Date.parse(key.slice(-DATE_LENGTH)) }
 }
 
-/** Returns whether some process has already claimed or skipped the run, or reported it as missed. */
+/** Returns whether some process has already claimed this cron run, skipped it, or reported it as missed. */
 export function isDecided({ open, past = [] }: Runs, { key, dueAt }: Run): boolean {
   return open.includes(key) || past.includes(dueAt)
 }
 
-/** Claims or skips a run that is still undecided. */
+/**
+ * Decides whether this process claims or skips a cron run that no process has handled yet, and returns the updated
+ * history.
+ */
 export function decide(before: Runs, run: Run, context: ClaimContext): Decision {
   const inState = (state: string): readonly string[] =>
     before.open.filter((key) => context.stateOf(key, before.locks?.[key]) === state)

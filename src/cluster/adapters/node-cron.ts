@@ -1,7 +1,7 @@
-// Runs each node-cron 4 job in one process. When node-cron offers a run, the process acquires a private lock, which
-// proves that it is alive for the duration of the run, and then tries to write the run into the task's `Runs`. The
-// process that succeeds executes the run under `once`, which makes it visible to `runOf` and to processes on earlier
-// releases.
+// Runs each node-cron 4 job in only one process. When a run is due, each process acquires a uniquely named lock, which
+// shows the other processes that it is still alive, and then tries to record the run in the task's shared history
+// (`Runs`). The process that succeeds executes the run through `cluster.once`, so that `cluster.runOf` and processes on
+// older releases can see it.
 import { isRaftError, RaftError, textOf } from '../../errors.js'
 import { checkFunction, checkKeys } from '../../option-checks.js'
 import {
@@ -51,8 +51,8 @@ export interface CronTask {
 /** Options of `runCoordinator`. */
 export interface RunCoordinatorOptions {
   /**
-   * Pass `cron.getTasks`. Only the tasks know the due times of runs that no process started, and whether `noOverlap` is
-   * set.
+   * Pass `cron.getTasks`. The coordinator needs node-cron's task objects to find the due times of missed runs, and to
+   * see whether `noOverlap` is set.
    * @defaultValue missed runs are not reported, and `noOverlap` applies within each process only
    */
   readonly tasks?: (() => ReadonlyMap<string, CronTask>) | undefined
@@ -66,8 +66,8 @@ type CronCluster = Parameters<typeof runCoordinator>[0]
 interface OwnRun extends Run {
   readonly task: CronTask | undefined
   /**
-   * Name of the run's liveness lock. Undefined if the cluster object has no `lock`; then only `once` shows that the run
-   * is in progress.
+   * Name of the lock that this process holds during the run, to show that it is alive. Undefined if the cluster object
+   * has no `lock` method; then only `cluster.runOf` shows that the run is in progress.
    */
   readonly lock: string | undefined
   /** Handlers for node-cron's events on this run. Any event that arrives before the run starts cancels it. */
@@ -136,7 +136,8 @@ class Coordinator implements RunCoordinator {
     const attempt = async (): Promise<void> => {
       if (run.isCancelled || this.#isClosing || !(await this.#claim(run))) return
       if (await this.#cluster.once(key, { forMs }, ({ signal }) => this.#work(run, signal, begin))) return
-      // A process on an earlier release got there first. Keep the run open while that process is executing it.
+      // A process on an older release claimed this run first. Leave the run marked as unfinished while that process is
+      // executing it.
       if (this.#cluster.runOf(key)?.outcome !== 'running') await this.#end(run)
     }
     try {
@@ -180,8 +181,8 @@ class Coordinator implements RunCoordinator {
       })
     } catch (error) {
       if (error === DECIDED) return false
-      // The maps are full. Running matters more than recording the run, and `once` still assigns it to a single
-      // process.
+      // The replicated maps are full, so the run can't be recorded. Execute it anyway: `cluster.once` still ensures
+      // that only one process does.
       if (isRaftError(error, 'RAFT_OVERLOADED', 'RAFT_TOO_LARGE') && !hasNoOverlap(run.task)) return true
       throw error
     }
@@ -200,11 +201,11 @@ class Coordinator implements RunCoordinator {
       stateOf: (key, runLock) => {
         const outcome = cluster.runOf(key)?.outcome
         if (outcome === 'running' || this.#lockOf(runLock)?.holder) return 'running'
-        // `failed` means only that `once` gave up on the run. Without a lock there is no evidence that the run was
-        // interrupted.
+        // The outcome `failed` means only that `cluster.once` gave up on the run. If the run had no lock to show that
+        // its process is alive, there is no evidence of an interruption, so treat the run as ended.
         return outcome === 'done' || (outcome === 'failed' && runLock === undefined) ? 'ended' : 'broken'
       },
-      // Check the date against the task, because its schedule may have changed since.
+      // Check that the due time still matches the task's schedule, which may have changed since that time was recorded.
       isMissed: ({ key, dueAt }) =>
         !this.#own.has(key) && cluster.runOf(key) === null && task?.match(new Date(dueAt)) === true,
     }
@@ -227,7 +228,8 @@ class Coordinator implements RunCoordinator {
     return new Promise((resolve, reject) => {
       const fail = (text: string): void => reject(new RaftError('RAFT_ABORTED', `the run '${run.key}' ${text}`))
       if (run.isCancelled) return fail('did not begin: its task was stopped')
-      // Another process may have reported this run as broken, or started the next run concurrently.
+      // This process has lost the run's lock, so don't start: another process may have reported the run as interrupted,
+      // or started the next run.
       if (this.#lockOf(run.lock)?.holder === null) return fail('did not begin: this process was silent for too long')
       let ended: Promise<void> | null = null
       const end = (): void => resolve((ended ??= this.#end(run)))
@@ -245,7 +247,8 @@ class Coordinator implements RunCoordinator {
    * as broken.
    */
   async #end(run: OwnRun): Promise<void> {
-    // During the run, node-cron skipped this process's due runs without consulting the coordinator.
+    // With `noOverlap`, node-cron itself skipped any runs that became due here during this run. Record them as skipped,
+    // so that they aren't reported as missed.
     const skippedUntil = hasNoOverlap(run.task) ? nextAtOf(run.task) : null
     for (;;) {
       try {

@@ -19,13 +19,16 @@ export interface Rule {
   readonly windowMs: number
 }
 
-/** This process's reserved block of numbers for one window. */
+/**
+ * A range of request sequence numbers that this process has reserved from the cluster's counter for one rate-limit
+ * window.
+ */
 interface Block {
   next: number
   last: number
-  /** Count of numbers handed out to requests. */
+  /** How many reserved sequence numbers have been assigned to requests. */
   used: number
-  /** Count of requests rejected locally, without reserving a number. */
+  /** How many requests this process rejected as over the limit without counting them in the cluster's counter. */
   beyond: number
   /** End of the window on this process's clock, measured from when the `draw` was sent. */
   endsAt: number
@@ -37,15 +40,18 @@ interface Waiter {
   readonly reject: (error: unknown) => void
 }
 
-/** A block holds up to `BLOCK` numbers, or 1/`BLOCKS_IN_LIMIT` of the limit if that is larger. */
+/**
+ * A process reserves at most `BLOCK` request numbers at a time, or the rate limit divided by `BLOCKS_IN_LIMIT` if that
+ * is larger.
+ */
 const BLOCK = 12
 const BLOCKS_IN_LIMIT = 100
 const WARNING_MS = 60_000
 const FOREVER = { timeoutMs: Number.POSITIVE_INFINITY }
 
 /**
- * State shared by all limiters of a process. The version gate is shared because it stays subscribed for the life of the
- * process.
+ * State shared by all rate limiters of a process. They share one `VersionGate`, because a gate never removes its event
+ * listeners.
  */
 const SHARED_BY_ENGINE = new WeakMap<
   Engine,
@@ -59,11 +65,12 @@ export class RateCounter {
   readonly #breaker: CircuitBreaker
   readonly #fallback: FallbackCounts
   /**
-   * Blocks, weakly keyed by the replicated counter. A block is dropped when its counter expires, is reset or is
-   * evicted, so the state's limit bounds this map too.
+   * This process's reserved blocks of request numbers, weakly keyed by the replicated counter that they came from. A
+   * block is dropped when its counter expires, is reset or is evicted, so the limit on replicated counters bounds this
+   * map too.
    */
   readonly #blocks = new WeakMap<Readonly<Counter>, Block>()
-  /** Requests that arrived while a `draw` for their key was in flight, by key. */
+  /** Requests that are waiting, by rate-limit key, while a command that reserves numbers for that key is in flight. */
   readonly #queued = new Map<string, Waiter[]>()
   /** Time at which each warning was last logged, by message text. */
   readonly #warnedAt = new Map<string, number>()
@@ -98,7 +105,8 @@ export class RateCounter {
       const fields = { limiter: name, reason: message }
       this.#warn(fields, 'A rate limit is counted locally in this process until the cluster responds')
     })
-    // Open the gate eagerly, so that the first request needn't wait for it. If this fails, that request retries.
+    // Request the state version that rate limits need right away, so that the first counted request needn't wait for
+    // it. If this fails, that request tries again.
     this.#gate.opened(() => FOREVER).catch(() => {})
   }
 
@@ -118,8 +126,8 @@ export class RateCounter {
   }
 
   /**
-   * Returns the key's count, including numbers that other processes have reserved but not used. Null if no window is
-   * open.
+   * Returns the key's request count, including quota that other processes have reserved but not used. Returns null if
+   * the key has no current rate-limit window.
    */
   async read(key: string): Promise<Count | null> {
     const { node, clock } = this.#engine
@@ -133,7 +141,8 @@ export class RateCounter {
   async refund(key: string): Promise<Count | null> {
     const counter = this.#counterOf(key)
     const block = counter && this.#blocks.get(counter)
-    // A request that the cluster never counted must not be subtracted from the cluster's counter.
+    // Refund locally counted requests first: the cluster never counted them, so they must not be subtracted from its
+    // counter.
     if (block !== undefined && block.beyond > 0) block.beyond -= 1
     else if (!this.#fallback.refund(key) && counter !== undefined) {
       const command = { type: 'refund', name: this.#name, key, window: counter.window } as const
@@ -152,7 +161,10 @@ export class RateCounter {
     return this.#engine.state.parts.rates.get(this.#name, key)
   }
 
-  /** Counts a request without contacting the cluster. Returns null if a new block must be reserved. */
+  /**
+   * Counts a request without contacting the cluster. Returns null if this process must first reserve more request
+   * numbers from the cluster's counter.
+   */
   #hitLocally(key: string, rule: Rule): Count | null {
     const now = this.#engine.clock.now()
     const counter = this.#counterOf(key)
@@ -179,7 +191,10 @@ export class RateCounter {
     return leftMs > 0 ? { count: Math.max(0, counter.drawn + own), leftMs } : null
   }
 
-  /** Serves all queued requests with one `draw`, and repeats until none are left. */
+  /**
+   * Reserves sequence numbers for all queued requests with one `draw` command, and repeats until no requests are
+   * queued.
+   */
   async #serve(key: string, first: Waiter[]): Promise<void> {
     for (let served = first; served[0] !== undefined; ) {
       const queued: Waiter[] = served.splice(RATE_LIMITS.want)
@@ -204,8 +219,8 @@ export class RateCounter {
   }
 
   /**
-   * Reserves a block, returns the first of `needed` consecutive numbers and keeps the rest. Returns null if the cluster
-   * doesn't respond.
+   * Reserves a block of sequence numbers from the cluster's counter. The first `needed` numbers go to the caller, which
+   * gets the lowest as the count; the rest are kept for later requests. Returns null if the cluster doesn't respond.
    */
   async #draw(key: string, rule: Rule, needed: number): Promise<Count | null> {
     const { clock } = this.#engine
@@ -230,8 +245,8 @@ export class RateCounter {
   }
 
   /**
-   * Returns the size of the next block. Numbers reserved by one process are unavailable to the others, so blocks grow
-   * with use and shrink near the limit.
+   * Returns how many request numbers to reserve next. Numbers reserved by one process are unavailable to other
+   * processes, so the amount grows with this process's traffic and shrinks as the count nears the rate limit.
    */
   #blockSize(key: string, { limit }: Rule): number {
     const counter = this.#counterOf(key)

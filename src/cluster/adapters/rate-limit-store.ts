@@ -25,7 +25,10 @@ export interface RateLimitStore {
   ): Promise<{ readonly allowed: boolean; readonly remaining: number; readonly leftMs: number }>
   /** Ends the window of `key` in all processes. */
   resetKey(key: string): Promise<void>
-  /** The name of the limiter. This property and the methods below are for express-rate-limit. */
+  /**
+   * The name of the limiter. This property and the methods that follow it implement the store interface of
+   * express-rate-limit.
+   */
   readonly prefix: string
   init(options: { readonly windowMs: number; readonly limit?: unknown }): void
   increment(key: string): Promise<{ totalHits: number; resetTime: Date }>

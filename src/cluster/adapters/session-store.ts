@@ -109,8 +109,8 @@ class Sessions {
   async set(id: string, session: object): Promise<void> {
     const next = this.#storedOf(session)
     if (!isCurrent(next)) return this.destroy(id)
-    // @fastify/session saves on every request. A session that looks unchanged locally may just have been changed by
-    // another process.
+    // @fastify/session saves on every request, so the session is often unchanged. Catch up with the leader before
+    // treating it as unchanged, because another process may just have modified it.
     if (this.#map.get(id)?.data === next.data) await this.#breaker.attempt(this.#sync)
     const stored = this.#map.get(id)
     if (stored?.data === next.data && isRenewal(stored, next)) return this.#renew(id, stored, next)

@@ -8,7 +8,7 @@ export interface SessionStoreOptions<Base> extends OutageOptions {
   readonly Store?: (abstract new () => Base) | undefined
   /** The map that holds the sessions. @defaultValue 'sessions' */
   readonly map?: string | undefined
-  /** How long a session whose cookie has no expiry is kept after its last request, ms. @defaultValue a day */
+  /** How long a session is kept after its last request if its cookie has no expiry, in ms. @defaultValue a day */
   readonly ttlMs?: number | undefined
   /**
    * Maximum number of sessions. Beyond it, new ones are refused with RAFT_OVERLOADED, so that visitors can't fill the

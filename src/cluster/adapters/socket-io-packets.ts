@@ -18,8 +18,8 @@ export function pack(value: object): Packed {
     mark ||= globalThis.crypto.randomUUID()
     return `${mark}${bytes.push(new Uint8Array(view.buffer, view.byteOffset, view.byteLength)) - 1}`
   }
-  // Replace binary values from their parent: JSON.stringify turns a Buffer into an array of numbers before it calls the
-  // replacer.
+  // Replace binary values while visiting the object or array that contains them, because JSON.stringify turns a Buffer
+  // into an array of numbers before it passes that value to the replacer.
   const text = JSON.stringify(value, (_, part: unknown) => {
     if (typeof part !== 'object' || part === null || isBinary(part)) return marked(part)
     if (!Object.values(part).some(isBinary)) return part

@@ -23,7 +23,8 @@ const TIMES = ['expires', 'originalExpires', 'originalMaxAge']
 const MAX_AGE_DRIFT_MS = 100
 
 /**
- * Checks the expiry against the wall clock. The map key expires by log time, which doesn't advance without a quorum.
+ * Returns whether the session is unexpired according to the wall clock. The map's own TTL isn't enough: it uses the
+ * replicated clock, which stops while there is no quorum.
  */
 export function isCurrent({ until }: Stored): boolean {
   return until > Date.now()

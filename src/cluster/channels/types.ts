@@ -51,8 +51,14 @@ export interface Delivery<M> {
 export interface SocketIoAdapterOptions {
   /** Name of the channel. Servers on different channels are isolated from each other. @defaultValue 'socket.io' */
   readonly channel?: string | undefined
-  /** How often an idle server sends a heartbeat, ms. Named as in Socket.IO. @defaultValue 5_000 */
+  /**
+   * How often an idle server sends a heartbeat, in ms. The option has the same name as in Socket.IO. @defaultValue
+   * 5_000
+   */
   readonly heartbeatInterval?: number | undefined
-  /** How long a server may be silent before the others stop waiting for its responses, ms. @defaultValue 10_000 */
+  /**
+   * How long a Socket.IO server may be silent before the other servers stop waiting for its responses, in ms.
+   * @defaultValue 10_000
+   */
   readonly heartbeatTimeout?: number | undefined
 }

@@ -2,7 +2,10 @@
 // caller.
 import { isRaftError, RaftError } from '../../errors.js'
 
-/** Matches the mention of the session, which is internal to this layer and means nothing to the application. */
+/**
+ * Matches the part of an error message that names the Raft client session. That session is internal, and means nothing
+ * to the application.
+ */
 const SESSION_PATTERN = /propose of session '[^']*'/g
 /** Matches the key in an error message. Greedy, because a key can contain any text. */
 const KEY_PATTERN = / of '.*' failed: /s

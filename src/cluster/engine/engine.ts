@@ -35,12 +35,16 @@ const LEAVE_MS = 2_000
  */
 const OVERRUN_MS = 2_000
 
-/** Delay before retrying a command, such as a release that no other process can perform, in ms. */
+/**
+ * Delay before a failed command is retried, in ms. One example is a lock release, which no other process can send
+ * instead.
+ */
 const RETRY_MS = 250
 
 /**
- * How a command may be retried. A `repeatable` command is safe to apply twice. The result of a cluster command may
- * report that the incarnation has ended; a `foreign` (user state) result never does.
+ * Determines how a command is retried. `once`: a cluster command that must not be applied twice. `repeatable`: one that
+ * is safe to apply twice. The result of either may report that this process's registration has ended. `foreign`: a
+ * command for the application's state machine, whose result never reports that.
  */
 type CommandKind = 'once' | 'repeatable' | 'foreign'
 
@@ -48,9 +52,9 @@ type CommandKind = 'once' | 'repeatable' | 'foreign'
 const DRIFT_RATIO = 0.25
 
 export interface EngineOptions extends Omit<LivenessOptions, 'rules' | 'maxClockDriftRatio'> {
-  /** The value passed to the node. @defaultValue 0.25 */
+  /** Must match the `maxClockDriftRatio` passed to the Raft node. @defaultValue 0.25 */
   readonly maxClockDriftRatio?: number | undefined
-  /** Only tests override these. */
+  /** The safety-critical decision functions, such as lease timing. Only tests override them. */
   readonly rules?: ClusterRules | undefined
 }
 
@@ -117,8 +121,8 @@ export class Engine {
   }
 
   /**
-   * Like `propose`, but for an idempotent command that is valid only in the given incarnation. Resolves with null if
-   * that incarnation has ended.
+   * Like `propose`, but for an idempotent command that is valid only in the given incarnation (one registration of this
+   * process with the cluster). Resolves with null if that incarnation has ended.
    * @throws RaftError, the same as a session's `propose`
    */
   async proposeIn<Name extends PartName>(
@@ -133,8 +137,8 @@ export class Engine {
   }
 
   /**
-   * Like `proposeIn`, but retries until it succeeds. Resolves with null if the incarnation has ended or the cluster is
-   * closed.
+   * Like `proposeIn`, but retries until it succeeds. Resolves with null if the given incarnation (registration of this
+   * process) has ended or the cluster is closed.
    * @throws RaftError RAFT_TOO_LARGE
    */
   async proposeUntilApplied<Name extends PartName>(
@@ -162,9 +166,11 @@ export class Engine {
       await this.liveness.waiters.settled(this.proposeUntilApplied(incarnation, part, command), {
         timeoutMs: CALL_TIMEOUT_MS,
       })
-    // Abort listeners reach this point before `close` has returned, so yield to let it finish its setup.
+    // An abort listener can call this method while `close` is still running and hasn't created `#shutdownReleases` yet.
+    // Yield, so that `close` can do that first.
     else if (this.#shutdownReleases === null) await Promise.resolve()
-    // A job interrupted by the close is neither failed nor done: the `bye` command marks it as broken.
+    // Don't report an outcome for a `once` job that closing interrupted: it has neither failed nor completed. This
+    // process's final `bye` command marks it as `broken`.
     const session = part === 'orders' ? null : this.liveness.session
     await this.#shutdownReleases?.submit(session, this.#options.wrap([part, incarnation, command] as never))
   }
@@ -179,8 +185,8 @@ export class Engine {
   }
 
   /**
-   * Proposes a no-op entry that only advances log time. Once it resolves, this node has applied everything that the
-   * leader had before.
+   * Proposes a no-op entry, which only advances the replicated clock. When the call resolves, this node has applied
+   * every entry that was in the leader's log before the no-op.
    */
   async tick(options?: CallOptions): Promise<void> {
     await this.node.propose(this.#options.wrap(['tick']), options)
@@ -202,8 +208,9 @@ export class Engine {
   run<T>(name: string, { token, signal }: Grant, task: (held: Grant) => Promise<T> | T): Promise<T> {
     const running = (async () => task({ token, signal }))()
     const onAbort = (): void => {
-      // If the application itself aborted, the process still holds the lock, so no other process can start. An expired
-      // `forMs` also leaves the lease valid, and isn't reported.
+      // Check for a task that keeps running only if this process lost its lease. If the application aborted the task,
+      // this process still holds the lock, so no other process can start. A `once` job that exceeds `forMs` also keeps
+      // the lease, so it causes no warning.
       if (!this.liveness.lease.isValid) void this.#warnOfOverrun(name, running)
     }
     const forget = (): void => unwatchAbort(signal, onAbort)
@@ -254,8 +261,8 @@ export class Engine {
   }
 
   /**
-   * @param transfersVote - whether a later step transfers this node's vote, which happens only if the `bye` command
-   * took effect
+   * @param transfersVote - whether this node hands its voter seat to another member later in the shutdown. That
+   * requires the `bye` (deregistration) command to have taken effect
    */
   async #close(transfersVote: boolean): Promise<void> {
     const { isClosed } = this.liveness
@@ -278,9 +285,9 @@ export class Engine {
   }
 
   /**
-   * Sends a command. The session already retries across leader changes; this loop only moves the command to the next
-   * session or incarnation. `commandFor` builds the command for the current registration, or returns null to end the
-   * call.
+   * Sends a command. The client session already retries across leader changes, so this loop only resends after the
+   * session has expired or the process has had to register again. `commandFor` builds the command for the current
+   * registration, or returns null to end the call.
    */
   async #send(
     commandFor: (registration: Registration) => unknown,
@@ -294,11 +301,12 @@ export class Engine {
       if (command === null) return null
       try {
         const { result } = await registration.session.propose(command, left())
-        // `ended`: the incarnation ended before the command was applied, so the command had no effect. Retry in the
-        // next incarnation.
+        // The result `ended` means that this process's registration ended before the command was applied, so the
+        // command had no effect. Retry after registering again.
         if (kind === 'foreign' || (result as ClusterAnswer).type !== 'ended') return result
       } catch (error) {
-        // The node was stopped directly. End liveness, so that callers that retry forever stop too.
+        // The Raft node was stopped without closing the cluster. Mark the cluster as closed, so that callers that retry
+        // forever stop too.
         if (isRaftError(error, 'RAFT_STOPPED')) this.liveness.end(error)
         if (this.#isUpgradePending(error) && (left().timeoutMs ?? 0) > RETRY_MS) {
           await this.liveness.waiters.pause(RETRY_MS, call.signal)
@@ -312,8 +320,9 @@ export class Engine {
   }
 
   /**
-   * Returns whether the error is due to a pending version upgrade. In a new cluster that uses queues, commands for
-   * application state are rejected until the version that supports both is active.
+   * Returns whether the error only means that a state machine version upgrade is still pending. In a new cluster that
+   * uses queues, the application's own commands are rejected until the version that supports both queues and those
+   * commands is active.
    */
   #isUpgradePending(error: unknown): boolean {
     return isRaftError(error, 'RAFT_VERSION') && error.retryable && this.state.versionInForce < this.state.wantedVersion

@@ -82,7 +82,7 @@ export class FailureDetector {
       'A process was silent for too long: its locks, roles and jobs are reassigned. If a signal killed it, signals: true or close() avoids this delay',
     )
     const command = wrap(['processes', { type: 'silent', process, beats }])
-    // If this fails, this leader or the next one retries.
+    // Ignore a failed proposal: this leader or its successor will try again to declare the process dead.
     await node.propose(command, { ifTerm: term, signal, timeoutMs: aliveMs }).catch(() => {})
   }
 }

@@ -4,7 +4,10 @@
 import { RaftError } from '../../errors.js'
 import type { Clock, Timer } from '../../interfaces/clock.js'
 
-/** Number of expiry checks per lease period. A single timer would fire late after the machine has slept. */
+/**
+ * How many times per lease period the lease is checked for expiry. A single timer set for the expiry would fire late if
+ * the machine had been suspended.
+ */
 const CHECKS_PER_LEASE = 32
 
 type Abort = (reason: RaftError) => void
@@ -15,7 +18,10 @@ export class Lease {
   readonly #held = new Set<Abort>()
   #until = Number.NEGATIVE_INFINITY
   #timer: Timer | null = null
-  /** The abort reason while `end` is running, because a listener on one signal may read another signal. */
+  /**
+   * The abort reason, set only while `end` is aborting the signals one by one. It is needed because one signal's
+   * listener may read another signal that hasn't been aborted yet.
+   */
   #ending: RaftError | null = null
 
   constructor(clock: Clock, leaseMs: number) {
@@ -31,7 +37,7 @@ export class Lease {
     this.#until = Math.max(this.#until, beginsAt + this.#leaseMs)
   }
 
-  /** Ends the lease and aborts everything held under it. */
+  /** Ends this process's lease, and aborts the signals of all locks, roles and jobs that depend on it. */
   end(reason: RaftError): void {
     this.#until = Number.NEGATIVE_INFINITY
     this.#timer?.cancel()
@@ -45,9 +51,10 @@ export class Lease {
   }
 
   /**
-   * Creates the controller for a `Grant`'s signal; abort it from the `hold` callback. Reading `aborted` or `reason`, or
-   * calling `throwIfAborted`, first ends the lease if it has expired.
-   * @param check - an extra check run on each such read until the signal aborts, for holdings with their own deadline
+   * Creates the AbortController for the signal of a lock, role or job. The caller must abort it from the callback that
+   * it passes to `hold`. Reading the signal's `aborted` or `reason`, or calling `throwIfAborted`, first ends the lease
+   * if it has expired.
+   * @param check - also runs on each such read until the signal aborts; for a job that has its own deadline
    */
   controller(check?: () => void): AbortController {
     return checkingController(() => {

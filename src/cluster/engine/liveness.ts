@@ -15,8 +15,8 @@ import type { ProcessAnswer } from '../state/processes.js'
 import { Waiters } from './waiters.js'
 
 /**
- * Number of checks per `aliveMs` for whether a heartbeat is due. A heartbeat is sent on every second check, or on every
- * check while none is acknowledged.
+ * How many times per `aliveMs` this process checks whether a heartbeat is due. It normally sends one on every second
+ * check, and on every check while its heartbeats go unacknowledged.
  */
 const CHECKS_PER_ALIVE = 6
 /** A failed registration is retried after `aliveMs` divided by this number. */
@@ -34,7 +34,10 @@ export interface LivenessOptions {
   readonly wrap: (command: ClusterCommand) => unknown
 }
 
-/** The session and incarnation that a command is proposed with. */
+/**
+ * What this process needs to propose a command: its client session, and the incarnation number that it got when it
+ * registered.
+ */
 export interface Registration {
   readonly session: Session<unknown, unknown>
   readonly process: Incarnation
@@ -47,7 +50,7 @@ export class Liveness {
   readonly #closeController = new AbortController()
   #session: Registration['session'] | null = null
   #process: Incarnation | null = null
-  /** The current session and incarnation, while both are known to be valid. */
+  /** This process's current client session and incarnation number; null unless both are known to be valid. */
   #registration: Registration | null = null
   #isRegistering = false
   /** Send time of the last acknowledged heartbeat. */
@@ -121,8 +124,8 @@ export class Liveness {
   }
 
   /**
-   * Keeps sending heartbeats after `end`, until `wait` settles, because the cluster ignores a `bye` from a process that
-   * it has declared dead.
+   * Keeps sending heartbeats during shutdown, after `end` was called, until `wait` settles. Otherwise the cluster might
+   * declare this process dead, and would then ignore its `bye` (deregistration) command.
    */
   async linger(wait: Promise<void>): Promise<void> {
     const { clock, aliveMs } = this.#options
@@ -152,8 +155,9 @@ export class Liveness {
   }
 
   /**
-   * Leaves while the `hello` command may still be in flight. If it were applied, the cluster would consider this
-   * process alive and might make it a voter. Closing the session first settles whether it was applied.
+   * Deregisters this process while its `hello` (registration) command may still be in flight. If that command were
+   * applied later, the cluster would consider this process alive and might make it a voter. So close the session first:
+   * after that, the local state shows for certain whether the process was registered.
    */
   async #leaveWhileRegistering(session: Registration['session'], timeoutMs: number): Promise<void> {
     const { node, state, clock, wrap } = this.#options
@@ -181,11 +185,12 @@ export class Liveness {
   async #register(): Promise<void> {
     const { node, state } = this.#options
     const call = { timeoutMs: Number.POSITIVE_INFINITY, signal: this.#closeController.signal }
-    // This layer never asks again for the result of an abandoned call.
+    // The session needn't keep the results of calls that were abandoned, because the cluster layer never asks for them
+    // again.
     this.#session ??= await node.openSession({ ...call, forgetAbandonedCalls: true })
     const session = this.#session
     this.#process ??= await this.#sendHello(session, call)
-    // The incarnation may have ended before the result of its `hello` arrived.
+    // The cluster may have ended this registration before its confirmation even arrived here.
     if (state.processes.get(this.#process) === undefined) this.#process = null
     else this.#registration = { session, process: this.#process }
   }
@@ -222,7 +227,8 @@ export class Liveness {
     const { clock, aliveMs } = this.#options
     if (this.isClosed) return
     this.#timer = clock.schedule(clock.now() + aliveMs / CHECKS_PER_ALIVE, () => {
-      // Use 1.5 check intervals, because the last heartbeat was sent at a check or slightly after one.
+      // A heartbeat is due on every second check. Compare with 1.5 check intervals rather than 2, because the last
+      // heartbeat may have been sent slightly after its check.
       const isDue = clock.now() - this.#lastHeartbeatAt > (1.5 * aliveMs) / CHECKS_PER_ALIVE
       if (isDue && this.#process !== null) void this.#sendHeartbeat(this.#process)
       this.#scheduleHeartbeat()
@@ -246,7 +252,7 @@ export class Liveness {
       const isAlive = (result as ProcessAnswer).type === 'alive' && process === this.#process
       if (isAlive && !this.isClosed) this.#onAcknowledged(sendTime)
     } catch (error) {
-      // Ignore other errors: the next heartbeat may get through.
+      // Ignore every error except a stopped node, because the next heartbeat may get through.
       if (isRaftError(error, 'RAFT_STOPPED')) this.end(error)
     }
   }
@@ -258,7 +264,10 @@ export class Liveness {
     this.waiters.changed()
   }
 
-  /** Registers a new incarnation after this process was declared dead or restarted. */
+  /**
+   * Called when the cluster has ended this process's registration, because it declared the process dead or saw it
+   * restart. Registers the process again.
+   */
   #onEnded(): void {
     this.#process = null
     this.#registration = null

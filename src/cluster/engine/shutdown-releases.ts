@@ -1,20 +1,23 @@
-// Handles releases (of a lock, for example) that happen while the cluster is closing. The call must not settle until
-// the cluster has the release: the program may exit right after it, and other processes would then have to wait for a
-// timeout.
+// Handles releases (of a lock, for example) that happen while the cluster is closing. A release call must not settle
+// until the cluster has applied it: the program may exit right after the call, and other processes would then have to
+// wait for a timeout to get the lock.
 import type { Clock } from '../../interfaces/clock.js'
 import type { Registration } from './liveness.js'
 import { Waiters } from './waiters.js'
 
 /**
- * Maximum number of individual releases during shutdown. The `bye` command frees everything but is queued behind them,
- * so further calls just wait for `bye`.
+ * Maximum number of releases proposed individually during shutdown. The final `bye` command releases everything that
+ * this process holds, but has to queue after them, so further releases just wait for `bye`.
  */
 const MAX_RELEASES = 1_024
-/** Timeout for a release's result, and for the shutdown to finish. */
+/** Timeout for each of two waits: for a proposed release to be applied, and for the shutdown to finish. */
 const CALL = { timeoutMs: 5_000 }
 
 export class ShutdownReleases {
-  /** Separate from the waiters of `Liveness`, which have already been ended. */
+  /**
+   * Pending waits during shutdown. `Liveness.waiters` can't be used, because it rejects all waits once closing has
+   * begun.
+   */
   readonly #waiters: Waiters
   readonly #closed: Promise<unknown>
   readonly #hasTasks: () => boolean
@@ -28,9 +31,10 @@ export class ShutdownReleases {
   }
 
   /**
-   * Proposes a release and resolves when shutdown is complete. While tasks are running, it resolves as soon as the
-   * entry is applied, because the caller may be one of the tasks that shutdown is waiting for.
-   * @param session - null to skip the proposal and rely on the `bye` command
+   * Proposes a release (of a lock, for example), and normally resolves when shutdown is complete. While tasks are still
+   * running, it resolves as soon as the release is applied instead, because the caller may be one of the tasks that
+   * shutdown is waiting for.
+   * @param session - null to skip the proposal and rely on the final `bye` command, which releases everything
    */
   async submit(session: Registration['session'] | null, entry: unknown): Promise<void> {
     const isReleased = session === null || (await this.#propose(session, entry))
@@ -44,7 +48,7 @@ export class ShutdownReleases {
       await session.propose(entry, CALL)
       return true
     } catch {
-      // Leave the release to the `bye` command, if that gets through.
+      // Ignore the failure: this process's final `bye` command releases everything, if it reaches the cluster.
       return false
     }
   }

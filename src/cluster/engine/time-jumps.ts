@@ -1,26 +1,33 @@
-// Detects jumps in log time that the local clock didn't observe. A node that starts and immediately becomes leader sets
-// log time from its wall clock. If that clock is ahead, the replicated state frees `once` jobs early, and this process
-// must not claim them. Nothing here is replicated.
+// Detects forward jumps in log time (the replicated clock in log entries) that the local clock didn't observe. A jump
+// can happen when a node starts, immediately becomes leader, and sets log time from a wall clock that is ahead. The
+// claims on `once` jobs then expire early, and this process must not claim those jobs again. Nothing here is
+// replicated.
 import type { Clock } from '../../interfaces/clock.js'
 import type { ClusterState } from '../state/cluster-state.js'
 import type { Incarnation } from '../state/part.js'
 
-/** Maximum number of jumps remembered. Beyond that the oldest is dropped; later jumps have inherited its jobs. */
+/**
+ * Maximum number of clock jumps remembered. Dropping the oldest is safe, because each new jump's record includes the
+ * jobs affected by earlier jumps.
+ */
 const MAX_JUMPS = 8
 
 interface TakenJob {
-  /** The log time at which the claim expires if the jump is discounted. */
+  /**
+   * When the job's claim really expires: its expiry on the replicated clock, extended by the size of the clock jump.
+   */
   readonly until: number
   readonly token: number
 }
 
 interface Jump {
-  /** The claims that the jump affects, by job key. */
+  /** The claims on `once` jobs that this clock jump would cut short, by job key. */
   readonly jobs: Map<string, TakenJob>
   readonly lastUntil: number
   /**
-   * The processes that were alive before the jump. If they all end without another heartbeat, the whole cluster was
-   * down, and only wall clocks know for how long.
+   * The processes that were alive before the clock jump. If none of them sends another heartbeat before its
+   * registration ends, the whole cluster was down. The jump is then accepted as real, because only wall clocks can
+   * measure that downtime.
    */
   readonly witnesses: ReadonlySet<Incarnation>
   hasSurvivor: boolean
@@ -30,15 +37,18 @@ interface TimeJumpsOptions {
   readonly state: ClusterState
   readonly clock: Clock
   readonly aliveMs: number
-  /** Called when the result of `isTaken` may have become known. */
+  /** Called when `isTaken` may now have a definite answer for a job for which it returned undefined. */
   readonly onKnown: () => void
 }
 
-/** Create this before the node applies any entries. */
+/** Tracks jumps of the replicated clock. Create it before the node applies any entries. */
 export class TimeJumps {
   readonly #options: TimeJumpsOptions
   #jumps: readonly Jump[] = []
-  /** Log time minus this process's clock, as of the last heartbeat from any process. */
+  /**
+   * Offset of the replicated clock (log time) from this process's clock, measured when the last heartbeat of any
+   * process was applied.
+   */
   #aheadMs = 0
 
   constructor(options: TimeJumpsOptions) {
@@ -62,10 +72,11 @@ export class TimeJumps {
   }
 
   /**
-   * Returns whether the job is free only because of a jump. Undefined until a process from before the jump sends a
-   * heartbeat, or all of those have ended.
-   * @param ownToken - token of the caller's own claim. A jump may directly follow that claim, which must not block
-   * itself
+   * Returns whether the claim on a `once` job has expired only because the replicated clock jumped. Returns undefined
+   * while that is unknown: until a process that was alive before the jump sends a heartbeat, or all such processes have
+   * ended.
+   * @param ownToken - token of the caller's own claim, which is ignored so that a jump right after that claim doesn't
+   * block the caller
    */
   isTaken(key: string, ownToken?: number): boolean | undefined {
     const jumps = this.#jumps.filter(({ jobs }) => {
@@ -76,7 +87,7 @@ export class TimeJumps {
     return jumps.some(({ hasSurvivor }) => hasSurvivor) || undefined
   }
 
-  /** The current log time, estimated as if there were no jump. */
+  /** An estimate of the replicated clock's current value, based on the local clock and so unaffected by a new jump. */
   get #logTime(): number {
     const { state, clock } = this.#options
     return Math.max(state.logTime, clock.now() + this.#aheadMs)
@@ -91,7 +102,8 @@ export class TimeJumps {
     const { state, clock, aliveMs } = this.#options
     const { parts, processes } = state
     const jumpMs = timestamp - this.#logTime
-    // Ignore short gaps: they occur between heartbeats, and a process that replays its log sees no time pass for them.
+    // Don't treat a short gap between entry timestamps as a clock jump. Such gaps are normal between heartbeats, and
+    // only look like jumps when a process replays its log, because no local time passes then.
     if (jumpMs <= aliveMs) return
     const jobs = new Map<string, TakenJob>()
     let lastUntil = 0

@@ -11,9 +11,12 @@ const FIRST_POLL_MS = 20
 
 interface VersionRequirement {
   readonly version: number
-  /** The version 1 command that requests the version. */
+  /**
+   * The command that requests an upgrade to `version`. It is a valid version 1 command, so that every member can apply
+   * it.
+   */
   readonly wanted: CommandOf<'orders'>
-  /** The feature that needs the version, in the plural, for error messages. */
+  /** Name of the feature that needs this version, as a plural noun such as "queues". Used in error messages. */
   readonly what: string
 }
 
@@ -38,15 +41,16 @@ export class VersionGate {
   }
 
   /**
-   * Requests the version if necessary, and resolves when it is active.
-   * @param left - the function returned by `Engine.deadline`
+   * Requests an upgrade to the required state machine version if necessary, and resolves when that version is active.
+   * @param left - returns the call options with the remaining timeout; see `Engine.deadline`
    * @throws RaftError RAFT_VERSION, and the errors of `Engine.propose`
    */
   async opened(left: () => CallOptions): Promise<void> {
     if (this.isOpen) return
     const { liveness, state } = this.#engine
     const { wanted, what } = this.#need
-    // Don't check `wantedVersion`: members that support only this version don't understand a request for a later one.
+    // Look for the request for this exact version instead of checking `wantedVersion`. That may come from a request for
+    // a later version, which members that support only this version don't understand.
     if (state.parts.orders.get(wanted.key) !== undefined) await liveness.registered(left())
     else if ((await this.#engine.propose('orders', wanted, left())).type === 'full') {
       const text = `the first use of ${what} needs one free slot for a job of once, and all are in use: call again when one has expired`
@@ -61,8 +65,9 @@ export class VersionGate {
   }
 
   /**
-   * Proposes ticks with backoff, because the state only sees a new version when the next command is applied. In a new
-   * cluster the version changes quickly; after that, heartbeats are frequent enough.
+   * Proposes no-op entries with backoff, because the state machine only notices a version upgrade when it applies the
+   * next command. This speeds up a new cluster, where the upgrade happens quickly. Polling then stops, because
+   * heartbeats are frequent enough for a slower upgrade.
    */
   async #poll(): Promise<void> {
     if (this.#isPolling) return

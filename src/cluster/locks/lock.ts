@@ -102,7 +102,9 @@ class ClusterLock implements Lock {
     const { clock, state } = this.#engine
     // Even with `waitMs` 0, the call must wait for the cluster's response.
     const waits = waitMs > 0
-    /** Log time minus local clock time, set once the cluster has reported that the lock is held. */
+    /**
+     * Offset of the replicated clock from the local clock. Null until the cluster has reported that the lock is held.
+     */
     let offsetMs: number | null = null
     let timer = null as Timer | null
     const onAsked = (isFree: boolean): void => {
@@ -134,8 +136,8 @@ class ClusterLock implements Lock {
   }
 
   /**
-   * Reports an unreachable cluster rather than a busy lock. Without a quorum no holder can release, so the holder may
-   * have tried to long ago.
+   * Throws if the cluster is unreachable, so that a timeout isn't blamed on a busy lock. Without a quorum a lock can't
+   * be released, so its holder may have finished long ago.
    * @throws RaftError RAFT_TIMEOUT
    */
   #checkReachable(waitMs: number): void {
@@ -150,7 +152,8 @@ class ClusterLock implements Lock {
     const { holder } = this
     let text = `the lock '${this.#name}' ${waitMs > 0 ? `was not free within ${waitMs} ms` : 'is not free'}`
     if (holder !== null) {
-      // A fencing token equals the log time at which it was issued, unless more than 1,000 are issued per second.
+      // The holder's fencing token shows when it got the lock: a token equals the replicated clock's time in ms when it
+      // was issued, unless more than 1,000 are issued per second.
       const heldFor = `has had it for ${Math.max(0, Math.round((logTime - holder.token) / 100) / 10)} s`
       const isOwn = holder.id === this.#engine.node.id
       text += isOwn

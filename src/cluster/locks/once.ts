@@ -11,8 +11,9 @@ import type { Incarnation } from '../state/part.js'
 import type { Grant, JobRun } from '../types.js'
 
 /**
- * Maximum time to wait for the cluster, in ms. It is long because a late job is better than a missed one. A call waits
- * no longer than `forMs`, or two processes could run the job, but at least the default call timeout.
+ * Maximum time that a `once` call waits for the cluster, in ms. It is long because a late job is better than a missed
+ * one. The wait is also capped at `forMs`, since two processes could otherwise run the job, except that it is never
+ * shorter than the default call timeout.
  */
 const LONGEST_WAIT_MS = 30_000
 
@@ -81,14 +82,17 @@ export class OnceRunner {
         if (answer?.type === 'taken') return null
         if (answer?.type === 'full')
           throw new RaftError('RAFT_OVERLOADED', 'the cluster remembers too many jobs already')
-        // Null: the incarnation ended before the claim was applied, so nothing was claimed. Try again.
+        // A null result means that this process's registration ended before the claim was applied, so nothing was
+        // claimed. Try again.
         if (answer?.type !== 'claimed') continue
-        // Log time may have jumped at this very entry.
+        // Check again, because the replicated clock may have jumped at the claim's own log entry and expired the
+        // previous claim early.
         if (await this.#isStillTaken(key, left(), answer.token)) {
           await this.#engine.release(process, 'orders', { type: 'withdraw', key, ticket })
           return null
         }
-        // Returns null if this process was declared dead before it could start; another process may have run the job.
+        // `begin` returns null if the cluster declared this process dead before the job could start. Another process
+        // may have run the job since.
         const begin = (): Claim | null | undefined => {
           const onceJob = this.#engine.state.parts.orders.get(key)
           if (onceJob?.process !== process || onceJob.ticket !== ticket || onceJob.outcome !== 'running') return null
@@ -104,7 +108,7 @@ export class OnceRunner {
     }
   }
 
-  /** Resolves with whether the previous claim has expired only because log time jumped. */
+  /** Resolves with true if the job's previous claim expired early, only because the replicated clock jumped forward. */
   #isStillTaken(key: string, call: CallOptions, ownToken?: number): Promise<boolean> {
     const { liveness, jumps } = this.#engine
     const what = 'the other processes to show whether log time has jumped correctly'
@@ -122,7 +126,8 @@ export class OnceRunner {
       if (clock.now() < until) return
       stop()
       abort.abort(new RaftError('RAFT_TIMEOUT', "the job's forMs has expired: another process may run it"))
-      // Until this command is applied, no other process may run the job, regardless of log time.
+      // Report the job as failed. Until this command is applied, no other process may run the job, even if the claim
+      // has expired on the replicated clock.
       void this.#engine.release(process, 'orders', { type: 'finish', key, ticket, isDone: false })
     }
     const abort = liveness.lease.controller(abortIfExpired)

@@ -1,8 +1,8 @@
-// Staggers this process's role requests: one at a time, with a pause after each role that was free. Otherwise, when
-// processes start together, the first one would get all the roles.
+// Staggers this process's requests for roles: it sends one at a time, and pauses after acquiring a role that no process
+// held. Otherwise, when several processes start together, the first one would get all the roles.
 import type { Engine } from '../engine/engine.js'
 
-/** Time that other processes get to request the next role, in ms. */
+/** Pause after acquiring a role, in ms. It gives other processes a chance to request the next role first. */
 const PAUSE_MS = 500
 
 export class RoleStagger {

@@ -11,7 +11,7 @@ export interface TakeOptions {
   /** Whether to queue for the lock. If false, the call acquires it immediately or gives up. */
   readonly waits: boolean
   readonly timeoutMs: number
-  /** Also aborts the hold once it is granted. */
+  /** Cancels the wait. Once the lock or role is granted, it aborts the holder's signal instead. */
   readonly signal?: AbortSignal | undefined
   /** Called once the cluster has responded, with whether the lock was free. May be called more than once. */
   readonly onAsked?: ((isFree: boolean) => void) | undefined
@@ -48,8 +48,8 @@ export class Tickets {
   async take(name: string, { waits, timeoutMs, signal, onAsked }: TakeOptions): Promise<Holding | null> {
     const left = this.#engine.deadline({ timeoutMs, signal })
     for (;;) {
-      // A ticket belongs to one incarnation. If the request fails, the ticket must be withdrawn in that same
-      // incarnation.
+      // A ticket (a lock request) belongs to one registration of this process. Remember which one, because a failed
+      // request must be withdrawn under that same registration.
       const { process } = await this.#engine.liveness.registered(left())
       this.#last += 1
       const mine = { process, ticket: this.#last }
@@ -62,19 +62,20 @@ export class Tickets {
         const held = answer === null ? null : await this.#granted(mine, left())
         if (held !== null && !held.signal.aborted) return held
         await held?.release()
-        // The incarnation has ended and lost its position in the wait queue, so request again.
+        // This process's registration has ended, which removed its request from the lock's wait queue, so request the
+        // lock again.
       } catch (error) {
         // The ticket may have been queued despite the error.
         const hasLeft = this.#leave(mine)
-        // After a close or a role's `stop` the process may exit, so wait until it has left the queue. Other errors are
-        // thrown without delay.
+        // The process may exit right after closing the cluster or stopping a role, so in those cases wait until the
+        // request has been withdrawn. Otherwise throw the error without delay.
         if (this.#engine.liveness.isClosed || this.#part === 'roles') await hasLeft
         throw error
       }
     }
   }
 
-  /** Waits for the grant. Resolves with null if the incarnation has ended. */
+  /** Waits until the lock or role is granted. Resolves with null if this process's registration ends first. */
   #granted(mine: Ticket, options: CallOptions): Promise<Holding | null> {
     const { liveness, state } = this.#engine
     const check = (): Holding | null | undefined => {

@@ -20,12 +20,12 @@ interface CachedContents {
   readonly everything: Promise<MapContents>
 }
 
-/** Maximum number of cached copies, across all maps and prefixes. */
+/** Maximum number of cached copies of map contents, across all maps and key prefixes. */
 const MAX_CACHED = 8
 
 export class MapResets {
   readonly #clock: Clock
-  /** Cached copies, newest last. */
+  /** Cached copies of map contents, newest last. */
   #cached: readonly CachedContents[] = []
 
   constructor(clock: Clock) {
@@ -42,7 +42,7 @@ export class MapResets {
     return everything
   }
 
-  /** Evicts outdated copies. Call it when a map has changed. */
+  /** Evicts outdated copies of map contents from the cache. Call it when a map has changed. */
   changed(): void {
     if (this.#cached.length > 0) this.#evictStale()
   }
@@ -51,7 +51,10 @@ export class MapResets {
     this.#cached = []
   }
 
-  /** Evicts the copies that are older than their map's history, since no watcher can continue from them. */
+  /**
+   * Evicts cached map contents that predate the map's retained change history, because a watcher couldn't get the
+   * changes that followed them.
+   */
   #evictStale(): void {
     if (this.#cached.every(isUsable)) return
     this.#cached = this.#cached.filter(isUsable)

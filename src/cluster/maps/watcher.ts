@@ -101,8 +101,8 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
   }
 
   /**
-   * Returns whether the position is ahead of the local map. The position may come from another node that this one lags
-   * behind.
+   * Returns whether the watcher's last seen version is newer than the local map. That version may have come from
+   * another node, which is further ahead in the log.
    */
   #isAhead(): boolean {
     return !this.#isCaughtUp && this.#version > (this.#table?.version ?? 0)
@@ -157,8 +157,8 @@ export class MapWatcher<V> implements AsyncIterableIterator<Change<V>, undefined
       const wake = (version: number | null): void => {
         unsubscribe()
         if (signal !== undefined) unwatchAbort(signal, end)
-        // Skip the versions in between: they didn't wake this watcher, so they are outside its prefix and needn't be in
-        // the history.
+        // Skip to just before the change that woke this watcher. The skipped changes were to keys outside its prefix,
+        // so it doesn't matter if the history has dropped them.
         if (version !== null) this.#version = version - 1
         resolve()
       }

@@ -39,7 +39,7 @@ export class Autopilot {
     }
   }
 
-  /** Makes at most one change, and resolves with whether it did. */
+  /** Makes at most one membership change or leadership transfer, and resolves with whether it did. */
   async #step(membersView: MembersView): Promise<boolean> {
     const { status, seen, wanted } = membersView
     if (status.configuration.votersOutgoing.length > 0) return false
@@ -74,9 +74,10 @@ export class Autopilot {
   }
 
   /**
-   * Aborts the membership change if a spare that is being promoted stops responding. A closing spare checks one last
-   * time whether it is a voter and then exits, so it must not be promoted after that. For a crashed spare, the node
-   * would wait ten election timeouts and make no other change meanwhile.
+   * Aborts the membership change if a spare (a non-voting member) stops responding while it is being promoted. A spare
+   * that is shutting down checks one last time whether it is a voter and then exits, so it must not be promoted after
+   * that. If the spare has crashed, the leader would wait ten election timeouts for it, blocking all other membership
+   * changes.
    */
   async #abortIfUnresponsive(spares: readonly string[], change: AbortController): Promise<void> {
     const areThere = (): boolean =>
@@ -87,8 +88,8 @@ export class Autopilot {
   }
 
   /**
-   * Removes a member that lost its disk, and with it the record of its votes. Its process then asks to join as a new
-   * member.
+   * Removes a member that lost its disk, because it no longer knows how it has voted. Its process then asks to join as
+   * a new member.
    */
   async #removeWipedMember({ id, tags }: MemberHealth): Promise<void> {
     const { node, logger } = this.#monitor.engine
@@ -149,7 +150,10 @@ export class Autopilot {
   }
 }
 
-/** Returns the offline members to remove. Only members with tags qualify, because they rejoin automatically. */
+/**
+ * Returns the offline members to remove. A member without tags runs an older release and is never removed, because it
+ * wouldn't rejoin automatically.
+ */
 function membersToRemove(seen: readonly MemberHealth[]): readonly string[] {
   const away = seen.filter(({ votes, tags, isGone, isAway }) => !votes && tags !== null && isGone && isAway)
   const mayReturn = away.filter(({ tags, isLongGone }) => tags?.votes !== 'diskless' && !isLongGone)

@@ -20,7 +20,8 @@ export function healthOf(
   if (!isInside)
     return { ...counts, faultTolerance: 0, text: "This process hears a leader, and doesn't know yet who else answers" }
   const voters = weakerHalf({ incoming, outgoing }, ({ isResponsive }) => isResponsive)
-  // This process hears from a leader, so a quorum exists even if some of its voters haven't registered yet.
+  // Never report less than 0: this process hears from a leader, so a quorum exists, even if some voters haven't
+  // registered yet and so appear unresponsive.
   const faultTolerance = Math.max(
     0,
     failureTolerance(voters, ({ isResponsive }) => isResponsive),

@@ -11,26 +11,32 @@ export interface MemberHealth {
   readonly votes: boolean
   /** The member's tags, or null if it runs an older release. */
   readonly tags: MemberTags | null
-  /** Larger for members that were added later. */
+  /** The order in which the members joined: larger for members that were added later. */
   readonly addedAt: number
   /** Whether the member is running, reachable, and has caught up since it started. */
   readonly isResponsive: boolean
   /** Whether the member is responsive and keeps up with the log. */
   readonly isHealthy: boolean
   /**
-   * Whether the member has closed, lost its disk, or been silent for longer than a restart takes. A spare should then
-   * take over its vote.
+   * Whether the member has shut down, lost its disk, or been silent for longer than a restart takes. A non-voting
+   * member should then replace it as a voter.
    */
   readonly isGone: boolean
   /** Whether the member is no longer expected to return. */
   readonly isLongGone: boolean
-  /** Whether the member has no live process, and so holds nothing, and its node is unreachable. */
+  /**
+   * Whether the member is offline: its node is unreachable, and it has no registered process that could hold locks,
+   * roles or jobs.
+   */
   readonly isAway: boolean
   /** Whether a process with this id is running without its disk. It can't join until this member is removed. */
   readonly blocksRejoin: boolean
 }
 
-/** Silence thresholds, as multiples of `aliveMs`: 30 seconds and 10 minutes by default. */
+/**
+ * How long a member must be silent to count as gone, and as not expected to return, in multiples of `aliveMs`. The
+ * defaults are 30 seconds and 10 minutes.
+ */
 const GONE = 3
 const LONG_GONE = 60
 /**
@@ -52,8 +58,8 @@ export function assessMembers(members: readonly Member[], context: HealthContext
   const peers = new Map(context.status.peers.map((peer) => [peer.id, peer]))
   const all = members.map((member) => assessMember(member, peers.get(member.id), context))
   const staying = all.filter(({ votes, isGone }) => votes && !isGone)
-  // A closed voter counts as replaced by a deployment if all remaining voters were added after it. The next deployment
-  // may begin at any moment.
+  // Don't expect a cleanly closed voter to return if all remaining voters joined after it: a deployment has replaced
+  // it. Don't wait for a timeout either, because the next deployment may begin at any moment.
   const isReplaced = ({ id, votes, addedAt }: MemberHealth): boolean =>
     votes && context.presence.hasClosed(id) && staying.every((voter) => voter.addedAt > addedAt)
   return all.map((one) => (isReplaced(one) ? { ...one, isLongGone: true } : one))
@@ -66,7 +72,8 @@ function assessMember(member: Member, peer: PeerStatus | undefined, context: Hea
   const silentMs = isKnownToRun ? 0 : silenceOf(id, peer, context)
   const isHeard = peer === undefined ? silentMs < RECENT * aliveMs : peer.silent !== true
   const [isAlive, hasClosed] = [presence.isAlive(id), presence.hasClosed(id)]
-  // While the member itself is reachable, a second process with the same id has no effect on it.
+  // Ignore a lost-disk report while the member is still reachable: the report then comes from a second process that
+  // uses the same id.
   const hasLostDisk = peer?.lostStore === true && !isHeard
   const isResponsive = isAlive && isHeard
   return {

@@ -1,5 +1,5 @@
-// Entry point of this folder, which lets the members of a cluster manage their own membership. A plain `RaftNode` never
-// changes votes by itself, because there an operator may know better.
+// Entry point for automatic membership management, in which the members themselves decide who votes. A plain `RaftNode`
+// never promotes or demotes members by itself; it leaves that to an operator.
 import { RaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import type { CurrentHealth } from '../deprecated.js'
@@ -10,7 +10,9 @@ import { MemberMonitor } from './monitor.js'
 import { SelfRegistration } from './self-registration.js'
 import { failureTolerance } from '../../node/rules/failure-tolerance.js'
 
-/** Create this before the node starts, so that it sees every entry. */
+/**
+ * Manages the cluster's membership for this process. Create it before the node starts, so that it sees every log entry.
+ */
 export class Members {
   readonly #monitor: MemberMonitor
   readonly #registration: SelfRegistration
@@ -37,11 +39,12 @@ export class Members {
     const { status, wanted } = membersView
     const isInside = presence.isAlive(status.id)
     const health = healthOf(membersView, isInside)
-    // Readiness latches once reached. If it dropped with each failure, one dead process would take all the others out
-    // of service.
+    // Once the cluster has been fault-tolerant, this readiness condition stays true. If it were reset by each failure,
+    // one dead process would make all other processes fail their readiness probes.
     const isSafe = health.faultTolerance > 0 || health.voters < 3 || tags.votes !== 'may'
     this.#hasBeenSafe ||= status.ready && status.quorumOk && isInside && isSafe
-    // Use the lease, which is based on heartbeats and survives a leader change.
+    // Readiness also requires this process's lease, which heartbeats renew and which, unlike the node's status, stays
+    // valid during a leader change.
     return { ...health, wanted, ready: this.#hasBeenSafe && engine.liveness.lease.isValid }
   }
 

@@ -9,9 +9,15 @@ import { type MemberTags, tagsOf } from '../../node/rules/member-tags.js'
 import { Presence } from './presence.js'
 import { type MemberHealth, assessMembers, votersIn } from './member-health.js'
 
-/** Five, because with three voters a cluster scaled to five would tolerate one failure instead of two. */
+/**
+ * Default target number of voters. With a target of three, a cluster that grows to five processes would still tolerate
+ * only one failure instead of two.
+ */
 const DEFAULT_VOTERS = 5
-/** Number of polls per `aliveMs`. Polling is needed because the view also changes as time passes. */
+/**
+ * How many times per `aliveMs` the members' health is polled. Events alone aren't enough, because a silent member
+ * becomes unhealthy just by time passing.
+ */
 const POLLS_PER_ALIVE = 10
 
 export interface MembersView {
@@ -69,7 +75,8 @@ export class MemberMonitor {
     const { members, votersOutgoing } = status.configuration
     const [seen, outgoing] = [assessMembers(members, context), assessMembers(votersOutgoing, context)]
     const given = node.isLeader || status.leader === null ? this.tags.voters : tagsOf(status.leader)?.voters
-    // Without an explicit `voters` option, the default never demotes an existing voter.
+    // Without an explicit `voters` option, the target is at least the current number of voters, so that no voter is
+    // demoted.
     const usual = Math.max(DEFAULT_VOTERS, this.#initialMemberCount, seen.filter(({ votes }) => votes).length)
     return { status, seen, outgoing, wanted: given ?? usual + 1 - (usual % 2) }
   }

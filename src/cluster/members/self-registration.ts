@@ -14,7 +14,9 @@ import type { MemberHealth } from './member-health.js'
 const VOTE_TRANSFER_MS = 2_000
 /** How long a process that leaves permanently waits for its removal to be confirmed, in ms. */
 const LEAVE_MS = 5_000
-/** How long the other voters have to prove that they are running, as a fraction of `aliveMs`. */
+/**
+ * How long a closing process waits for the other voters to confirm that they are running, as a fraction of `aliveMs`.
+ */
 const VOTER_PROBE_RATIO = 0.05
 
 export class SelfRegistration {
@@ -53,7 +55,8 @@ export class SelfRegistration {
   async closeGracefully(): Promise<void> {
     const { tags, engine, presence } = this.#monitor
     const { node, logger } = engine
-    // The `bye` command didn't get through, so further commands won't either.
+    // If this process's `bye` (deregistration) command didn't reach the cluster, further commands won't either, so give
+    // up.
     if (!presence.hasClosed(node.id)) return
     await this.#within(VOTE_TRANSFER_MS, async (signal) => {
       if (tags.votes === 'diskless') await this.#remove(signal)
@@ -86,7 +89,8 @@ export class SelfRegistration {
     const { node, clock, liveness, aliveMs } = engine
     if (status.configuration.members.length === 0) return
     const own = status.configuration.members.find(({ id }) => id === node.id)
-    // The autopilot removes only members whose lease has expired, so a removal during a valid lease was deliberate.
+    // The leader automatically removes only members whose lease has expired. If this process was removed while its
+    // lease was valid, the removal was deliberate.
     this.#wasRemoved = own === undefined && (this.#wasRemoved || liveness.lease.isValid)
     if (status.quorumOk) this.#lastHeardLeaderAt = clock.now()
     // A process isn't notified if it was removed while offline. Asking to rejoin is harmless if it is still a member.
@@ -96,12 +100,16 @@ export class SelfRegistration {
     if (!hasTags(own, tags)) await node.updateMember(node.id, { metadata: withTags(tags, own.metadata) }, call)
     else if (own.suffrage === 'voter' && tags.votes !== 'may') await node.demote(node.id, call)
     else if (own.suffrage === 'learner' && tags.votes === 'may' && !leaderHasAutopilot(status)) {
-      // A leader on an older release promotes a process only if the process asks.
+      // A leader on an older release doesn't promote learners automatically, so this process requests its own
+      // promotion.
       if (seen.filter(({ votes }) => votes).length < wanted) await node.promote(node.id, call)
     }
   }
 
-  /** Waits while this process is a voter and the leader has a better set of voters to switch to. */
+  /**
+   * Waits for the leader to replace this process as a voter. Returns early if the leader has no better set of voters to
+   * switch to.
+   */
   async #awaitVoteTransfer(signal: AbortSignal): Promise<void> {
     const { engine, tags, presence } = this.#monitor
     const { rules } = engine
@@ -111,8 +119,8 @@ export class SelfRegistration {
     const assumeHealthy = (one: MemberHealth): MemberHealth =>
       healthyIds.has(one.id) && presence.isAlive(one.id) ? { ...one, isResponsive: true, isHealthy: true } : one
     if (tags.votes !== 'may' || (first.leader !== null && !leaderHasAutopilot(first))) return
-    // The leader may have promoted this spare just before it learned of the close. That change precedes this tick in
-    // the log.
+    // The leader may have promoted this learner just before it learned that the process is closing. Wait for a no-op
+    // entry to be applied, so that any such promotion is visible here.
     if (first.suffrage === 'learner') await engine.tick({ signal })
     while (!signal.aborted) {
       const { status, seen, wanted } = this.#monitor.view('log')
@@ -124,8 +132,8 @@ export class SelfRegistration {
   }
 
   /**
-   * Demotes this process if it is one of two voters. A sole voter may have promoted it just before learning of the
-   * close, and couldn't commit anything without it.
+   * Demotes this closing process if it is one of two voters. A sole voter may have promoted it just before learning
+   * that it is closing, and would be unable to commit anything once it has exited.
    */
   async #demoteIfSecondVoter(signal: AbortSignal): Promise<void> {
     const { node } = this.#monitor.engine
@@ -143,8 +151,8 @@ export class SelfRegistration {
   }
 
   /**
-   * Returns the members' health, or an empty list without a quorum. A follower would notice a killed voter too late, so
-   * this counts the replicas of its last applied entry.
+   * Returns the members' health, or an empty list without a quorum. Heartbeats would tell a follower too late that a
+   * voter was killed, so this also checks how many voters confirm that they have this node's last applied entry.
    */
   async #countVoters(): Promise<readonly MemberHealth[]> {
     const { engine, presence } = this.#monitor
@@ -191,7 +199,7 @@ export class SelfRegistration {
   }
 }
 
-/** Whether the leader runs a release that manages the votes. */
+/** Whether the leader runs a release of this library that promotes and demotes members automatically. */
 function leaderHasAutopilot({ leader }: MembersView['status']): boolean {
   return tagsOf(leader) !== null
 }

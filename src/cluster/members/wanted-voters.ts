@@ -9,8 +9,8 @@ type MemberList = readonly MemberHealth[]
 /** Maximum number of spares considered. More would add work without producing a better set. */
 const MAX_SPARES = 9
 /**
- * The cluster never shrinks below this many voters automatically: the last voter's machine might not return, and the
- * two intact replicas would then be useless.
+ * The cluster never automatically shrinks below this many voters. If it shrank to one voter and that machine were lost,
+ * the other two replicas would be intact but unable to elect a leader.
  */
 const MIN_VOTERS = 3
 
@@ -30,8 +30,8 @@ export function wantedVoters(seen: readonly MemberHealth[], wanted: number): rea
 }
 
 /**
- * Returns the candidate changes, as voters to remove and spares to add. When a whole deployment closes together, only
- * replacing all of its voters may preserve a quorum.
+ * Returns the candidate membership changes, each as voters to remove and non-voters to promote. One candidate replaces
+ * all departed voters together, which may be the only way to keep a quorum when a whole deployment shuts down.
  */
 function exchangesOf(
   voters: readonly MemberHealth[],
@@ -44,8 +44,8 @@ function exchangesOf(
 }
 
 /**
- * Returns the eligible spares, newest first, because a deployment stops the old ones next. One spare from each zone
- * precedes a second from any zone.
+ * Returns the non-voting members that may be promoted. The newest come first, because a rolling deployment stops the
+ * older ones next. They are also interleaved by zone: one from each zone comes before a second from any zone.
  */
 function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
   const spares = seen.filter(
@@ -58,8 +58,8 @@ function sparesAmong(seen: readonly MemberHealth[]): readonly MemberHealth[] {
 }
 
 /**
- * Scores a set of voters. Scores compare lexicographically, and higher is better. A voter that is silent but not yet
- * gone still counts, because it is probably restarting.
+ * Scores a set of voters. Scores compare lexicographically, and higher is better. A voter that has been silent only
+ * briefly still counts as available, because it is probably restarting.
  */
 function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[] {
   const staying = set.filter(stays)
@@ -70,7 +70,7 @@ function scoreOf(set: readonly MemberHealth[], wanted: number): readonly number[
   const hasZones = staying.some((voter) => zoneOf(voter) !== undefined)
   return [
     Math.min(failureTolerance(set, stays), maxFailures(wanted)),
-    // Acknowledged writes should be on at least two disks.
+    // Prefer at least two voters, so that acknowledged writes are on two disks.
     Math.min(staying.length, wanted, 2),
     Number(set.length < MIN_VOTERS || set.length % 2 === 1),
     -Math.max(0, set.length - wanted),
@@ -88,7 +88,8 @@ interface Exchange {
 }
 
 function isAllowed({ voters, set, out, wanted }: Exchange): boolean {
-  // Also check against the members that respond right now, because the change might remove the healthy ones.
+  // Also check fault tolerance counting only the members that respond right now, because the new voter set might drop
+  // the responsive ones.
   const toleranceNow = (some: readonly MemberHealth[]): number =>
     failureTolerance(some, ({ isResponsive }) => isResponsive)
   if (toleranceNow(set) < Math.max(0, Math.min(toleranceNow(voters), maxFailures(wanted)))) return false

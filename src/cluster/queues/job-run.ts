@@ -17,7 +17,7 @@ import type { RunJob, RunningJob } from './types.js'
  * in ms.
  */
 export const ABORT_GRACE_MS = 5_000
-/** Minimum interval between two progress entries, ms. */
+/** Minimum interval between two log entries that report a job's progress, in ms. */
 const PROGRESS_MS = 200
 
 export class JobRun {
@@ -85,7 +85,8 @@ export class JobRun {
     try {
       return { how: 'done', result: result === undefined ? undefined : bytesOf('what the job returned', result) }
     } catch (error) {
-      // Don't retry: the work is done, so another attempt would repeat it and fail the same way.
+      // The job's return value can't be stored. Don't retry the job: another attempt would repeat the finished work and
+      // fail the same way.
       return { ...failureOf(error), isFinal: true }
     }
   }

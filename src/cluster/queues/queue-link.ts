@@ -1,5 +1,5 @@
-// The queues' connection to the cluster. It holds commands back until every member can apply them, and repeats
-// registrations in each new incarnation of the process.
+// The queues' connection to the cluster. It holds queue commands back until every member runs a version that can apply
+// them, and registers workers and schedules again whenever this process has to re-register with the cluster.
 import { isRaftError } from '../../errors.js'
 import type { Engine } from '../engine/engine.js'
 import { type AnswerOf, type CommandOf, QUEUES_VERSION_REQUEST } from '../state/cluster-state.js'
@@ -31,8 +31,8 @@ export class QueueLink {
   }
 
   /**
-   * Calls `begin` once per incarnation of this process, and retries if it rejects, until the signal aborts or the
-   * cluster closes.
+   * Calls `begin` each time that this process registers with the cluster, and retries if `begin` rejects. Continues
+   * until the signal aborts or the cluster closes.
    */
   async inEachIncarnation(begin: (incarnation: Incarnation) => Promise<unknown>, signal?: AbortSignal): Promise<void> {
     const { liveness, state, logger, node } = this.engine

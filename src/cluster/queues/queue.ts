@@ -74,7 +74,8 @@ export class ClusterQueue<Data, Result> implements Public.Queue<Data, Result> {
     const declare = () => this.#propose({ type: 'schedule', queue: this.name, name, everyMs, ...template })
     if (everyMs !== undefined || !('next' in rule)) return void (await declare())
     const next = (after: Date) => rule.next(after)
-    // Call the rule once now, so that an invalid rule throws here instead of being logged later.
+    // Call the schedule's `next` function once now, so that an invalid one throws to the caller instead of being logged
+    // later.
     dateAfter(next, Math.floor(this.#queues.link.engine.clock.wallTime()))
     await this.#queues.rules.register({ queue: this.name, name }, next, declare)
   }

@@ -1,5 +1,5 @@
-// The `next` rules of the schedules that this process has declared. The cluster asks one process for each due date, and
-// this module responds.
+// Keeps the `next` functions that compute the run dates of the schedules declared by this process. The cluster asks one
+// process for each due date, and this module responds by calling the function.
 import { reportError } from '../../node/platform/fallback-logger.js'
 import { refuse, show } from '../../option-checks.js'
 import { isDate } from '../../values.js'

@@ -129,7 +129,7 @@ class Thread {
       try {
         this.#job.progress(threadMessage.value)
       } catch (error) {
-        // On the main thread, this error would have been thrown inside the job.
+        // Fail the job: had it run on the main thread, its `progress` call would have thrown this error.
         this.end(error)
       }
     }

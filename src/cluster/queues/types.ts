@@ -34,9 +34,9 @@ export interface Queue<Data, Result> {
   /** Runs a failed job once more. Resolves with false if it hasn't failed. */
   retry(id: string): Promise<boolean>
   /**
-   * Adds a job on a recurring schedule. There is only one schedule with this name, however many processes declare it, and the latest
-   * rule wins. It stays until `unschedule`. A run is skipped while the previous one is still waiting, and missed runs
-   * are made up for by a single run.
+   * Adds a job on a recurring schedule. There is only one schedule with this name, however many processes declare it,
+   * and the latest declaration wins. It stays until `unschedule` is called. A run is skipped while the previous one is
+   * still waiting, and several missed runs result in a single catch-up run.
    */
   schedule<Given = Data>(
     name: string,
@@ -62,9 +62,13 @@ export interface Queue<Data, Result> {
 export interface JobOptions {
   /** How many runs may fail before the job counts as failed. @defaultValue 5 */
   readonly attempts?: number | undefined
-  /** Delay before the first retry, ms. Each further delay is four times as long, up to an hour. @defaultValue 1_000 */
+  /**
+   * Delay before the first retry, in ms. Each further delay is four times as long, up to an hour. @defaultValue 1_000
+   */
   readonly retryMs?: number | undefined
-  /** After this time `signal` aborts and the run fails, ms. @defaultValue none */
+  /**
+   * Time limit for one run of the job, in ms. After it, the job's `signal` aborts and the run fails. @defaultValue none
+   */
   readonly timeoutMs?: number | undefined
   /** An integer. Lower values run first, and equal ones in the order they were added. @defaultValue 0 */
   readonly priority?: number | undefined
@@ -80,7 +84,7 @@ export interface AddOptions extends JobOptions {
    * @defaultValue a generated id
    */
   readonly id?: string | undefined
-  /** The job starts after this delay, ms. @defaultValue 0 */
+  /** Delay before the job may start, in ms. @defaultValue 0 */
   readonly delayMs?: number | undefined
   /** @deprecated Use `delayMs`. */
   readonly inMs?: number | undefined
@@ -145,7 +149,8 @@ export interface WorkOptions {
   /** @deprecated Use `groupConcurrency`. */
   readonly atOncePerGroup?: number | undefined
   /**
-   * How long `cluster.close()` waits for running jobs, ms. Then they are aborted and go to another process.
+   * How long `cluster.close()` waits for running jobs, in ms. Jobs that are still running then are aborted and
+   * reassigned to another process.
    * @defaultValue 5_000
    */
   readonly closeMs?: number | undefined
@@ -181,7 +186,7 @@ export interface JobInfo<Data, Result> {
   readonly failures: number
   /** Number of times that a process exited, or lost contact with the cluster, while running the job. */
   readonly stalls: number
-  /** When the job was added, in log time (ms since the epoch). */
+  /** When the job was added, according to the cluster's replicated clock, in ms since the epoch. */
   readonly addedAt: number
   /** The due time, while the job is delayed. */
   readonly dueAt?: number

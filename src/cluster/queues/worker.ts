@@ -1,5 +1,6 @@
-// The worker behind one `work` call. In each incarnation of this process it advertises its concurrency, runs the jobs
-// assigned to it, and reports their outcomes. It learns of a job when the local node applies the entry that assigns it.
+// The worker created by one `Queue.work` call. It advertises its concurrency each time that this process registers with
+// the cluster, runs the jobs assigned to it, and reports their outcomes. It learns of a job when the local node applies
+// the entry that assigns it.
 import { isRaftError, RaftError } from '../../errors.js'
 import { reportError } from '../../node/platform/fallback-logger.js'
 import { LogThrottle } from '../../node/platform/logger.js'
@@ -26,7 +27,7 @@ export interface WorkerPlan {
   /** The thread pool in which `work` runs the jobs, or null for the main thread. */
   readonly threads: Threads | null
   readonly closeMs: number
-  /** Called once no more jobs can be assigned to this worker. */
+  /** Called when this worker has stopped and the cluster can no longer assign jobs to it. */
   readonly onGone: () => void
 }
 
@@ -127,14 +128,14 @@ export class QueueWorker {
       const answer = await this.#sendCapacity(incarnation, room.room)
       if (answer === null || (answer.type === 'room' && answer.room === room.room)) return
       if (isFirst) this.#warnOfReducedCapacity(answer)
-      // The condition is rechecked on each heartbeat.
+      // Wait until it is worth requesting the full concurrency again. This is rechecked on each heartbeat.
       await own.waiters.until(isWorthAsking, { what: 'room', signal })
     }
   }
 
   /**
-   * Sends a `room` (capacity) command. These are serialized: a retried offer must not overtake the stop, or jobs would
-   * be assigned to a stopped worker.
+   * Tells the cluster how many jobs this worker can run (the `room` command; 0 stops the worker). These commands are
+   * sent one at a time: if a retried one were applied after the stop, jobs would be assigned to a stopped worker.
    */
   #sendCapacity(incarnation: Incarnation, room: number): Promise<QueueAnswer | null> {
     const sent = this.#lastOffer.then(() =>
@@ -162,7 +163,7 @@ export class QueueWorker {
       .then(() => this.#until(() => this.#runs.size === 0))
       .finally(onGone)
     await this.#until(() => this.#busy === 0)
-    // After a close, the threads get a little more time to finish.
+    // If the whole cluster is closing, don't terminate the worker threads yet: they get a little more time to finish.
     if (!this.#engine.liveness.isClosed) threads?.close()
     await this.#engine.liveness.waiters.settled(gone, { timeoutMs: CALL_TIMEOUT_MS })
   }
@@ -223,7 +224,8 @@ export class QueueWorker {
       await this.#engine.proposeUntilApplied(process, 'queues', { type: 'finish', queue, id, token, ...end })
     } catch (error) {
       if (!isRaftError(error, 'RAFT_TOO_LARGE')) throw error
-      // The node is configured with a lower command size limit, so fail the job instead.
+      // The job's outcome is too large for this node's command size limit, which is lower than the default. Report the
+      // job as failed instead.
       const { error: text } = failureOf(error)
       await this.#engine.release(process, 'queues', {
         type: 'finish',

@@ -26,7 +26,7 @@ export function withTrialSettings(options: ClusterOptions): ClusterOptions {
       `members has ${ids.join(', ')}, and '${trial.id}' is not among them: run helios-raft try --ids ${ids.join(',')} PROGRAM`,
     )
   }
-  // The instances bootstrap their own cluster, so all of them vote.
+  // Drop the production settings: the trial instances bootstrap their own local cluster, in which all of them vote.
   const { join, votes, listen, tls, insecure, storage, ...rest } = options
   return { ...rest, ...trial }
 }

@@ -63,13 +63,14 @@ export class Predecessor {
   }
 
   /**
-   * Marks the folder as open in this process, once the node has started. After `over` aborts or the node stops, a new
-   * start waits for the folder instead of failing.
+   * Marks the data folder as open in this process, so that opening it again fails immediately. Call it once the node
+   * has started. After the `over` signal aborts or the node stops, a new `openCluster` call waits for the folder
+   * instead of failing.
    */
   markFolderOpen(node: AnyRaftNode, over: AbortSignal): void {
     const folder = this.#disk?.folder
     if (folder === undefined || over.aborted) return
-    // Evaluated on demand: `waitFor` would make the node compute its status on every turn.
+    // Check the status on demand. Subscribing with `waitFor` would make the node recompute its status continually.
     const isOpen = (): boolean => node.status().role !== 'stopped'
     openFolders.set(folder, isOpen)
     over.addEventListener('abort', () => void (openFolders.get(folder) === isOpen && openFolders.delete(folder)))
@@ -91,8 +92,9 @@ export class Predecessor {
       )
     }
     await pause(RETRY_MS)
-    // Stop waiting if another process has quarantined the folder: that process is starting, not exiting, and this start
-    // wouldn't know that it must not bootstrap a cluster (H88).
+    // Stop waiting if another process has quarantined the folder as corrupt. That process is starting up, so it won't
+    // release the folder. Also, this process computed its options before the quarantine, and might wrongly bootstrap a
+    // new cluster (H88).
     if (performance.now() < this.#until && (await this.#disk?.hasChanged()) !== true) return
     if (owner === undefined) throw error
     throw new RaftError(

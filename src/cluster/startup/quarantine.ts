@@ -42,7 +42,10 @@ export class Quarantine {
     return (await findQuarantined(this.folder, this.#folders)) !== this.#aside
   }
 
-  /** Returns the node options, without the bootstrap list if a folder is quarantined. The list's addresses are kept. */
+  /**
+   * Returns the node's membership options. If a corrupt data folder has been quarantined, the `bootstrap` member list
+   * is removed, so that the node can't start a new cluster; the members' addresses are kept.
+   */
   adjustMembership(membership: MembershipOptions): MembershipOptions {
     const healing = {
       ...membership,
@@ -119,8 +122,8 @@ export function watchRestore(machine: Pick<StateMachine<unknown, unknown>, 'rest
 }
 
 /**
- * Returns the error for a process whose `states` already hold a snapshot from the damaged folder. The peers' log can't
- * be applied on top of that.
+ * Returns the error that asks for a restart, because the application's state machines have already restored a snapshot
+ * from the corrupt folder. The log from the peers can't be applied on top of that state.
  */
 export function restartRequiredError(damage: RaftError, aside: string): RaftError {
   const text = `The damaged folder was set aside as '${aside}', but the states of this process hold its snapshot already`

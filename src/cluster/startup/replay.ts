@@ -12,7 +12,8 @@ import type { AnyRaftNode } from '../../node/raft-node.js'
 export async function replay(node: AnyRaftNode): Promise<void> {
   const { commitIndex, lastApplied } = node.status()
   if (lastApplied >= commitIndex) return
-  // A node failure must make `openCluster` reject, so listen for it here.
+  // Add a no-op `fatal` listener, so that a node failure makes `openCluster` reject instead of raising an uncaught
+  // exception.
   const ignoreFatal = (): void => undefined
   node.on('fatal', ignoreFatal)
   try {

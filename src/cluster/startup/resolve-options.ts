@@ -141,7 +141,7 @@ function checkCodec(codec: NonNullable<RaftNodeOptions['codec']>): void {
     const { value } = command[2] as { readonly value: unknown }
     if (isBytes(value) && value.length === 2 && value[1] === 255) return
   } catch {
-    // Reported below.
+    // A codec that throws is rejected by the `refuse` call below.
   }
   refuse(
     "node.codec can't carry the commands of the cluster, which have bytes in them: leave it out, or use msgpackCodec",
@@ -158,7 +158,7 @@ function checkResultCodec(codec: NonNullable<RaftNodeOptions['resultCodec']>): v
     const { type, process } = codec.decode(codec.encode(sample)) as typeof sample
     if (type === sample.type && process === sample.process) return
   } catch {
-    // Reported below.
+    // A codec that throws is rejected by the `refuse` call below.
   }
   refuse("node.resultCodec can't encode the results of the cluster, which are plain objects: leave it out")
 }

@@ -28,7 +28,8 @@ let signalledAt: number | null = null
  * Registers a cluster to be closed on a signal. Returns a function to call once the cluster has closed, for any reason.
  */
 export function closeOnSignals(cluster: Closable): () => void {
-  // One copy of the library handles signals for all copies; otherwise the first to finish would exit the process.
+  // If several copies of this library are loaded, one handles the signals for all of them. Otherwise the first copy to
+  // close its clusters would exit the process while the rest were still closing.
   return processWide('close-at-signals', () => listenFor)(cluster)
 }
 

@@ -28,7 +28,8 @@ export class StartupLogger {
   }
 
   /**
-   * Polls the node's status until `over` aborts. Using `waitFor` would make the node compute its status on every turn.
+   * Polls the node's status, and logs why the cluster isn't ready, until the `over` signal aborts. Subscribing with
+   * `waitFor` would make the node recompute its status continually.
    */
   follow(node: AnyRaftNode, clock: Clock, over: AbortSignal): void {
     this.#clock = clock
@@ -37,7 +38,8 @@ export class StartupLogger {
     const poll = (): void => {
       const { role, ready, explanation } = node.status()
       if (role === 'stopped' || role === 'failed') return
-      // A moment without a leader isn't worth reporting.
+      // Warn only if the node wasn't ready at the previous poll either, because a brief period without a leader is
+      // normal.
       if (!ready && !wasReady && explanation !== lastLogged) {
         const last = this.#lastWarning
         // Include the warning's age, because a transport doesn't report when a problem is resolved.
