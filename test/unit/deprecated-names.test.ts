@@ -33,11 +33,14 @@ describe('deprecated options', () => {
     ['work', { atOnce: 1, atOnceInAll: 2 }, { concurrency: 1, globalConcurrency: 2 }],
     ['work', { atOncePerGroup: 3 }, { groupConcurrency: 3 }],
     ['store', { alone: false }, { failOpen: false }],
-  ] as const)('%s reads %o as %o, and leaves the object it was given unchanged', (call, given, current) => {
-    expect(currentOptions(call, Object.freeze(given))).toStrictEqual(current)
-  })
+  ] as const)(
+    '%s translates the options %o to their current names %o, without mutating its argument',
+    (call, given, current) => {
+      expect(currentOptions(call, Object.freeze(given))).toStrictEqual(current)
+    },
+  )
 
-  it('options in a class instance are still read through its getters', () => {
+  it('translating deprecated option names also works for options defined as getters of a class instance', () => {
     class Settings {
       readonly #count = 2
       get atOnce() {
@@ -51,12 +54,12 @@ describe('deprecated options', () => {
     expect([current.concurrency, current.closeMs]).toEqual([2, 200])
   })
 
-  it('tls.withdrawn is read as tls.revoked, and may be given next to an equal list', () => {
+  it('the deprecated tls.withdrawn option acts as tls.revoked, and both may be set if their lists are equal', () => {
     expect(revokedOf({ ...TLS, withdrawn: ['x'] })).toEqual(['x'])
     expect(revokedOf({ ...TLS, withdrawn: ['x'], revoked: ['x'] })).toEqual(['x'])
   })
 
-  it('LogFiles.inAWhile is used as defer', () => {
+  it('the deprecated LogFiles.inAWhile method is used when LogFiles.defer is missing', () => {
     const inAWhile = (): void => {}
     expect(deferOf({ inAWhile } as unknown as LogFiles)).toBe(inAWhile)
   })
@@ -79,14 +82,17 @@ describe('deprecated options', () => {
       () => new TcpTransport({ listen: '127.0.0.1:0', tls: { ...TLS, revoked: [], withdrawn: ['x'] } }),
     ],
     ['defer', 'inAWhile', () => new WalLogStore({ directory: 'unused', files })],
-  ])('%s and %s with different values are rejected (case %#)', async (current, former, call) => {
-    await expect((async () => call())()).rejects.toMatchObject({
-      code: 'RAFT_INVALID_OPTION',
-      message: expect.stringContaining(`${current} and its deprecated name ${former} are both given`),
-    })
-  })
+  ])(
+    'the option %s and its deprecated alias %s are rejected if their values differ (case %#)',
+    async (current, former, call) => {
+      await expect((async () => call())()).rejects.toMatchObject({
+        code: 'RAFT_INVALID_OPTION',
+        message: expect.stringContaining(`${current} and its deprecated name ${former} are both given`),
+      })
+    },
+  )
 
-  it('the error for an unknown option suggests only the standard names', () => {
+  it('the error for an unknown option suggests only current option names, not deprecated ones', () => {
     expect(() => work({ atOnce: 1, speed: 1 })).toThrow(
       "unknown option of work 'speed': use concurrency, globalConcurrency, groupConcurrency or closeMs",
     )
@@ -94,7 +100,7 @@ describe('deprecated options', () => {
 })
 
 describe('deprecated fields', () => {
-  it('health, status and findings carry each value under both names', () => {
+  it('health(), status() and diagnose() return renamed fields under both their current and their deprecated names', () => {
     const status = cluster.node.status()
     expect(cluster.health()).toMatchObject({ faultTolerance: 0, bears: 0 })
     expect(status).toMatchObject({ faultTolerance: 0, lossesBorne: 0, foundingId: status.bootstrapId })
@@ -111,7 +117,7 @@ describe('deprecated fields', () => {
     expect(kindsWith({ ...older, foundingId: 'other' })).toContain('otherCluster')
   })
 
-  it('a simulation report has its warnings as doubts too, and look returns what inspect returns', async () => {
+  it("the simulator's deprecated report.doubts and look() are aliases of report.warnings and inspect()", async () => {
     const report = await simulate({ stateMachine: () => new Counter(), seed: 1, workload: [] })
     expect(report.doubts).toBe(report.warnings)
     expect(report.warnings).toBeInstanceOf(Array)
@@ -125,11 +131,14 @@ describe('deprecated fields', () => {
   it.each([
     ['prefer', 'rather'],
     ['avoid', 'seldom'],
-  ] as const)('leadership %s is stored as helios.leads = %s, which older releases read', (leadership, stored) => {
-    const metadata = withTags({ votes: 'may', leadership })
-    expect(metadata).toEqual({ 'helios.votes': 'may', 'helios.leads': stored })
-    expect(tagsOf({ metadata })?.leadership).toBe(leadership)
-    const member = { id: 'a', address: 'a', suffrage: 'voter', metadata } as const
-    expect([hasTags(member, { votes: 'may', leadership }), hasTags(member, { votes: 'may' })]).toEqual([true, false])
-  })
+  ] as const)(
+    "leadership '%s' is stored in member metadata as helios.leads = '%s', the form that older releases read",
+    (leadership, stored) => {
+      const metadata = withTags({ votes: 'may', leadership })
+      expect(metadata).toEqual({ 'helios.votes': 'may', 'helios.leads': stored })
+      expect(tagsOf({ metadata })?.leadership).toBe(leadership)
+      const member = { id: 'a', address: 'a', suffrage: 'voter', metadata } as const
+      expect([hasTags(member, { votes: 'may', leadership }), hasTags(member, { votes: 'may' })]).toEqual([true, false])
+    },
+  )
 })

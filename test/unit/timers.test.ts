@@ -16,7 +16,7 @@ it('the timers module finds the real timers even if it is loaded under fake time
   expect(monotonicNow() - beganMs).toBeCloseTo(5)
 })
 
-it('systemClock uses no fake timers while the clock itself is real, so a test can skip a month ahead', async () => {
+it('systemClock uses real timers if performance.now() is not faked, even when setTimeout and Date are', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
   const fired = new Promise<void>((resolve) => systemClock.schedule(systemClock.now() + 5, resolve))
   expect(vi.getTimerCount()).toBe(0)

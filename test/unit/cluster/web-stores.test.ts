@@ -81,7 +81,7 @@ describe('rateLimitStore', () => {
     expect(draws()).toBe(2)
   })
 
-  it('a client that moves between processes loses fewer than 12 requests of its quota per process', async () => {
+  it('a client that switches between processes loses fewer than 12 requests of its rate limit quota per switch', async () => {
     const [a, b, c] = await storesOf(all)
     const before = (await passed([a!], 41, 200)) + (await passed([b!], 41, 200))
     expect(before + (await passed([c!], 200, 200))).toBeGreaterThanOrEqual(200 - 2 * 11)
@@ -114,7 +114,7 @@ describe('rateLimitStore', () => {
     expect(warnings).toEqual([])
   })
 
-  it('a partitioned rate limiter waits once, allows its share of the remaining quota, and resyncs after healing', async () => {
+  it('a partitioned rate limiter delays only its first request, allows its share of the quota, and resyncs after healing', async () => {
     const [a, b] = await storesOf(sim.followers)
     const [lost] = sim.followers
     for (let count = 0; count < 3; count++) await passed([b!], 1, 12)
@@ -292,7 +292,7 @@ describe('sessionStore', () => {
     expect(await sim.settled(storeOf(next!).get('id'))).toMatchObject({ basket: 'bolt' })
   })
 
-  it('without a quorum, get and touch succeed after one wait, but changing a session fails', async () => {
+  it('without a quorum, session get and touch succeed after an initial timeout, but changing a session fails', async () => {
     const [a, b, c] = all
     const [store, strict] = [storeOf(a!), storeOf(a!, { failOpen: false })]
     await sim.settled(store.set('id', withEnd('bolt')))

@@ -70,7 +70,7 @@ describe('Schedule', () => {
     expect(schedule.jobs.get('mail')).toMatchObject({ dueAt: START + 600 })
   })
 
-  it("the sample Schedule continues after an unfinished run, and rejects that run's late end", () => {
+  it('the sample Schedule starts the next run although the previous one never ended, and rejects a late end of the old run', () => {
     const schedule = withJob()
     at(schedule, START + 100, begin(1))
     at(schedule, START + 200, begin(2))

@@ -15,7 +15,7 @@ describe('playground URLs', () => {
     if (wish.type === 'scene') expect(fragmentOf(wish.settings)).toBe(`#scene=${name}`)
   })
 
-  it('the playground URL sets the seed, the node count and whether the rule is broken', () => {
+  it("the playground URL sets the seed, the node count and whether the scenario's Raft safety rule is disabled", () => {
     expect(settingsIn('#scene=election&seed=7&nodes=3')).toMatchObject({ scene: 'election', seed: 7, nodes: 3 })
     expect(settingsIn('#scene=figure-8')).toMatchObject({ isRuleBroken: false })
     expect(settingsIn('#scene=figure-8&rule=broken')).toMatchObject({ isRuleBroken: true })

@@ -97,7 +97,7 @@ describe('Player', () => {
 })
 
 describe('LiveRun.upTo', () => {
-  it('upTo reproduces a run up to the given moment, after which it can diverge', () => {
+  it('LiveRun.upTo copies a playground run up to a given moment, and the copy can then take a different course', () => {
     const player = playerOf('replication')
     stepTo(player, /leads term 1/)
     const run = player.run as LiveRun
@@ -117,7 +117,7 @@ describe('LiveRun.upTo', () => {
     expect(leaders[1]).toHaveLength(1)
   })
 
-  it('upTo keeps only the user actions from before the given moment', () => {
+  it('LiveRun.upTo copies a playground run with only the user actions from before the given moment', () => {
     const player = playerOf('election')
     const run = player.run as LiveRun
     run.extendTo(50)

@@ -35,7 +35,7 @@ describe('a recorded run with a seeded bug', () => {
     lines = await broken('vote-forgotten-at-restart')
   })
 
-  it('a recorded run ends at the violating step, and replays without diverging', async () => {
+  it('a simulator trace opened in the playground ends at the step that violated an invariant, and replays identically', async () => {
     const run = await open(lines.join('\n'))
     expect(run.divergedAt).toBeNull()
     expect(run.verdict?.broken.check).toBe('restored-as-stored')
@@ -44,7 +44,7 @@ describe('a recorded run with a seeded bug', () => {
     expect(run.flights.some(({ isLost }) => !isLost)).toBe(true)
   })
 
-  it('a recorded run is shown as recorded even if the current core diverges from it', async () => {
+  it('the playground still shows a recorded trace when the current Raft core would behave differently on replay', async () => {
     const [header = '', ...rest] = lines
     const run = await open([JSON.stringify({ ...JSON.parse(header), bug: null }), ...rest].join('\n'))
     expect(run.divergedAt).toBeGreaterThan(1)

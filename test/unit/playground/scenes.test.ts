@@ -73,7 +73,7 @@ describe.each(SEEDS)('with seed %i', (seed) => {
     },
   )
 
-  it('the figure-8 scene loses a committed entry only if its rule is disabled', () => {
+  it("the playground's figure 8 scenario loses a committed entry only if the commit rule for earlier terms is disabled", () => {
     expect(breachOf(runOf('figure-8', seed, false))).toBeNull()
     expect(breachOf(runOf('figure-8', seed, true))).toBe('leader-completeness')
   })

@@ -246,7 +246,7 @@ describe('prometheusInstrumentation', () => {
   })
 })
 
-test('another release in the same process can report through the shared metrics, by the names that it knows', async () => {
+test('an older release of the library in the same process can still report through the shared Prometheus metrics', async () => {
   const register = new Registry()
   prometheusInstrumentation({ register })
   const shared = Reflect.get(globalThis, Symbol.for('helios-raft/metrics')).get(register)

@@ -34,7 +34,7 @@ async function upgraded(node: RaftNode, version: number): Promise<void> {
 }
 
 describe('a combined state machine in a cluster', () => {
-  it("a part's version is raised on all nodes at the same entry once the last member supports it", async () => {
+  it('one part of a combined state machine is upgraded at the same log index on all nodes once every member supports it', async () => {
     const make = makeCluster()
     const parts = () => ({ total: new Total(), other: new Total() })
     const [a, b, old] = [await make('a', parts()), await make('b', parts()), await make('c', parts())]
@@ -59,7 +59,7 @@ describe('a combined state machine in a cluster', () => {
     }
   })
 
-  it('commands for a new part fail with RAFT_VERSION until every member has it, and a rollback still works', async () => {
+  it('commands for a newly combined state machine fail with RAFT_VERSION until all members have it, and downgrading works', async () => {
     const make = makeCluster()
     const [a, b, old] = [
       await make('a', { total: new Total() }),
@@ -83,7 +83,7 @@ describe('a combined state machine in a cluster', () => {
     await (await make('a', { total: new Total() })).ready()
   })
 
-  it('a command that names no known part is rejected before it reaches the log', async () => {
+  it('a combined state machine rejects a command for an unknown part before it reaches the log', async () => {
     const make = makeCluster(['a'])
     const a = await make('a', { total: new Total() })
     await a.ready()

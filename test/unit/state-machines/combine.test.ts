@@ -51,7 +51,7 @@ describe('a combined state machine', () => {
     expect([parts.total.value, parts.words.words, parts.blob.bytes]).toEqual([2, ['x'], Uint8Array.of(1, 2, 3)])
   })
 
-  it('the error from a failing apply names the part', async () => {
+  it('when apply throws in a combined state machine, the error names the part that failed', async () => {
     const fail = () => {
       throw new Error('out of stock')
     }
@@ -114,7 +114,7 @@ describe('a combined state machine', () => {
     expect(ended).toEqual(['a', 'b'])
   })
 
-  it('the combined digest joins the digests of the used parts, by name', () => {
+  it("a combined state machine's digest lists the name and digest of each part that has applied a command", () => {
     const machine = combine({ total: new Total(), words: new Words(), other: new Total() })
     void machine.apply({ part: 'total', command: { add: 5 } }, context)
     expect(machine.digest?.({ version: 1 })).toBe('total=5')
@@ -136,7 +136,7 @@ describe('a combined state machine', () => {
 })
 
 describe('a snapshot of a combined state machine', () => {
-  it('a combined restore rolls back the earlier parts when a later part rejects', async () => {
+  it("restoring a combined state machine rolls back the parts already restored when a later part's restore fails", async () => {
     const source = combine({ total: new Total(), words: new Words(), last: new Total() })
     void source.apply({ part: 'total', command: { add: 5 } }, context)
     const bytes = await snapshotOf(source)
@@ -149,7 +149,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.apply({ part: 'total', command: { add: 1 } }, context)).toBe(2)
   })
 
-  it('a part that cannot be rolled back after a failed restore rejects further applies and snapshots', async () => {
+  it('a combined state machine throws on apply and snapshot if a failed restore could not be rolled back', async () => {
     const source = combine({ total: new Total(), last: new Total() })
     const bytes = await snapshotOf(source)
     const total = new Total()
@@ -180,7 +180,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(target.parts.total.value).toBe(5)
   })
 
-  it("a snapshot with an unknown part is rejected with the part's name, unless the part was never used", async () => {
+  it('a combined state machine rejects a snapshot that has an unknown part and names it, unless that part was never used', async () => {
     const newer = combine({ total: new Total(), words: new Words() })
     void newer.apply({ part: 'total', command: { add: 5 } }, context)
     const older = combine({ total: new Total() })
@@ -195,7 +195,7 @@ describe('a snapshot of a combined state machine', () => {
     expect(older.parts.total.value).toBe(5)
   })
 
-  it('a snapshot that predates a part leaves it empty, and is rejected if the part has state', async () => {
+  it('restoring a snapshot older than one part of a combined state machine leaves that part empty, or fails if it has state', async () => {
     const older = combine({ total: new Total() })
     void older.apply({ part: 'total', command: { add: 5 } }, context)
     const newer = combine({ words: new Words(), total: new Total() })

@@ -145,7 +145,7 @@ describe('DueTicker', () => {
     expect(timers).toBe(0)
   })
 
-  it('DueTicker follows log time when the wall clock jumps an hour ahead, with a few ticks to check for a suspend', async () => {
+  it('DueTicker expires an item on time, with only a few extra tick entries, when the wall clock jumps an hour ahead', async () => {
     fakeNode.write('a', 100_000)
     const { logTime } = fakeNode
     wallOffset = 3_600_000

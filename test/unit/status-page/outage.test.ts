@@ -50,7 +50,7 @@ describe('event times on the status page', () => {
   })
 
   test.each(['b', 'c'])(
-    'the page on %s shows when the leader stopped, even if it is first viewed much later',
+    'the status page of node %s shows when the leader stopped, even if it is first viewed much later',
     async (id) => {
       const cluster = await startCluster()
       const page = pageOf(cluster, id)
@@ -61,7 +61,7 @@ describe('event times on the status page', () => {
     },
   )
 
-  test("a follower's page shows a time range for an event that it can only infer from two views", async () => {
+  test("a follower's status page shows a time range for an event that happened at an unknown time between two page loads", async () => {
     const cluster = await startCluster()
     const page = pageOf(cluster, 'c')
     cluster.network.isolate('b')
@@ -129,7 +129,7 @@ describe('a missing member', () => {
     expect(words).not.toMatch(/silent/i)
   })
 
-  test("the page shows missing members as silent when a refused connection could be either member's", async () => {
+  test('the status page shows two missing members as silent, not down, if it cannot tell which one refused a connection', async () => {
     const [cluster, error] = [await without('a', 'b'), await refusal()]
     const { words } = await renderPage(cluster.node('c'), {
       others: () => [Promise.reject(error), frozen()],

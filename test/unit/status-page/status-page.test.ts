@@ -33,7 +33,7 @@ describe('status page content', () => {
     }
   })
 
-  test("without `others`, the page states that it shows only this node's view", async () => {
+  test("without the `others` callback for polling members, the status page states that it shows only this node's view", async () => {
     const cluster = await startCluster()
     const { words } = await renderPage(cluster.node('b'))
     expect(words).toContain("This is only what 'b' knows: the other members were not asked. Only the leader knows")
@@ -118,7 +118,7 @@ describe('escaping untrusted text', () => {
 })
 
 describe('polling the other members', () => {
-  test('the page ignores member responses that are malformed, late or failed', async () => {
+  test("the status page ignores other members' responses if they are malformed, late or errors", async () => {
     const cluster = await startCluster()
     const answers = [
       new Promise(() => undefined),
@@ -177,14 +177,17 @@ describe('polling the other members', () => {
     ['rejects', () => Promise.reject(new Error('no route')), 'no route'],
     ['never settles', () => new Promise<never>(() => undefined), 'they did not answer within 1 ms'],
     ['does not return an array', () => ({}) as never, 'others did not return an array'],
-  ])('the page still renders when `others` %s', async (_, others, reason) => {
-    const cluster = await startCluster()
-    const { status, words } = await renderPage(cluster.node('a'), { others, timeoutMs: 1 })
-    expect(status).toBe(200)
-    expect(words).toContain(`The other members could not be asked: ${reason}`)
-  })
+  ])(
+    'the status page still renders when the `others` callback that polls the members %s',
+    async (_, others, reason) => {
+      const cluster = await startCluster()
+      const { status, words } = await renderPage(cluster.node('a'), { others, timeoutMs: 1 })
+      expect(status).toBe(200)
+      expect(words).toContain(`The other members could not be asked: ${reason}`)
+    },
+  )
 
-  test('`others` receives the members to poll and a signal that aborts when the page stops waiting', async () => {
+  test("the status page's `others` callback receives the members to poll, and a signal that aborts when polling ends", async () => {
     const cluster = await startCluster()
     const asked: { ids: readonly string[]; signal: AbortSignal }[] = []
     await renderPage(cluster.node('a'), {
@@ -197,7 +200,7 @@ describe('polling the other members', () => {
     expect(asked[0]?.signal.aborted).toBe(true)
   })
 
-  test('concurrent page requests share one call to `others`', async () => {
+  test('concurrent status page requests share one call to the `others` callback that polls the members', async () => {
     const cluster = await startCluster()
     let calls = 0
     const others = (): readonly unknown[] => {

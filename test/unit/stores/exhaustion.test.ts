@@ -14,7 +14,7 @@ test.each([
   ['ENFILE', /whole machine .*fs\.file-max/],
   ['EDQUOT', /quota/],
   ['EIO', /Check the disk/],
-])('the advice for a store error %s matches %s', (code, advice) => {
+])('the message for a store error with code %s gives advice that matches %s', (code, advice) => {
   expect(fileFailure('A write failed', systemError(code)).message).toMatch(advice)
 })
 

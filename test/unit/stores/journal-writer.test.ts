@@ -7,7 +7,7 @@ import { JournalWriter, type JournalWriterOptions } from '../../../src/stores/le
 import { readHighWaterMark } from '../../../src/stores/level/high-water-mark.js'
 import { tempDirectory } from '../../support/temp-directory.js'
 
-test('a retried close does not attribute a write to a journal that was started after it', async () => {
+test('a retried JournalWriter.close() does not record the last write as being in a LevelDB journal created after that write', async () => {
   const root = tempDirectory('helios-journal-')
   const [folder, away] = [join(root, 'log'), join(root, 'away')]
   await mkdir(folder)
@@ -33,11 +33,11 @@ async function writeDuringCompaction(options: JournalWriterOptions = {}): Promis
   return folder
 }
 
-test('the high-water mark does not attribute a write to the empty journal that a compaction started after it', async () => {
+test('JournalWriter records the last write under the LevelDB journal that holds it, not a newer one started by a compaction', async () => {
   expect(await readHighWaterMark(await writeDuringCompaction())).toEqual({ journal: 5, write: 1 })
 })
 
-test('on macOS, the journal that contains a write is synced even if a compaction has started another', async () => {
+test('on macOS, the LevelDB journal that holds a write is synced even if a compaction has since started a new journal', async () => {
   const synced: string[] = []
   await writeDuringCompaction({ platform: 'darwin', syncFile: async (path) => void synced.push(basename(path)) })
   expect(synced).toContain('000005.log')

@@ -99,7 +99,7 @@ describe('a cleanly closed LevelDB log', () => {
     }
   })
 
-  test('in a long log, metadata records are verified at every start, and entries only when read', async () => {
+  test('in a long LevelDB log, metadata records are verified at every startup, but entries only when they are read', async () => {
     const directory = join(root, 'node')
     const { logStore } = levelStorage({ directory })
     await logStore.open()
@@ -169,7 +169,7 @@ describe('a LevelDB log after a power cut', () => {
     }
   })
 
-  test('a torn unsynced deletion is tolerated before one in-flight write, but is corruption before two', async () => {
+  test('a torn deletion record in a LevelDB journal is tolerated if one write follows it, but is corruption if two do', async () => {
     const living = join(root, 'living')
     const { logStore } = levelStorage({ directory: living })
     await logStore.open()

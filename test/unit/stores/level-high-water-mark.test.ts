@@ -99,7 +99,7 @@ test('a log opens when its high-water mark file is missing or truncated', async 
     expect(await start((folder) => truncate(join(folder, 'reached'), bytes))).toBe(ENTRIES)
 })
 
-test('the high-water mark is updated every time the log is opened and closed', async () => {
+test("the marker of a LevelDB log's last write stays current across reopens, so a truncated tail fails with RAFT_CORRUPTION", async () => {
   for (const count of [ENTRIES, 5, 0, 3]) await appendAndClose(count)
   expect(await start()).toBe(ENTRIES + 8)
   expect(await start(cutTo(100))).toMatchObject({ code: 'RAFT_CORRUPTION' })
@@ -131,7 +131,7 @@ test("a log opens after a crash during LevelDB's open or shortly afterwards", as
   await logStore.close()
 })
 
-test('after a crash, the loss of a write older than one second fails with RAFT_CORRUPTION', async () => {
+test('after a crash, opening a LevelDB log fails with RAFT_CORRUPTION if a write older than one second is missing', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const { logStore } = levelStorage({ directory })
   await logStore.open()
@@ -150,7 +150,7 @@ test('after a crash, the loss of a write older than one second fails with RAFT_C
   await logStore.close()
 })
 
-test('a deletion that starts a new journal does not move the high-water mark to that journal', async () => {
+test('a LevelDB log reopens intact after a deletion makes LevelDB start a new journal that contains no log write', async () => {
   const database = new LevelDirectory(directory)
   await database.open()
   const folder = join(directory, 'log')

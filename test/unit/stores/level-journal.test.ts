@@ -21,7 +21,7 @@ beforeEach(async () => {
   journal = join(root, 'log', names.at(-1) ?? '')
 })
 
-test('scanJournal reports no corruption in an intact multi-block journal, or in one truncated at any byte', async () => {
+test('scanJournal accepts an intact multi-block LevelDB journal, and does not treat a truncated tail as corruption', async () => {
   const bytes = await readFile(journal)
   expect(bytes.length).toBeGreaterThan(2 * 32_768)
   expect(scanJournal(bytes)).toMatchObject({ damagedAt: null, behind: [] })

@@ -357,7 +357,7 @@ describe('LevelLogStore reads', () => {
 })
 
 describe('LevelLogStore reads during an unsynced write', () => {
-  test('a read concurrent with a write that replaces a suffix sees the log entirely before or after the write', async () => {
+  test("a read during a write that replaces the log's tail returns either all old or all new entries, never a mix", async () => {
     const database = await filled()
     const store = new LevelLogStore({ database })
     await store.open()

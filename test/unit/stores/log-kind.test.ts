@@ -33,7 +33,7 @@ async function used(kind: keyof typeof STORAGES): Promise<void> {
 const everything = async () => (await readdir(directory, { recursive: true })).sort()
 
 describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
-  test(`${other}Storage refuses a directory with a log of the other kind, and leaves it unchanged`, async () => {
+  test(`${other}Storage refuses a directory that holds a log in the other storage format, and leaves it unchanged`, async () => {
     await used(own)
     const before = await everything()
     const { logStore } = STORAGES[other](directory)
@@ -48,7 +48,7 @@ describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
     await again.close()
   })
 
-  test('a log without entries is also refused by the other kind of storage', async () => {
+  test("walStorage and levelStorage refuse each other's log even if it has no entries", async () => {
     const { logStore } = STORAGES[own](directory)
     await logStore.open()
     await logStore.close()
@@ -56,7 +56,7 @@ describe.each(PAIRS)('a directory with a log of %sStorage', (own, other) => {
   })
 })
 
-test('both storages refuse a directory with two logs, because it is unclear whose votes count', async () => {
+test("walStorage and levelStorage refuse a directory with logs in both formats, since either could hold the node's vote", async () => {
   await used('wal')
   await mkdir(join(directory, 'log'))
   await writeFile(join(directory, 'log', 'CURRENT'), 'MANIFEST-000001\n')

@@ -23,7 +23,7 @@ const entries = (...terms: readonly number[]) => terms.map((term, i) => entry(i 
 const shape = shapeAfter(EMPTY_SHAPE, { entries: entries(1, 1, 3, 3, 4) })
 
 describe('log shape', () => {
-  test("an append in the current term reuses the previous shape's term runs", () => {
+  test("shapeAfter reuses the log's existing list of term ranges for an append in the current term", () => {
     expect(shapeAfter(shape, { entries: [entry(6, 4)] }).runs).toBe(shape.runs)
   })
 
@@ -47,7 +47,7 @@ describe('log shape', () => {
     ['a reset to the maximum index', { resetTo: { index: 2 ** 53 - 1, term: 0 } }, '9007199254740991'],
     ['a reset to a non-integer term', { resetTo: { index: 1, term: 0.5 } }, 'term: 0.5'],
   ]
-  test.each(refused)('shapeAfter rejects %s', (_, batch, message) => {
+  test.each(refused)('shapeAfter, which validates a log write, rejects %s', (_, batch, message) => {
     expect(() => shapeAfter(shape, batch)).toThrow(message)
     expect(() => shapeAfter(shape, batch)).toThrow(expect.objectContaining({ code: 'RAFT_INVARIANT' }))
   })
@@ -62,7 +62,7 @@ describe('log shape', () => {
     ['a first term below the base term', { baseTerm: 2 }, "doesn't follow term 2"],
     ['a configuration index outside the log', { configurations: [6] }, 'a configuration is recorded at 6'],
   ]
-  test.each(contradictions)('shapeProblem detects %s (H84)', (_, change, message) => {
+  test.each(contradictions)('shapeProblem, which validates log metadata, detects %s (H84)', (_, change, message) => {
     expect(shapeProblem(shape)).toBeNull()
     expect(shapeProblem({ ...shape, ...change })).toContain(message)
   })

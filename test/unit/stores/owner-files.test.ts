@@ -50,7 +50,7 @@ test.each([false, true])(
 )
 
 test.each([1970, 1980, 2000, 2010, 2026, 2037])(
-  'an owner recognizes its own file when the modification time is in %s',
+  "a directory lock's owner can renew its heartbeat file when the file's modification time is in the year %s",
   async (year) => {
     const files = new OwnerFiles(directory)
     await files.create(NAME, text(STATE_OWNER, 1))

@@ -30,7 +30,7 @@ const owners = (directory: SharedDirectory): Owner[] =>
   directory.owners.filter(({ isDead, outcome }) => !isDead && outcome === 'owner')
 
 describe('Claim', () => {
-  test('under random faults, Claim never admits two owners and never locks out the next one', async () => {
+  test('under random faults, a shared directory never has two owners, and a new process can lock it once it has no owner', async () => {
     let acknowledged = 0
     for (let seed = SEED; seed < SEED + RUNS; seed++) {
       const directory = new SharedDirectory(seed)
@@ -48,7 +48,7 @@ describe('Claim', () => {
     expect(acknowledged).toBeGreaterThan(RUNS)
   })
 
-  test('an owner keeps its Claim and can write when every file operation is slow, as on an overloaded disk', async () => {
+  test('an owner keeps its directory lock and can write when every file operation is slow, as on an overloaded disk', async () => {
     const directory = new SharedDirectory(SEED)
     directory.leastStepMs = 700
     const owner = directory.start(1)
@@ -57,7 +57,7 @@ describe('Claim', () => {
     expect(owner.acknowledged).toBeGreaterThan(10)
   })
 
-  test('a live owner keeps its Claim despite contenders and stalls of the shared directory', async () => {
+  test('a live owner keeps its directory lock while other processes compete for it and the shared file system stalls', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       const { random } = directory
@@ -77,7 +77,7 @@ describe('Claim', () => {
     }
   })
 
-  test('exactly one of several processes that start concurrently on different machines gets the Claim', async () => {
+  test('exactly one of several processes that start concurrently on different machines gets the directory lock', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       for (let machine = 1; machine <= MACHINES; machine++) directory.start(machine)
@@ -86,7 +86,7 @@ describe('Claim', () => {
     }
   })
 
-  test('after an owner is killed, the next process on the same machine gets the Claim without waiting', async () => {
+  test('after the owner of a directory lock is killed, the next process on the same machine gets the lock without waiting', async () => {
     for (let seed = SEED; seed < SEED + RUNS / 3; seed++) {
       const directory = new SharedDirectory(seed)
       const owner = directory.start(1)
@@ -100,7 +100,7 @@ describe('Claim', () => {
     }
   })
 
-  test('an owner loses its Claim when its owner file is deleted', async () => {
+  test('a process loses its directory lock when its heartbeat file is deleted', async () => {
     const directory = new SharedDirectory(SEED)
     const owner = directory.start(1)
     await directory.runUntil(HEARTBEAT_MS)

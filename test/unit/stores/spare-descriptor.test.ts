@@ -5,7 +5,7 @@ import { tempDirectory } from '../../support/temp-directory.js'
 
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), devNull: '/nowhere/null' }))
 
-test('OwnerFiles works without a spare descriptor when the null device cannot be opened', async () => {
+test('OwnerFiles still works when it cannot open the null device to reserve a spare file descriptor', async () => {
   const directory = tempDirectory('helios-spare-')
   const files = new OwnerFiles(directory)
   await files.create('any', 'a text')

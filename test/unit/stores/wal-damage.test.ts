@@ -174,7 +174,7 @@ describe('corruption in a WAL after a crash', () => {
     await expect(openStore(files).open()).rejects.toMatchObject({ code: 'RAFT_CORRUPTION', message })
   })
 
-  test('corruption in a free segment is harmless', async () => {
+  test('the WAL opens normally when only an unused, preallocated segment is corrupt', async () => {
     const { files, held } = await closedLog([{ write: { entries: entries(1, 1, { term: 1, sizeBytes: 2500 }) } }])
     expect(segmentsOf(files)).toEqual(['0000000001.wal', '0000000002.wal'])
     files.flip('0000000002.wal', { position: 3, bits: 1 })
@@ -257,7 +257,7 @@ describe('a disk that fails', () => {
     ['has no descriptor left', 'EMFILE'],
     ['has no memory left', 'ENOMEM'],
   ])(
-    'if the system %s during segment preallocation, the WAL fails only if that lasts until the segment is needed',
+    'if the system %s while a WAL segment is preallocated, writes fail only if the error persists until the segment is needed',
     async (_, code) => {
       const files = new VirtualFiles()
       let isFull = true

@@ -33,7 +33,7 @@ describe('WalLogStore', () => {
     await store.write({ entries: entries(1, 1, { term: 1 }) })
   })
 
-  test('WalLogStore keeps an empty segment that a sealed one refers to, even after segmentBytes changes', async () => {
+  test('WalLogStore keeps an empty last segment that the previous segment points to, even when reopened with other segmentBytes', async () => {
     const files = new VirtualFiles()
     const prompt = immediateAccess(files)
     let writes = 0

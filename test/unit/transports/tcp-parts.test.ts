@@ -175,7 +175,7 @@ describe('HalfOpen', () => {
 })
 
 describe('BulkFallback', () => {
-  it('BulkFallback is over once the peer has received everything or the connection has closed', () => {
+  it('BulkFallback is drained once the peer has received all bulk data sent over the fallback connection, or it has closed', () => {
     const questions: (() => void)[] = []
     const connection = { isEstablished: true, whenReceived: (onReceived: () => void) => questions.push(onReceived) }
     const fallback = new BulkFallback(

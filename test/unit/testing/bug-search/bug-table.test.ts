@@ -52,7 +52,7 @@ describe('the table of seeded bugs', () => {
     }
   })
 
-  it("a bug's row shows the median and worst seed count, and the detecting checks by frequency", () => {
+  it("a seeded bug's table row shows the median and worst number of seeds needed to find it, and the checks that caught it", () => {
     const [bug = ''] = bugNames()
     const results = [result(bug, 9), { ...result(bug, 1), check: 'step' as const }, result(bug, 4)]
     const [row] = rowsOf([bug], results)

@@ -44,7 +44,7 @@ function wrongMachine(bug: string, incarnation: number): { machine: Machine; see
 }
 
 describe('seeded driver bugs', () => {
-  it('every rule that a seeded bug overrides behaves differently from NODE_RULES', () => {
+  it('each seeded bug that overrides a function in NODE_RULES makes it return a different result from the correct one', () => {
     const work = { isApplying: false, isFetching: false, isHeld: false, queryCount: 1 }
     const bytes = Uint8Array.of(1)
     const raised = { members: [], votersOutgoing: [], stateVersion: 2 }
@@ -95,7 +95,7 @@ describe('seeded driver bugs', () => {
     expect(count).toBeGreaterThan(10)
   })
 
-  it('entry-skipped skips the first command, except in the first incarnation', async () => {
+  it("the seeded bug entry-skipped skips the first command after a restart, but not on the node's first start", async () => {
     const first = wrongMachine('entry-skipped', 1)
     const second = wrongMachine('entry-skipped', 2)
     for (const { machine } of [first, second]) for (const index of [2, 3]) await machine.apply(null, at(index))
@@ -103,7 +103,7 @@ describe('seeded driver bugs', () => {
     expect(second.seen.map(({ index }) => index)).toEqual([3])
   })
 
-  it('entry-applied-twice repeats the last command when a new term begins', async () => {
+  it('the seeded bug entry-applied-twice applies the last command again when a new term begins', async () => {
     const { machine, seen } = wrongMachine('entry-applied-twice', 1)
     await machine.apply(null, at(2))
     await machine.apply(null, at(3))
@@ -111,13 +111,13 @@ describe('seeded driver bugs', () => {
     expect(seen.map(({ index }) => index)).toEqual([2, 3, 3, 5])
   })
 
-  it("apply-reads-own-clock passes the node's clock time instead of log time", async () => {
+  it("the seeded bug apply-reads-own-clock passes the node's local time to apply instead of the entry's timestamp", async () => {
     const { machine, seen } = wrongMachine('apply-reads-own-clock', 1)
     await machine.apply(null, at(2))
     expect(seen[0]?.timestamp).toBeGreaterThan(1_000_000)
   })
 
-  it("buffer-of-log-given returns the log's own buffer from decode", () => {
+  it("the seeded bug buffer-of-log-given makes decode return the log's own buffer instead of a copy", () => {
     const data = Uint8Array.of(1, 2)
     expect(DRIVER_BUGS['buffer-of-log-given']?.codec?.decode(data)).toBe(data)
   })
@@ -140,7 +140,7 @@ describe('StallChecker', () => {
     return { state, watch }
   }
 
-  it('StallChecker flags a campaign right after a stall, but allows it one election timeout later', () => {
+  it('StallChecker flags a node that starts an election right after a process pause, but not one election timeout later', () => {
     const { state, watch } = setUp()
     expect(watch.observe(state, tick(50))).toBeNull()
     state.preVoteRound = 1
@@ -167,7 +167,7 @@ describe('StallChecker', () => {
     }
   })
 
-  it('StallChecker allows an immediate campaign after a connection reset, or by a sole voter', () => {
+  it('StallChecker allows an election right after a process pause if a connection was reset or the node is the only voter', () => {
     const one = setUp()
     expect(one.watch.observe(one.state, reset(500))).toBeNull()
     one.state.preVoteRound = 1
@@ -180,7 +180,7 @@ describe('StallChecker', () => {
 })
 
 describe('ChainMachine', () => {
-  it('a slow ChainMachine exposes a torn state during apply, but ends in the same state as a fast one', async () => {
+  it('a slow ChainMachine exposes a half-updated state during apply, but returns the same result as a fast one', async () => {
     const timeline = new Timeline()
     const host = new MachineHost(timeline, new ProcessGate(timeline), new SimulationRandom(1n), 1)
     const slow = new ChainMachine({ host, slowRatio: 1, slowMs: [1, 2] })

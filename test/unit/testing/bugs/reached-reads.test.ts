@@ -55,18 +55,18 @@ describe('seeded read and forwarding bugs', () => {
     600_000,
   )
 
-  it('read-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
+  it('the seeded bug read-answer-of-earlier-boot accepts a ReadIndex response to a request from before the node restarted', () => {
     const answer: Message = { type: 'readIndexResponse', term: 5, boot: 1, number: 7, readIndex: 3 }
     expect(messageSeenByCore('read-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
-  it('forward-answer-of-earlier-boot accepts a response meant for an earlier incarnation', () => {
+  it('the seeded bug forward-answer-of-earlier-boot accepts a response to a proposal forwarded before the node restarted', () => {
     const place = { refusal: null, firstIndex: 3, entryTerm: 5 } as const
     const answer: Message = { type: 'proposeResponse', term: 5, boot: 1, number: 7, ...place }
     expect(messageSeenByCore('forward-answer-of-earlier-boot', answer, () => {})).toEqual({ ...answer, boot: 2 })
   })
 
-  it('forward-taken-in-later-term makes only a leader accept a proposal forwarded in an earlier term', () => {
+  it('the seeded bug forward-taken-in-later-term makes a leader, but no follower, accept a proposal from an earlier term', () => {
     const forward: Message = { type: 'proposeRequest', term: 4, boot: 1, number: 7, entryType: 'command', commands: [] }
     const lead = (state: CoreState): void => {
       state.role = 'leader'

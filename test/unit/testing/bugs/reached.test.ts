@@ -25,7 +25,7 @@ describe('seeded bugs', () => {
     360_000,
   )
 
-  it('a no-op seeded bug is never counted as reached', async () => {
+  it('a seeded bug that changes no behaviour is never counted as triggered in a simulation', async () => {
     const reached = new Reached()
     const harmless = { ...tampered(() => ({ before: (event) => event, after: () => {} })), answersWait: undefined }
     expect((await runSeed(1n, { internals: watched(harmless, reached) })).violation).toBeNull()

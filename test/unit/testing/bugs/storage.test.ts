@@ -56,20 +56,20 @@ class BuggyStoreDisk {
 }
 
 describe('seeded log store bugs', () => {
-  it('failed-write-repeated retries a failed write, which the disk reports as misuse', async () => {
+  it('the seeded bug failed-write-repeated retries a failed write, which the simulated disk reports as misuse', async () => {
     const fixture = new BuggyStoreDisk('failed-write-repeated')
     fixture.disk.failNextWrite()
     await fixture.write(fixture.store(), { entries: [entry(1)] })
     expect(fixture.misuses).toEqual([expect.stringMatching(/after a write had failed/)])
   })
 
-  it('failed-write-ignored resolves a write even though the disk failed', async () => {
+  it('the seeded bug failed-write-ignored reports a write as successful even though the disk failed', async () => {
     const fixture = new BuggyStoreDisk('failed-write-ignored')
     fixture.disk.failNextWrite()
     await expect(fixture.settle(fixture.store().write({ entries: [entry(1)] }))).resolves.toBeUndefined()
   })
 
-  it('write-not-synced resolves before the data is durable, without overlapping disk writes', async () => {
+  it('the seeded bug write-not-synced acknowledges writes before they are durable, but still writes them one at a time', async () => {
     const fixture = new BuggyStoreDisk('write-not-synced')
     const store = fixture.store()
     await store.write({ entries: [entry(1)] })
@@ -80,7 +80,7 @@ describe('seeded log store bugs', () => {
     expect(fixture.misuses).toEqual([])
   })
 
-  it('batch-cut-short drops the last entry of a multi-entry batch', async () => {
+  it('the seeded bug batch-cut-short drops the last entry of a multi-entry write', async () => {
     const fixture = new BuggyStoreDisk('batch-cut-short')
     const store = fixture.store()
     await fixture.write(store, { entries: [entry(1)] })
@@ -89,7 +89,7 @@ describe('seeded log store bugs', () => {
     expect(fixture.disk.lastIndex).toBe(2)
   })
 
-  it('entries-before-hard-state splits one write in two, entries first', async () => {
+  it("the seeded bug entries-before-hard-state persists a write's entries before its term and vote, not atomically", async () => {
     const fixture = new BuggyStoreDisk('entries-before-hard-state')
     const writing = fixture.store().write({ entries: [entry(1, 7)], hardState: { currentTerm: 7, votedFor: null } })
     const seen: number[][] = []
@@ -102,7 +102,7 @@ describe('seeded log store bugs', () => {
     expect(seen.at(-1)).toEqual([1, 7])
   })
 
-  it('truncated-suffix-stays keeps the old suffix when a shorter one replaces it', async () => {
+  it('the seeded bug truncated-suffix-stays leaves old entries at the end of the log when fewer entries overwrite them', async () => {
     const fixture = new BuggyStoreDisk('truncated-suffix-stays')
     const store = fixture.store()
     await fixture.write(store, { entries: [entry(1), entry(2), entry(3)] })
@@ -114,7 +114,7 @@ describe('seeded log store bugs', () => {
     ])
   })
 
-  it('read-error-is-empty-log returns an empty log after some restarts', async () => {
+  it('the seeded bug read-error-is-empty-log makes the store open with an empty log after some restarts', async () => {
     const fixture = new BuggyStoreDisk('read-error-is-empty-log')
     await fixture.write(fixture.store(), { entries: [entry(1)] })
     const lasts = new Set<number>()
@@ -122,7 +122,7 @@ describe('seeded log store bugs', () => {
     expect(lasts).toEqual(new Set([0, 1]))
   })
 
-  it('last-batch-lost reopens without the last batch', async () => {
+  it('the seeded bug last-batch-lost makes the store lose its last write when it is reopened', async () => {
     const fixture = new BuggyStoreDisk('last-batch-lost')
     const store = fixture.store()
     await fixture.write(store, { entries: [entry(1), entry(2)] })
@@ -133,7 +133,7 @@ describe('seeded log store bugs', () => {
     })
   })
 
-  it("boot-count-not-stored persists everything except the node's identity", async () => {
+  it("the seeded bug boot-count-not-stored persists log entries, but not the node's identity record with its boot count", async () => {
     const fixture = new BuggyStoreDisk('boot-count-not-stored')
     const identity = { clusterId: 'c', nonce: '', storeId: 's', bootCount: 1, leasePromiseMs: 0 }
     const store = fixture.store()
@@ -143,7 +143,7 @@ describe('seeded log store bugs', () => {
     expect(fixture.disk.lastIndex).toBe(1)
   })
 
-  it('large-entry-not-read returns nothing if the first entry alone exceeds maxBytes', async () => {
+  it('the seeded bug large-entry-not-read makes read return no entries if the first entry alone exceeds maxBytes', async () => {
     const fixture = new BuggyStoreDisk('large-entry-not-read')
     const store = fixture.store()
     await fixture.write(store, { entries: [entry(1, 1, 50), entry(2, 1, 50)] })

@@ -11,7 +11,7 @@ function verdictOn(matchIndex: number, deadline: number, ...sent: readonly objec
 }
 
 describe('CommitBroadcastChecker', () => {
-  it('CommitBroadcastChecker flags a leader that makes a caught-up peer wait a heartbeat for the commit index', () => {
+  it('CommitBroadcastChecker flags a leader that delays telling a caught-up peer the commit index until the next heartbeat', () => {
     expect(verdictOn(5, 130)).toMatch('b holds its whole log, and is not told that 5 is committed')
     expect(verdictOn(5, 130, { type: 'heartbeat', prevLogIndex: 4, leaderCommit: 5 })).not.toBe(null)
   })

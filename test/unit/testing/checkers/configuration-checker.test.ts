@@ -61,7 +61,7 @@ describe('appending a configuration', () => {
 })
 
 describe('the first configuration of a log', () => {
-  it('the bootstrapping node may append the first configuration again while nothing is committed', () => {
+  it('ConfigurationChecker lets the bootstrapping node append the first configuration again while nothing is committed', () => {
     const { invariants } = new CheckedDisks('a', 'b')
     for (const term of [1, 2]) invariants.configurations.appended('a', heldAt(1, 'a'), { before: null, term })
     expect(invariants.violation).toBeNull()
@@ -118,7 +118,7 @@ describe('the configuration in force', () => {
 })
 
 describe('ConfigurationChecker queries', () => {
-  it('committedAt returns the configuration in force at an index, and changed() increments the version', () => {
+  it('ConfigurationChecker.committedAt returns the configuration committed at an index, and changed() bumps its change counter', () => {
     const { configurations } = checkerWith('a', null, 'a b')
     expect([1, 2, 3].map((index) => configurations.committedAt(index)?.index)).toEqual([1, 1, 3])
     expect(configurations.newest?.index).toBe(3)

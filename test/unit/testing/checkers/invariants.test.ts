@@ -53,7 +53,7 @@ describe('Invariants', () => {
     expect(invariants.violation).toMatch(/b and c both lead term 2/)
   })
 
-  it("Invariants requires a leader's votes to be durable on a quorum, directly or through a later term (H4)", async () => {
+  it('Invariants requires a quorum to have persisted its vote for a leader, or a later term after casting that vote (H4)', async () => {
     const fixture = new CheckedDisks('a', 'b', 'c')
     const members = ['a', 'b', 'c'].map((id) => ({ id, address: id, suffrage: 'voter' as const }))
     const configuration: Configuration = { members, votersOutgoing: [] }

@@ -27,7 +27,7 @@ describe('LogTimeChecker', () => {
     expect(verdictOn([10, HOUR], [1_010, HOUR])).toMatch(/in 1000 ms of its clock log time went on by 0 ms/)
   })
 
-  it('LogTimeChecker lets a leader jump to its wall clock after five minutes in office', () => {
+  it("LogTimeChecker lets entry timestamps jump ahead to the leader's wall clock only after it has led for five minutes", () => {
     expect(verdictOn([10, 0], [299_999, HOUR])).not.toBeNull()
     expect(verdictOn([10, 0], [300_000, HOUR])).toBeNull()
   })

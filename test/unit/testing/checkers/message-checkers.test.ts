@@ -61,7 +61,7 @@ describe('LeaderClaims', () => {
     expect(watch.observe(follower(3, 'd'), from('d', requestVote({ term: 3 })))).toBeNull()
   })
 
-  it('LeaderClaims.isAheadOf detects logs that lack what the current leader reported as committed', () => {
+  it('LeaderClaims.isAheadOf is true for a log that lacks entries that the current leader has reported as committed', () => {
     const watch = new LeaderClaims()
     watch.observe(follower(2, 'b'), from('b', heartbeat({ term: 2, leaderCommit: 5, echoMs: 0 })))
     watch.observe(follower(2, 'b'), from('c', heartbeat({ term: 1, leaderCommit: 9 })))

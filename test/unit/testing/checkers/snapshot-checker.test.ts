@@ -157,7 +157,7 @@ describe('index order in the core state', () => {
   })
 
   it.each([[[3, 2, 3, 4, 5]], [[1, 4, 3, 4, 5]], [[1, 2, 5, 4, 5]], [[1, 2, 3, 6, 5]]])(
-    'SnapshotChecker flags the out-of-order base, snapshot, applied, commit and last indexes %j',
+    'SnapshotChecker flags the indexes %j, which violate base <= snapshot <= applied <= commit <= last',
     (places) => {
       expect(observe(places, 9)).toBe('snapshot-place')
     },

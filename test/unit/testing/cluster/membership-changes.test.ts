@@ -111,7 +111,7 @@ describe('a membership change that resolves', () => {
 })
 
 describe('a membership change that rejects', () => {
-  it('MembershipChanges accepts a rejection with RAFT_INVALID_CONFIGURATION', async () => {
+  it("the simulator's membership client does not treat a RAFT_INVALID_CONFIGURATION rejection as a violation", async () => {
     const fixture = new FakeMembershipNode('a b')
     fixture.ask({ type: 'remove', node: 'b' })
     await fixture.answer(new RaftError('RAFT_INVALID_CONFIGURATION', 'no'))

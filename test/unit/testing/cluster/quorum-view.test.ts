@@ -109,7 +109,7 @@ describe('canMakeProgress', () => {
     expect([canMakeProgress(cluster, ['a', 'b']), canMakeProgress(cluster, ['a'])]).toEqual([true, false])
   })
 
-  it('canMakeProgress also requires a quorum of any later configuration that one of the given nodes holds', () => {
+  it('canMakeProgress also requires a quorum of any newer, uncommitted configuration in the log of one of the given nodes', () => {
     const fake = new FakeCluster(heldAt(3, 'a b c'), 'a', 'b', 'c', 'd', 'e')
     fake.holds('c', heldAt(7, 'c d e'))
     // Either of them would use the configuration a, b, c as leader.

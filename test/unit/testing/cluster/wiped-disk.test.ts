@@ -34,7 +34,7 @@ async function wiped(): Promise<VirtualDisk> {
 }
 
 describe('hasLostStore', () => {
-  it('hasLostStore is true for a wiped disk only if the configuration names the lost store', async () => {
+  it('hasLostStore is true for a wiped disk only if the configuration still records the store id from before the wipe', async () => {
     const disk = await wiped()
     expect([disk.wasWiped, disk.identity?.storeId]).toEqual([true, 'new'])
     expect(hasLostStore(knowing('old'), 'b', disk)).toBe(true)
@@ -90,7 +90,7 @@ describe('checkHelloOutcome', () => {
     expect(await checkHello(knowing('old'), { nonce: 'n' })).toBeNull()
   })
 
-  it('checkHelloOutcome flags a peer that admits a wiped node (H112)', async () => {
+  it('checkHelloOutcome flags a peer that accepts a handshake from a member whose disk was wiped (H112)', async () => {
     expect(await checkHello(knowing('old'), {})).toMatch(/a let b in, whose disk was wiped/)
   })
 

@@ -47,7 +47,7 @@ class LogDisk {
 }
 
 describe('VirtualDisk', () => {
-  it('VirtualDisk restores the hard state, entries and term runs after a crash', async () => {
+  it("VirtualDisk recovers the term, the vote and the log's index and term ranges after a crash", async () => {
     const fixture = new LogDisk()
     await fixture.settle(
       fixture.store.write({ hardState: { currentTerm: 2, votedFor: 'a' }, entries: [entry(1, 1), entry(2, 2)] }),
@@ -86,7 +86,7 @@ describe('VirtualDisk', () => {
     expect(fixture.disk.lastIndex).toBe(1)
   })
 
-  it('a crash loses an in-flight write or keeps it whole, and its promise never settles', async () => {
+  it("a VirtualDisk crash either loses an in-flight write or keeps all of it, and the write's promise never settles", async () => {
     const outcomes = new Set<number>()
     for (let seed = 1n; seed <= 20n; seed++) {
       const fixture = new LogDisk(seed)

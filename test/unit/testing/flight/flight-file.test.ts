@@ -74,7 +74,7 @@ describe('flightRecorder with a file', () => {
     expect(Buffer.from(recorder.dump()).equals(both())).toBe(true)
   })
 
-  it('a new incarnation appends to the recording file, dropping a truncated tail', async () => {
+  it('after a restart, flightRecorder appends to the existing recording file and discards its truncated tail', async () => {
     recordSolo(flightRecorder({ file }), 5).detach()
     const whole = statSync(file).size
     appendFileSync(file, readFileSync(file).subarray(0, whole - 10))

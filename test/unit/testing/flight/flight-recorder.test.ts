@@ -43,7 +43,7 @@ describe('flightRecorder', () => {
     }
   })
 
-  it('a full recorder retains most of maxBytes, and its replay starts with the number of dropped steps', async () => {
+  it("a full flight recorder retains most of maxBytes, and its replay starts with a 'resume' event counting the dropped steps", async () => {
     const maxBytes = 64 * 1024
     const recorder = flightRecorder({ maxBytes })
     const { core } = recordSolo(recorder, 5_000)
@@ -58,7 +58,7 @@ describe('flightRecorder', () => {
     expect(steps.at(-1)?.status).toMatchObject({ role: 'leader', commitIndex, lastApplied, lastIndex: log.lastIndex })
   })
 
-  it('replay of a truncated recording uses the timings that the node was reconfigured with', async () => {
+  it("replay uses a node's reconfigured timings even if the reconfigure event was dropped from the full recording", async () => {
     const recorder = flightRecorder({ maxBytes: 64 * 1024 })
     const watched = recordSolo(recorder, 10)
     const timings = { electionTimeoutMs: 3_000, heartbeatIntervalMs: 1_000 }

@@ -61,7 +61,7 @@ describe('replay', () => {
     lines = await traceOf(RICH_SEED)
   })
 
-  it('a simulator trace replays without diverging', async () => {
+  it('replaying a simulator trace reproduces every recorded step', async () => {
     const { steps, divergedAt } = await replay(lines.join('\n'))
     expect(divergedAt).toBeNull()
     expect(steps).toBeGreaterThan(50)
@@ -74,7 +74,7 @@ describe('replay', () => {
     expect((await replay(trace.join('\n'))).divergedAt).toBeNull()
   }, 180_000)
 
-  it("a seeded bug's trace replays up to the core's failure with the bug enabled, and diverges without it", async () => {
+  it('a trace recorded with a seeded bug replays exactly while the bug is enabled, and diverges when it is disabled', async () => {
     const bug = 'truncate-always'
     const trace = await firstTrace(bug, (lines) => lines.some((line) => line.includes('"step":"failed"')))
     expect((await replay(trace.join('\n'))).divergedAt).toBeNull()

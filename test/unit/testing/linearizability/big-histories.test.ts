@@ -20,7 +20,7 @@ describe('checkLinearizability on generated histories', () => {
   })
 
   it.each(cases)(
-    'seed %s: one planted stale read is detected, and the history is ok without it, with %j',
+    'seed %s: a history with one injected stale read is not linearizable, but is once that read is removed (%j)',
     (seed, shape) => {
       const history = correctHistory(new SimulationRandom(seed), shape)
       const culprit = plantStaleRead(history)

@@ -54,7 +54,7 @@ describe('checkLinearizability', () => {
     expect(verdictOf([op(get('a'), [0, 1], null)], 0)).toBe('undecided')
   })
 
-  it("checkLinearizability finds an easy illegal key even if another key's search is infeasible", () => {
+  it("checkLinearizability reports a violation on one key even if another key's history is too complex to search", () => {
     const easy = [op(set('easy', 'a'), [0, 1], true), op(set('easy', 'b'), [2, 3], true), op(get('easy'), [4, 5], 'a')]
     const { verdict, failure } = checkLinearizability(models.kv(), [...exploding, ...easy], { timeoutMs: Infinity })
     expect(verdict).toBe('illegal')
@@ -103,7 +103,7 @@ describe('checkLinearizability', () => {
 describe('pruning of unknown writes', () => {
   const { effect: _, ...withoutShortcut } = models.kv()
 
-  it('pruning keeps an unknown write that a del or a failed cas observed without reading it', () => {
+  it('the linearizability checker keeps a write with an unknown outcome if a delete or a failed CAS may have observed it', () => {
     const write = unknown(set('a', 'unique'), 0)
     const refused: KvInput = { op: 'cas', key: 'a', from: null, to: 'x' }
     expect(verdictOf([write, op({ op: 'del', key: 'a' }, [5, 6], true)])).toBe('ok')
@@ -113,7 +113,7 @@ describe('pruning of unknown writes', () => {
     ).toBe('ok')
   })
 
-  it('pruning unknown writes never changes the verdict', () => {
+  it('skipping unobserved writes with an unknown outcome never changes the linearizability verdict', () => {
     const counts = { ok: 0, illegal: 0, undecided: 0 }
     const histories = fc.array(arbHistory(objects.kv), { minLength: 3, maxLength: 4 }).map((parts) =>
       parts.flatMap((part, number) =>
@@ -135,7 +135,7 @@ describe('pruning of unknown writes', () => {
     expect(counts.illegal).toBeGreaterThan(50)
   })
 
-  it('pruning lets the checker decide a history with hundreds of unknown writes', () => {
+  it('the linearizability checker decides a history with hundreds of unknown-outcome writes by skipping unobserved ones', () => {
     const writes = Array.from({ length: 300 }, (_, number) => unknown(set('a', `v${number}`), number))
     const steps = Array.from({ length: 100 }, (_, n) => op(set('a', `s${n}`), [2_000 + 4 * n, 2_001 + 4 * n], true))
     expect(verdictOf([...writes, ...steps, op(get('a'), [9_000, 9_001], 's98')])).toBe('illegal')

@@ -40,7 +40,7 @@ describe('isUnseenWrite', () => {
     expect(isUnseen([{ ...observer, invokedMs: 0, returnedMs }])).toBe(true)
   })
 
-  it('isUnseenWrite is false if an unknown cas may have changed the written value', () => {
+  it('isUnseenWrite is false if a CAS with an unknown outcome may have replaced the written value', () => {
     expect(isUnseen([], [unknown({ op: 'cas', key, from: 'unique', to: 'x' })])).toBe(false)
   })
 
@@ -73,7 +73,7 @@ describe('FailedConfigurations', () => {
     expect(failed.has({ state: 'a', setHash, optional: used })).toBe(false)
   })
 
-  it('a failed configuration subsumes those that used more unknown operations, never those that used fewer', () => {
+  it('a cached dead end of the linearizability search also rules out states that used more unknown-outcome operations, not fewer', () => {
     const { failed } = create()
     const withUsed = (counts: readonly [number, number]) => {
       const placed = [0, 1].filter((number) => (counts[number] ?? 0) > 0)

@@ -29,11 +29,11 @@ const register = (first: unknown): Model => ({
 const verdictOf = (model: Model, ...calls: readonly Call[]) => checkLinearizability(model, history(calls)).verdict
 
 describe('a model with a null initial state', () => {
-  it('a model is rejected if null could mean both its initial state and an impossible output', () => {
+  it('checkLinearizability rejects a model whose step returns null where that could mean its state or an illegal output', () => {
     expect(() => verdictOf(register(null), ['read', null])).toThrow(/the state of the model is null.*\{ value: null \}/)
   })
 
-  it('a model with a null initial state works if the ambiguity never arises', () => {
+  it('checkLinearizability accepts a model with a null initial state if no step has to return that null as a valid state', () => {
     expect(verdictOf(register(null), ['write', 'a'], ['read', 'a'])).toBe('ok')
     expect(verdictOf(register(null), ['write', 'a'], ['write', 'b'], ['read', 'a'])).toBe('illegal')
   })

@@ -107,7 +107,7 @@ describe('canonical cluster hash', () => {
 })
 
 describe('nodeText', () => {
-  it('nodeText ignores timers and the PRNG state', () => {
+  it("nodeText, the model checker's key for a node's state, ignores timers and the PRNG state", () => {
     const [state] = elected(0, 1)
     const later = { ...state, core: cloneCore(state.core) }
     later.core.electionDeadline += 17
@@ -118,7 +118,7 @@ describe('nodeText', () => {
   })
 
   it.each<Partial<CoreState>>([{ knownCommitIndex: 1 }, { knownCommitTerm: 1 }, { lastRepair: 1 }])(
-    'nodeText changes with the core field %o',
+    'the model checker treats node states as distinct if they differ only in the Raft core field %o',
     (change) => {
       const [state] = elected(0, 1)
       expect(nodeText({ ...state, core: { ...state.core, ...change } }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
@@ -130,14 +130,17 @@ describe('nodeText', () => {
     { deniedIndex: 1 },
     { lostEntries: { firstIndex: 1, lastIndex: 1, isRepaired: false } },
     { peerSentMs: 0 },
-  ])('nodeText changes with the peer progress field %o', (change) => {
-    const [state] = elected(0, 1)
-    const core = cloneCore(state.core)
-    Object.assign(core.progress.get('b')!, change)
-    expect(nodeText({ ...state, core }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
-  })
+  ])(
+    'the model checker treats leader states as distinct if they differ only in the peer progress field %o',
+    (change) => {
+      const [state] = elected(0, 1)
+      const core = cloneCore(state.core)
+      Object.assign(core.progress.get('b')!, change)
+      expect(nodeText({ ...state, core }, [0, 1, 2])).not.toBe(nodeText(state, [0, 1, 2]))
+    },
+  )
 
-  it('nodeText under a permutation equals the text of the correspondingly renamed node', () => {
+  it('nodeText with permuted node ids gives the same state key as a run in which the nodes swapped roles accordingly', () => {
     expect(nodeText(elected(0, 1)[0], [2, 0, 1])).toBe(nodeText(elected(2, 0)[0], [0, 1, 2]))
   })
 })
@@ -156,11 +159,11 @@ describe('symmetriesOf', () => {
     expect(symmetries({ candidates: [1] })).toEqual(['012', '210'])
   })
 
-  it('symmetriesOf preserves the set of nodes whose disk may be rolled back', () => {
+  it('symmetriesOf never swaps a node whose disk may be rolled back with a node whose disk may not', () => {
     expect(symmetries({ oldDisks: [1] })).toEqual(['012', '210'])
   })
 
-  it('the search treats membership changes as equal only if renaming nodes maps one to the other', () => {
+  it('the model checker treats two membership changes as equivalent only if they differ just by a renaming of nodes', () => {
     const model = { ...SMALL, start: { type: 'led' }, changes: [[0], [1]], maxChanges: 1 } as const
     const { states } = new Search(model).run()
     // Node 0 is the leader, so a change that involves it differs from one that involves only the followers.

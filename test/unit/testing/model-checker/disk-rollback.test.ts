@@ -37,7 +37,7 @@ describe('a rolled-back disk', () => {
     ])
   })
 
-  it('no violation is reported if a rolled-back acknowledgement commits only after the next election', () => {
+  it('the model checker reports no violation when an entry lost in a disk rollback is committed only after the next election', () => {
     const model: Model = { ...ELECTED, maxTerm: 2, candidates: [2], oldDisks: [1], sendsEagerly: true }
     const { complete, violation } = new Search(model).run()
     expect(violation?.script).toBeUndefined()
@@ -51,18 +51,21 @@ describe('excluded second failures', () => {
     ['only the index was told', 'leader completeness'],
     ['vote given again', 'election safety'],
     ['later term forgotten', 'leader completeness'],
-  ])('a second failure that the search excludes violates an invariant when admitted: %s', (failure, invariant) => {
-    expect(violationWith(failure, findModel('old-disk')!)?.invariant).toBe(invariant)
-  })
+  ])(
+    'a disk rollback plus a second failure that the model checker normally excludes does violate an invariant: %s',
+    (failure, invariant) => {
+      expect(violationWith(failure, findModel('old-disk')!)?.invariant).toBe(invariant)
+    },
+  )
 
-  it('a leader whose rolled-back disk lost its term can lead that term again, even with pre-vote', () => {
+  it('a leader whose disk is rolled back to before its term can be elected for the same term again, even with pre-vote', () => {
     const model: Model = { ...SMALL, preVote: 'real', candidates: [0], oldDisks: [0] }
     expect(violationWith('vote given again', model)?.script).toContain('a led term 1 twice')
   })
 })
 
 describe('sendsEagerly', () => {
-  it('sendsEagerly reaches the same node states with fewer cluster states', () => {
+  it("the model checker's sendsEagerly option reaches as many per-node states while exploring fewer cluster-wide states", () => {
     const model: Model = { ...ELECTED, heartbeats: 'any', resends: false, candidates: [], voters: 2, oldDisks: [1] }
     const lazy = nodeStates(model)
     const eager = nodeStates({ ...model, sendsEagerly: true })

@@ -32,19 +32,19 @@ const configuration = (index: number, term: number): LogEntry => ({
 const append = (epoch: number, ...entries: LogEntry[]) => ({ append: { entries, epoch } })
 
 describe('model checker disk', () => {
-  it('the model disk releases a response immediately if no write is needed or in flight', () => {
+  it("the model checker's disk lets a response be sent immediately if no write is needed or in flight", () => {
     const { released } = submit(EMPTY_DISK, handed({ messagesAfterPersist: [answer('b')] }))
     expect(released).toEqual([answer('b')])
   })
 
-  it('the model disk holds a response until the in-flight write completes, even if it writes nothing', () => {
+  it("the model checker's disk delays a response until the in-flight write completes, even if the response needs no write", () => {
     const writing = submit(EMPTY_DISK, handed({ hardState: { currentTerm: 1, votedFor: 'b' } })).disk
     const { disk, released } = submit(writing, handed({ messagesAfterPersist: [answer('b')] }))
     expect(released).toEqual([])
     expect(complete(disk).write.waiting).toEqual([answer('b')])
   })
 
-  it('the model disk holds a response until a queued write completes, not just the in-flight one', () => {
+  it("the model checker's disk delays a response until all earlier writes complete, including queued ones", () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1))))
     disk = submit(disk, handed(append(0, entry(2, 1)))).disk
     disk = submit(disk, handed({ messagesAfterPersist: [answer('c')] })).disk
@@ -56,7 +56,7 @@ describe('model checker disk', () => {
     expect(second.disk.terms).toEqual([1, 1])
   })
 
-  it('the model disk merges writes submitted during a write, and a truncation replaces overlapping entries', () => {
+  it("the model checker's disk merges writes queued behind an in-flight write, and a truncation replaces overlapping entries", () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1), entry(2, 1))))
     disk = submit(disk, handed(append(0, entry(3, 1)))).disk
     disk = submit(disk, handed({ ...append(1, entry(2, 2)), hardState: { currentTerm: 2, votedFor: null } })).disk
@@ -64,7 +64,7 @@ describe('model checker disk', () => {
     expect(after).toEqual({ ...EMPTY_DISK, hardState: { currentTerm: 2, votedFor: null }, terms: [1, 2] })
   })
 
-  it('the model disk tracks configuration entries, and drops those that are truncated', () => {
+  it("the model checker's disk tracks configuration entries, and drops those that are truncated", () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1), configuration(2, 1))))
     disk = submit(disk, handed(append(0, configuration(3, 1)))).disk
     disk = complete(disk).disk
@@ -76,7 +76,7 @@ describe('model checker disk', () => {
     expect(afterCrash(disk, false)).toEqual(EMPTY_DISK)
   })
 
-  it('the model disk loses non-durable writes in a crash', () => {
+  it("the model checker's disk loses non-durable writes in a crash", () => {
     let { disk } = submit(EMPTY_DISK, handed(append(0, entry(1, 1))))
     disk = submit(disk, handed(append(0, entry(2, 1)))).disk
     expect(afterCrash(disk, false)).toEqual(EMPTY_DISK)

@@ -14,7 +14,7 @@ describe('parseModelArguments', () => {
     expect(namesOf('--model', 'one-voter', '--model', 'replication-slow')).toEqual(['one-voter', 'replication-slow'])
   })
 
-  it('--bug selects the model that detects the removed guard, unless --model is given', () => {
+  it('modelcheck --bug selects the model that can detect that bug, unless --model is given', () => {
     expect(namesOf('--bug', 'commit-old-term')).toEqual(['figure-8'])
     expect(namesOf('--bug', 'commit-old-term', '--model', 'elections')).toEqual(['elections'])
   })

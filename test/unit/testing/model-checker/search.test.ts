@@ -75,12 +75,15 @@ describe('rules needed only for the liveness of a membership change or transfer'
     ['isTransferOver', transfers, { isTransferOver: () => false }],
     ['isFastEnough', changes, { isFastEnough: () => false }],
     ['mustDepart', changes, { mustDepart: () => false }],
-  ])('disabling the liveness-only rule %s violates no invariant', (_name, model, rules) => {
-    const guard: RemovedGuard = { description: 'less alive', hazard: 'none', model: null, breaks: null, rules }
-    const { complete, violation } = new Search(model, { guard }).run()
-    expect(violation?.script).toBeUndefined()
-    expect(complete).toBe(true)
-  })
+  ])(
+    'the model checker finds no safety violation when %s, a Raft rule needed only for liveness, is disabled',
+    (_name, model, rules) => {
+      const guard: RemovedGuard = { description: 'less alive', hazard: 'none', model: null, breaks: null, rules }
+      const { complete, violation } = new Search(model, { guard }).run()
+      expect(violation?.script).toBeUndefined()
+      expect(complete).toBe(true)
+    },
+  )
 })
 
 describe('counterexamples', () => {
@@ -143,13 +146,13 @@ describe('modelCheck', () => {
     expect(modelCheck({ ...bounds, bug: 'two-voters-at-once' }).violation?.invariant).toBe('leader completeness')
   })
 
-  it('modelCheck finds the earlier-program-answers bug with the versions feature', () => {
+  it('modelCheck finds the seeded bug earlier-program-answers when it models state machine version upgrades', () => {
     const bounds = { voters: 2, maxTerm: 1, maxEntries: 0, crashes: 1, features: ['versions'] } as const
     const { violation } = modelCheck({ ...bounds, bug: 'earlier-program-answers' })
     expect(violation?.invariant).toBe('all members can apply the next version')
   })
 
-  it('modelCheck accepts a seeded simulator bug that overrides a rule', () => {
+  it('modelCheck also finds a bug seeded for the simulator, if the bug overrides a Raft rule such as one vote per term', () => {
     const bounds = { voters: 3, maxTerm: 1, maxEntries: 0, crashes: 1 }
     expect(modelCheck({ ...bounds, bug: 'two-votes-a-term' }).violation).not.toBeNull()
   })

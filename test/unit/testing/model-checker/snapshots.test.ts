@@ -24,11 +24,14 @@ describe('recovery from a snapshot and a log', () => {
     expect(recovered({ ...disk, baseIndex: 2 })).toEqual({ ...disk, baseIndex: 2 })
   })
 
-  it.each([[[]], [[1]], [[1, 2, 2]]])("recovery resets the log %o, which lacks the snapshot's last entry", (terms) => {
-    const disk = { ...EMPTY_DISK, snapshot, terms, configurations: [{ index: 1, configuration }] }
-    const after = { baseIndex: 2, terms: [1, 3], configurations: [{ index: 1, configuration }] }
-    expect(recovered(disk)).toEqual({ ...disk, ...after })
-  })
+  it.each([[[]], [[1]], [[1, 2, 2]]])(
+    "the model checker's crash recovery discards a log with the terms %o, because it lacks the snapshot's last entry",
+    (terms) => {
+      const disk = { ...EMPTY_DISK, snapshot, terms, configurations: [{ index: 1, configuration }] }
+      const after = { baseIndex: 2, terms: [1, 3], configurations: [{ index: 1, configuration }] }
+      expect(recovered(disk)).toEqual({ ...disk, ...after })
+    },
+  )
 })
 
 describe('the modelled InstallSnapshot message', () => {

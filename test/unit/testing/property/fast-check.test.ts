@@ -34,7 +34,7 @@ describe('fast-check as an optional peer dependency', () => {
     ])
   })
 
-  it('preconditions from either copy of fast-check are honoured', () => {
+  it("fc.pre() preconditions work from both the user's copy of fast-check and the copy that the library loads", () => {
     const other: FastCheck = fastCheckFor('this test')
     const skipsOdd = fc.property(other.nat(), (number) => {
       other.pre(number % 2 === 0)

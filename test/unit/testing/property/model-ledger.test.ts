@@ -71,7 +71,7 @@ describe('ModelLedger', () => {
     }
   })
 
-  it('hasRoom is false at MAX_UNKNOWN unknown outcomes, until one is resolved', () => {
+  it('ModelLedger.hasCapacity is false while MAX_UNKNOWN commands have an unknown outcome, and true once one is resolved', () => {
     const ledger = ledgerOf()
     for (let count = 0; count < MAX_UNKNOWN; count++) {
       expect(ledger.hasCapacity).toBe(true)
@@ -82,7 +82,7 @@ describe('ModelLedger', () => {
     expect(ledger.hasCapacity).toBe(true)
   })
 
-  it("the user's model tracks the candidate without unknown commands, until that candidate is ruled out", () => {
+  it("ModelLedger updates the user's model as if no unknown-outcome command was applied, until a result disproves that", () => {
     const model: Model = { items: [] }
     const ledger = ledgerOf(model)
     ledger.unknown('a')

@@ -12,7 +12,7 @@ describe('raftCommands', { timeout: 360_000 }, () => {
     expect(failed).toBe(false)
   })
 
-  it('the final `check` finds a wrong state that no command result reveals', async () => {
+  it("raftCommands' final `check` callback detects a wrong state that no command result reveals", async () => {
     class Secretive extends Counter {
       override readonly apply = ({ add }: Add): number => {
         this.sum += add === 7 ? 8 : add

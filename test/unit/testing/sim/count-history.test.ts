@@ -21,17 +21,17 @@ function verdictOf(...records: readonly CallRecord[]): string {
 }
 
 describe('countHistory', () => {
-  it('a read may fall before or between the commands of one call, but must see them all once it has returned', () => {
+  it('a read concurrent with a multi-command write may see only part of it, but a read after the write must see all of it', () => {
     expect(verdictOf(write(2, 'ok', [1, 2]), read(0, 0), read(1, 2))).toBe('ok')
     expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6))).toBe('illegal')
   })
 
-  it('countHistory allows a local read to be stale', () => {
+  it('the linearizability check of a simulated counter allows a local (non-linearizable) read to be stale', () => {
     expect(verdictOf(write(2, 'ok', [1, 2]), read(1, 6, true))).toBe('ok')
   })
 
   it.each(['unknown', 'open'] as const)(
-    'any commands of an %s call may take effect late, each at most once',
+    "each command of a write whose outcome is '%s' may take effect later, but at most once",
     (outcome) => {
       expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(1, 6), read(3, 9))).toBe('ok')
       expect(verdictOf(write(1, 'ok', [1]), write(3, outcome), read(5, 9))).toBe('illegal')

@@ -34,7 +34,7 @@ function runBatch(part: Part, more: (order: SeedRequest) => Partial<SeedResult> 
 }
 
 describe('a part of the soak run', () => {
-  it('a soak part uses each seed of its range once, and rotates through the profiles', () => {
+  it('a shard of the soak test uses each seed in its range once, and cycles through the simulation profiles', () => {
     const part = fresh()
     const orders = [...runBatch(part, allNew), ...runBatch(part), ...runBatch(part)]
     expect(orders.map(({ seed }) => seed)).toEqual(orders.map((_, at) => 3_000_000_000n + BigInt(at)))
@@ -42,7 +42,7 @@ describe('a part of the soak run', () => {
     expect(unguided.map(({ profile }) => profile)).toEqual(unguided.map((_, at) => PROFILES[at % PROFILES.length]))
   })
 
-  it('a new coverage bucket earns 32 follow-up runs, twice the record count earns 8, and less earns none', () => {
+  it('the soak test gives a seed 32 follow-up runs for new coverage, 8 for doubling a coverage count, and none otherwise', () => {
     const part = fresh()
     const followUpsAfter = (count: number): number => {
       const first = runBatch(part, ({ profile }) => ({ coverage: profile === 'lease' ? { rare: count } : {} }))
@@ -61,7 +61,7 @@ describe('a part of the soak run', () => {
     }
   })
 
-  it("a follow-up run reuses the original seed's settings with different faults", async () => {
+  it("a soak test's follow-up run reuses the settings of the seed that it follows, with different faults", async () => {
     const [lead, followUp] = [new PlanRecorder(), new PlanRecorder()]
     await runSeed(2n, { recorder: lead })
     await runSeed(5n, { like: 2n, recorder: followUp })
@@ -69,7 +69,7 @@ describe('a part of the soak run', () => {
     expect(followUp.plan?.faults).not.toEqual(lead.plan?.faults)
   })
 
-  it('a soak part counts every violation, but keeps a bounded number of findings and leads', () => {
+  it('a shard of the soak test counts every violation, but stores a bounded number of failures and of seeds to follow up', () => {
     const part = fresh()
     for (let batch = 0; batch < 2; batch++) runBatch(part, allNew)
     expect(part.leads).toHaveLength(MAX_LEADS)
@@ -77,7 +77,7 @@ describe('a part of the soak run', () => {
     expect([part.sums.violations, part.findings.length]).toEqual([128, MAX_FINDINGS])
   })
 
-  it('a soak part resumed from its file continues as if it had never stopped', () => {
+  it('a shard of the soak test resumed from its checkpoint file continues as if it had never stopped', () => {
     const part = fresh()
     runBatch(part, allNew)
     const file = fileOf(directory, part)
@@ -104,7 +104,7 @@ describe('years.md', () => {
     return part
   }
 
-  it('withParts keeps the rows of other machines, and counts a part once however often it is written', () => {
+  it("withParts keeps other machines' rows in the soak test table, and counts each shard once however often it is written", () => {
     const first = withParts(EMPTY, [after(1, fresh(2, 'def')), after(1, fresh(1))])
     const page = withParts(first, [after(2, fresh(1))])
     expect(page.split('\n').slice(4)).toEqual([

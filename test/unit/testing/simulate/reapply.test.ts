@@ -52,7 +52,7 @@ describe('simulate', () => {
     expect(restored).toEqual({ restarts: 1, installs: 1 })
   })
 
-  it('simulate reports an apply result that later commands mutate, if it makes nodes differ', async () => {
+  it('simulate reports a state machine whose apply returns an object that later commands mutate', async () => {
     class Live extends Counter {
       readonly #total = { sum: 0 }
       override readonly apply = ({ add }: Add): number => {
@@ -89,7 +89,7 @@ describe('simulate', () => {
     expect(report.restored).toEqual({ restarts: 0, installs: 0 })
   })
 
-  it('a stateMachine factory that returns no further instance is reported as a doubt, not a failure', async () => {
+  it('simulate warns instead of failing if the stateMachine factory returns no extra instance for testing restore', async () => {
     const made = [new Counter()]
     const options = { workload, seed: 1, liveness: false, cluster: { voters: 1, options: {} } }
     const report = await simulate({ stateMachine: () => made.pop() as Counter, ...options })

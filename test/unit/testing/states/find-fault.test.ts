@@ -268,7 +268,7 @@ describe('findFault on correct state machines', () => {
   ])('findFault accepts a state machine that %s', async (_, create) => {
     expect(await find(create)).toEqual({ fault: null, warnings: [] })
   })
-  it('findFault reports a single doubt for a field that may be a cache under another name', async () => {
+  it('findFault gives one warning, not a fault, for a field that restore loses but that may be just a cache', async () => {
     const squares = also((self, { by }) => self.squares.set(by, by * by), {
       squares: new Map(),
     })
@@ -281,7 +281,7 @@ describe('findFault on correct state machines', () => {
     ])
   })
 
-  it('findFault reports a doubt, not a fault, for a cache that keeps only the latest result', async () => {
+  it('findFault gives a warning, not a fault, for a state machine whose cache keeps only the latest result', async () => {
     const newest = also(
       (self, { item }) => {
         self.squares.clear()
@@ -299,7 +299,7 @@ describe('findFault on correct state machines', () => {
     })
   })
 
-  it('findFault reports a doubt, not a fault, if restore is not implemented yet', async () => {
+  it("findFault gives a warning, not a fault, if the state machine's restore is not implemented yet", async () => {
     class Unfinished extends Stock {
       override async restore(): Promise<void> {
         throw new Error('later')

@@ -4,7 +4,7 @@ import { Timeline } from '../../../../src/testing/world/timeline.js'
 
 describe('ProcessGate', () => {
   it.each([0, 1, 5])(
-    'stopAfter(%d) allows that many effects, and kills the process instead of the next',
+    'ProcessGate.stopAfter(%d) allows that many more side effects, then kills the simulated process before the next one',
     (effectCount) => {
       const gate = new ProcessGate(new Timeline())
       gate.effect()
@@ -19,7 +19,7 @@ describe('ProcessGate', () => {
     },
   )
 
-  it('ProcessGate does not count the effects of a dead process', () => {
+  it('ProcessGate does not count side effects after its simulated process has been killed', () => {
     const gate = new ProcessGate(new Timeline())
     gate.kill()
     gate.effect()

@@ -177,7 +177,7 @@ describe('ProcessGate', () => {
     expect(gate.isDead).toBe(true)
   })
 
-  it('ProcessGate holds MAX_HELD events for a paused process and throws on the next', () => {
+  it('ProcessGate buffers up to MAX_HELD events for a paused simulated process, and throws on one more', () => {
     const gate = new ProcessGate(new Timeline())
     gate.pause()
     for (let at = 0; at < MAX_HELD; at++) gate.enter('message', () => {})

@@ -177,7 +177,7 @@ describe('VirtualNetwork', () => {
     expect(fixture.faults).toEqual(['bulkLoss'])
   })
 
-  it('cut blocks one direction only, and in-flight messages still arrive', () => {
+  it('VirtualNetwork.cut blocks one direction only, and messages already in flight still arrive', () => {
     const fixture = new RecordingNetwork()
     const [a, b] = [fixture.join('a'), fixture.join('b')]
     fixture.send(a, 'b', vote(1))
@@ -209,7 +209,7 @@ describe('VirtualNetwork', () => {
     expect(fixture.run()).toEqual(['b: a up', 'a>b 2', 'a: b up'])
   })
 
-  it("a crashed process's in-flight packets may arrive on an open connection, but cannot open one", () => {
+  it("a crashed process's in-flight packets may arrive over an existing connection, but never open a new connection", () => {
     const fixture = new RecordingNetwork({ latencyMs: [5, 5] })
     const [a] = [fixture.join('a'), fixture.join('b'), fixture.join('c')]
     fixture.send(a as VirtualTransport, 'b', vote(1))
