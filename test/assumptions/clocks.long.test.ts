@@ -81,7 +81,7 @@ describe('clock-drift', () => {
     ['within the allowed drift', 0.8, LEASE],
     ['with a maxClockDriftRatio that covers it', 0.5, LEASE, 1],
     ['if the read is linearizable', 0.5, LINEARIZABLE],
-  ])('control: a deposed leader with a slow clock serves no stale read %s', async (_, rate, options, ratio) => {
+  ])('control: a deposed leader whose clock runs slow serves no stale read (%s)', async (_, rate, options, ratio) => {
     const walCluster = await replaceLeader(rate, ratio)
     await expect(walCluster.read('a', options)).rejects.toMatchObject(REFUSED)
   })

@@ -84,7 +84,7 @@ describe('failed-lock', () => {
     return (await start(directory)).atStart
   }
 
-  it('if the directory lock fails, one process overwrites an acknowledged write of the other, undetected', async () => {
+  it('if the directory lock does not work, two processes share a log and an acknowledged write is silently overwritten', async () => {
     expect(await writeInBoth(20)).toBe(`shared${',first'.repeat(20)}`)
   })
 

@@ -100,7 +100,7 @@ describe('old-clock', () => {
     return { world: cluster, result }
   }
 
-  it("if disk and wall clock both roll back, a proposal resolves with an earlier one's result and is never applied", async () => {
+  it("if a node's disk and wall clock both roll back, a new proposal gets an old proposal's result and is never applied", async () => {
     const { world: cluster, result } = await proposeTwice({ isClockBack: true })
     expect([result, await cluster.read('a')]).toEqual(['first', ['first']])
     expect(cluster.at('a').machine.warnings).toContainEqual(ROLLBACK_WARNING)
@@ -132,7 +132,7 @@ describe('no-sync', () => {
     expect(cluster.warnings).toEqual([])
   })
 
-  it('startup detects lost writes if the high-water mark file reached the disk', async () => {
+  it('startup detects that the disk lost log writes if the file that records how far the log reached survived', async () => {
     const { world: cluster, synced } = await writeIntoCaches()
     await copyFile(join(await cluster.powerOff('b'), 'reached'), join(synced['b']!, 'reached'))
     await expect(cluster.start('b', { disk: synced['b']! })).rejects.toMatchObject({ code: 'RAFT_CORRUPTION' })

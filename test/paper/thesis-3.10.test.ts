@@ -384,7 +384,7 @@ describe('leadership transfer with deliberately broken rules', () => {
     expect(cluster.leader?.id).not.toBe('c')
   })
 
-  it('a transfer fails if voters do not exempt it from leader stickiness', () => {
+  it('a leadership transfer fails if voters reject its vote requests because they still hear from the current leader', () => {
     const cluster = new CoreCluster({ rules: { ...RULES, overrulesStickiness: () => false } })
     cluster.elect('a')
     cluster.node('a').transfer('b')

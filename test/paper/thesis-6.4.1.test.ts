@@ -92,7 +92,7 @@ describe('thesis §6.4.1: the leader', () => {
     expect(reads(leader)).toBe(false)
   })
 
-  it('a leader accepts a shorter promise than it requested, and ignores a promise of 0 ms', () => {
+  it('a leader shortens its lease if a voter promises not to vote for less time than requested, and ignores 0 ms', () => {
     const leader = askingLeader()
     promise(leader, 'c', 0)
     expect(reads(leader)).toBe(false)
@@ -215,7 +215,7 @@ describe('thesis §6.4.1: the leader', () => {
 })
 
 describe('thesis §6.4.1: the voter', () => {
-  it('a voter promises a lease only once the duration is durable, and responds with leaseMs 0 until then', () => {
+  it("a voter confirms a leader's lease only once the lease duration is on disk, and responds with leaseMs 0 until then", () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 1 })
     voter.persistence = 'later'
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
@@ -233,7 +233,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.writes).toEqual([])
   })
 
-  it('a voter promises no lease to a stale leader, or for longer than 60 s', () => {
+  it('a voter refuses a lease request from a stale leader, and one for longer than 60 s', () => {
     const voter = new SoloCore({ terms: [1], currentTerm: 2 })
     voter.receive('b', heartbeat({ term: 1, leaseMs: 100 }))
     voter.receive('c', heartbeat({ term: 2, leaseMs: 60_001 }))
@@ -259,7 +259,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('a voter does not campaign until its lease promise expires', () => {
+  it('a voter that granted the leader a lease does not start an election until that lease expires', () => {
     const voter = boundVoter({ electionTimeoutMs: 30, heartbeatIntervalMs: 10 })
     voter.tick(99)
     expect(voter.state.role).toBe('follower')
@@ -267,7 +267,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(voter.state.role).toBe('preCandidate')
   })
 
-  it('H117: a voter keeps its promise when the leader resets the connection, and campaigns soon after it expires', () => {
+  it("H117: a voter honours the leader's lease even after a connection reset, and campaigns soon after the lease expires", () => {
     const voter = boundVoter()
     voter.peerStatus('b', 'reset')
     voter.receive('c', requestVote({ term: 2, lastLogIndex: 1, lastLogTerm: 1 }))
@@ -306,7 +306,7 @@ describe('thesis §6.4.1: the voter', () => {
     expect(follower.state.role).toBe('candidate')
   })
 
-  it('H69: a restarted voter waits out the longest promise that it ever made, except in a leadership transfer', () => {
+  it('H69: after a restart, a voter withholds its vote for the longest lease it ever granted, except in a leadership transfer', () => {
     const voter = boundVoter()
     voter.crash()
     voter.start(1_000)

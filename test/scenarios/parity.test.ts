@@ -96,7 +96,10 @@ describe('the PARITY.md parser', () => {
       complaint: "test/paper/section-5.2.test.ts has no test 'each node'",
     },
     { file: 'src/testing/suites/log-store-cases.ts', name: 'close is idempotent', complaint: null },
-  ])('complaintAbout returns $complaint for the test "$name" in $file', ({ complaint, ...reference }) => {
-    expect(complaintAbout(reference, root)).toBe(complaint)
-  })
+  ])(
+    'checking a PARITY.md citation of the test "$name" in $file reports the problem $complaint',
+    ({ complaint, ...reference }) => {
+      expect(complaintAbout(reference, root)).toBe(complaint)
+    },
+  )
 })

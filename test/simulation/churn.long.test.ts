@@ -15,13 +15,13 @@ describe('the churn profile', () => {
   })
 
   it.each([90n, 191n])(
-    'a process hands over its vote even if a task delays its close (churn seed %i)',
+    'a closing process gives up its voter role even if a running task delays the close (churn profile, seed %i)',
     async (seed) => {
       expect(await runSeed(seed, { profile })).toMatchObject({ violation: null })
     },
   )
 
-  it('the churn profile detects the seeded bug that loses jobs with their process', async () => {
+  it("the simulator's churn profile detects an injected bug that loses the jobs of a process when that process dies", async () => {
     expect(await runSeed(4n, { profile, bug: 'jobs-die-with-process' })).toMatchObject({ check: 'job-kept' })
   })
 

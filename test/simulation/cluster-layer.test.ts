@@ -12,7 +12,7 @@ describe('the cluster profile', () => {
   })
 
   it.each([77n, 226n, 1301n, 3428n])(
-    'jobs start on schedule when a node starts and leads with a clock that is ahead (cluster seed %s)',
+    'scheduled jobs start on time even if a node whose clock is ahead starts and becomes leader (simulation seed %s)',
     async (seed) => {
       expect(await runSeed(seed, { profile: 'cluster' })).toMatchObject({ violation: null })
     },

@@ -5,6 +5,6 @@ import { checkRollingUpgrade, survivesFaults } from './combined-runs.js'
 describe('a combined state machine', () => {
   it('a combined state machine stays identical on all nodes under faults', () => survivesFaults(2))
 
-  it('all nodes switch a part of a combined state machine to its new version at the same entry in a rolling upgrade', () =>
+  it('in a rolling upgrade, all nodes switch a sub-machine of a combined state machine to its new version at the same entry', () =>
     checkRollingUpgrade(1))
 })

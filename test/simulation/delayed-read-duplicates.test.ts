@@ -5,12 +5,12 @@ import { runSeed } from '../tools/src/sim/run-seed.js'
 const SEED = 1n
 
 describe('delayed duplicates of an old read request and its confirmations', () => {
-  it('delayed duplicates of old confirmations do not confirm a read on a leader that was deposed while paused', async () => {
+  it('a leader that was deposed while paused serves no stale read when duplicates of old heartbeat responses arrive late', async () => {
     const { violation, coverage } = await runSeed(SEED, { profile: 'staleReads' })
     expect([violation, coverage['point.lateReadCopies']]).toEqual([null, 1])
   }, 120_000)
 
-  it('the staleReads profile finds a stale read if heartbeat rounds are identified by the request that started them', async () => {
+  it("the simulator finds a stale read when an injected bug reuses a read's request id as the id of its heartbeat round", async () => {
     const { check } = await runSeed(SEED, { profile: 'staleReads', bug: 'round-named-after-request' })
     expect(check).toBe('stale-read')
   }, 120_000)

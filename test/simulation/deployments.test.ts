@@ -30,7 +30,7 @@ describe('the deployments profile', () => {
     expect(check).toBe(expected)
   })
 
-  it('a closing process hands over its vote even if a task delays the close for longer than aliveMs', async () => {
+  it('a closing process gives up its voter role even if a running task delays the close for longer than aliveMs', async () => {
     const random = new SimulationRandom(1n)
     const shape = { voters: 3, options: { electionTimeoutMs: 500, heartbeatIntervalMs: 100 } }
     const settings = { ...drawDeployments(random), shape, voters: 3, aliveMs: 1_000, zones: [undefined] }
@@ -47,7 +47,7 @@ describe('the deployments profile', () => {
     expect([fleet.votes(pod), fleet.cluster.invariants.violation]).toEqual([false, null])
   })
 
-  it('VotesChecker accepts the removal of a voter with a wiped disk, even if its process was heard from recently', async () => {
+  it("the simulator's VotesChecker allows removing a voter whose disk was wiped, even if its process responded recently", async () => {
     const random = new SimulationRandom(1n)
     const drawn = drawDeployments(random)
     const settings = { ...drawn, voters: 3, shape: { ...drawn.shape, voters: 3 } }

@@ -5,7 +5,7 @@ import { parseScript, printScript } from '../tools/src/plan/script.js'
 import { runSeed } from '../tools/src/sim/run-seed.js'
 
 describe('the descriptors profile', () => {
-  it('the descriptors profile fails file opens at startup and later without a violation, and records that in its script', async () => {
+  it('a simulation in which file opens fail, at startup and later, violates no invariant and records the fault in its script', async () => {
     const recorder = new PlanRecorder()
     const { violation, coverage } = await runSeed(1n, { profile: 'descriptors', recorder })
     expect(violation).toBeNull()

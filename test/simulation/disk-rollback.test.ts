@@ -7,7 +7,7 @@ import { ScriptedCluster } from './scripted-cluster.js'
 
 describe('a rolled-back disk', () => {
   it.each(['entries', 'level', 'wal'] as const)(
-    'putBack rolls a disk stored as %s back to its copy, and the leader repairs it',
+    "the putBack fault rolls a follower's disk (store type %s) back to an earlier copy, and the leader repairs its log",
     async (storedAs) => {
       const sim = new ScriptedCluster(3, 1n, null, storedAs)
       const { cluster } = sim
@@ -29,7 +29,7 @@ describe('a rolled-back disk', () => {
     },
   )
 
-  it('a node whose disk rollback erased a restart and a snapshot gets the right results for forwarded proposals', async () => {
+  it('a node whose disk is rolled back to before a restart and a snapshot still gets correct results for forwarded proposals', async () => {
     const cluster = { voters: 3, options: { snapshot: { everyEntries: 2, trailingEntries: 0 } } }
     await using simulated = new SimulatedCluster<number, number>({
       stateMachine: () => new Counter(),
@@ -76,7 +76,7 @@ describe('disk rollbacks that the simulator skips', () => {
     expect(await putBack(2, ['n2'])).toBe(0)
   })
 
-  it('the simulator skips a disk rollback that would make its node the only voter', async () => {
+  it('the simulator skips a disk rollback that would restore a configuration in which that node is the only voter', async () => {
     expect(await putBack(3, ['n1'], { isBootstrapping: true })).toBe(0)
     expect(await putBack(3, ['n2'], { isBootstrapping: true })).toBe(1)
   })

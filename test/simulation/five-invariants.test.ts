@@ -46,7 +46,7 @@ describe('the five invariants', () => {
     expect(found).toMatch(problem)
   })
 
-  it('all five invariants hold without seeded bugs', async () => {
+  it('all five Raft safety properties hold under partitions and crashes when no bug is injected', async () => {
     for (const [seed, voters] of sized({ quick: [4], long: [4, 5, 5] }).entries()) {
       const moments = await play(seed + 1, { voters })
       expect(moments.length).toBeGreaterThan(100)

@@ -34,7 +34,7 @@ async function writeThrough(writer: string, narrow: string): Promise<{ firstMs: 
 
 describe('a port that drops large packets', () => {
   it.each(['leader', 'n2'])(
-    "writes through %s resume after one election and a few seconds if the leader's port drops large packets",
+    "if the leader's port drops large packets, writes submitted on %s resume after one election and a few seconds",
     async (writer) => {
       const { firstMs, changes } = await writeThrough(writer, 'n1')
       expect(changes).toBe(1)
@@ -43,7 +43,7 @@ describe('a port that drops large packets', () => {
   )
 
   it.each(['leader', 'n3'])(
-    "writes through %s cause no election if a follower's port drops large packets",
+    "if a follower's port drops large packets, writes submitted on %s cause no election",
     async (writer) => {
       expect((await writeThrough(writer, 'n3')).changes).toBe(0)
     },

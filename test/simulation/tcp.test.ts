@@ -10,7 +10,7 @@ describe('the tcp profile', () => {
     expect(run.coverage['fault.message.hungDial']).toBeGreaterThan(0)
   })
 
-  it('the tcp profile finds a liveness violation if entries wait for their own connection to be dialed', async () => {
+  it('the TCP simulation finds a liveness violation when an injected bug holds entries until a separate connection opens', async () => {
     expect(await runSeed(1n, { profile: 'tcp', bug: 'bulk-waits-for-its-dial' })).toMatchObject({ check: 'liveness' })
   })
 

@@ -33,7 +33,7 @@ describe('leadership transfers in the simulator', () => {
     }
   }, 360_000)
 
-  it('a follower that becomes leader appends no new proposal before those it had forwarded, despite late responses', async () => {
+  it('a follower that becomes leader keeps new proposals after those it forwarded earlier, even if their responses are late', async () => {
     const sends = Array.from({ length: 1_200 }, (_, at) => ({ at, on: `n${(at % 3) + 1}` }))
     const workload = sends.map(({ at, on }) => {
       const action = { type: 'propose', command: { add: at } } as const

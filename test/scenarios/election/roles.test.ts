@@ -55,7 +55,7 @@ describe('role transitions', () => {
     { from: 'leader', by: 'a timeout', to: 'follower', term: 3, leaderId: null },
     { from: 'leader', by: 'a granted vote', to: 'leader', term: 3, leaderId: 'a' },
   ] as const)(
-    'a $from becomes $to on $by, with term $term and leader $leaderId',
+    'a $from that gets $by becomes $to, with term $term and known leader $leaderId',
     ({ from, by, to, term, leaderId }) => {
       const node = new SoloCore({ terms: [1], currentTerm: 2 })
       BECOME[from](node)
@@ -144,7 +144,7 @@ describe('an abandoned election', () => {
     { what: 'the leader of its term', message: heartbeat({ term: 1 }), votedFor: 'a' },
     { what: 'a higher term', message: heartbeat({ term: 2 }), votedFor: 'b' },
   ])(
-    'a candidate that yielded to $what does not become leader when its own vote becomes durable',
+    'a candidate that stepped down on seeing $what does not become leader when its own vote becomes durable',
     ({ message, votedFor }) => {
       const node = new SoloCore({ voters: ['a', 'b', 'c'] })
       node.persistence = 'later'

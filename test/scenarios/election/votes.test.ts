@@ -70,7 +70,7 @@ describe('RequestVote in the current term', () => {
     { log: [], votedFor: null, last: '0/0', granted: true },
     { log: [], votedFor: 'c', last: '9/3', granted: false },
   ] as const)(
-    'a follower with log $log and votedFor $votedFor grants a candidate whose log ends at $last: $granted',
+    'a follower with log $log and votedFor $votedFor responds voteGranted $granted to a candidate whose log ends at $last',
     (row) => {
       const { log: terms, votedFor, granted, last } = row
       const [lastLogIndex = 0, lastLogTerm = 0] = last.split('/').map(Number)

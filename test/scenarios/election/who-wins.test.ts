@@ -33,7 +33,7 @@ const ELECTION_CASES: readonly ElectionCase[] = [
 
 describe('an election', () => {
   it.each(ELECTION_CASES)(
-    'a candidate with an empty log and peers $peers wins the election: $wins',
+    'whether a candidate with an empty log wins the election against peers $peers is $wins',
     ({ peers, wins }) => {
       const logs = peers.map((peer, at) => [IDS[at + 1], diskOf(typeof peer === 'string' ? [] : peer, 2)] as const)
       const disks = Object.fromEntries([['a', diskOf([], 2)], ...logs])

@@ -211,7 +211,7 @@ describe('an unfinished change from an earlier leader', () => {
     expect(cluster.node('b').voters).toBe('abcde/')
   })
 
-  it("an isolated leader's uncommitted change is rolled back if it is truncated, and completes otherwise", () => {
+  it("an isolated leader's uncommitted membership change is undone if a new leader overwrites it, and completes otherwise", () => {
     for (const first of ['abc', 'ab']) {
       const cluster = new CoreCluster({ voters: ['a', 'b', 'c'] })
       const leader = cluster.elect('a')

@@ -36,7 +36,7 @@ describe('regressions from other libraries: membership', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('openraft 2091: a leader is elected even if the only eligible log belongs to a voter that its last entry removes', () => {
+  it('openraft 2091: a leader is elected even if the voter with the newest log has an uncommitted entry that removes itself', () => {
     const cluster = new CoreCluster({ voters: ['a', 'b'] })
     const leader = cluster.elect('a')
     leader.change('remove', ['a'])

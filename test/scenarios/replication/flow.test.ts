@@ -70,7 +70,7 @@ describe("a follower's response", () => {
   ] as const
 
   it.each(table)(
-    'after $what to a probe, matchIndex is $match, nextIndex $next, commitIndex $commits, and the leader sends $sends',
+    'a probe answered with $what gives matchIndex $match, nextIndex $next and commitIndex $commits, and sends $sends',
     (row) => {
       const leader = leaderOf({ terms: [1, 1] })
       leader.receive('b', { ...appendResponse({ term: 2, index: 0 }), ...row.answer })

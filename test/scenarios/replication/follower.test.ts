@@ -19,7 +19,7 @@ describe('the consistency check', () => {
     { prev: [3, 3], fits: false },
     { prev: [1, 0], fits: false },
   ])(
-    'a follower with log terms [1, 2] accepts AppendEntries after [index, term] $prev: $fits',
+    'whether a follower with log terms [1, 2] accepts AppendEntries with [prevLogIndex, prevLogTerm] $prev is $fits',
     ({ prev: [prevLogIndex = 0, prevLogTerm = 0], fits }) => {
       const node = new SoloCore({ terms: [1, 2], currentTerm: 3 })
       node.receive('b', append({ term: 3, prevLogIndex, prevLogTerm }))
@@ -51,7 +51,7 @@ describe('entries', () => {
   ]
 
   it.each(table)(
-    'appending terms $entries after index $prev of log $log gives $becomes and writes $writes entries',
+    'a follower with log terms $log that gets terms $entries after index $prev ends with $becomes, writing $writes entries',
     ({ log, prev, entries, becomes, writes }) => {
       const node = new SoloCore({ terms: log, currentTerm: 4 })
       node.persistence = 'later'
@@ -191,7 +191,7 @@ describe('a heartbeat', () => {
     expect(node.state.commitIndex).toBe(1)
   })
 
-  it('a pre-candidate, candidate or leader keeps its role on a stale heartbeat, and its response confirms nothing', () => {
+  it("a pre-candidate, candidate or leader keeps its role on an old term's heartbeat, and does not acknowledge that heartbeat", () => {
     const roles = {
       preCandidate: (node: SoloCore) => node.timeOut(),
       candidate: (node: SoloCore) => node.becomeCandidate(),

@@ -24,17 +24,20 @@ describe('a proposal', () => {
     { ids: ['a', 'b', 'c', 'd'], down: 2, commits: false },
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 2, commits: true },
     { ids: ['a', 'b', 'c', 'd', 'e'], down: 3, commits: false },
-  ])('a proposal commits while $down of the nodes $ids are unreachable: $commits', async ({ ids, down, commits }) => {
-    await begin({ ids })
-    const { leader } = cluster
-    const downs = ids.filter((id) => id !== leader.id).slice(0, down)
-    cluster.network.isolate(...downs)
-    const proposal = leader.propose(bytes(7), { timeoutMs: 100 })
-    if (commits) expect(await cluster.settled(proposal)).toMatchObject({ result: 7 })
-    else expect(await errorOf(cluster.settled(proposal))).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown' })
-    cluster.network.heal()
-    await cluster.runUntil(() => ids.every((id) => cluster.machine(id).total === 7))
-  })
+  ])(
+    'whether a proposal commits while $down of the nodes $ids are unreachable is $commits',
+    async ({ ids, down, commits }) => {
+      await begin({ ids })
+      const { leader } = cluster
+      const downs = ids.filter((id) => id !== leader.id).slice(0, down)
+      cluster.network.isolate(...downs)
+      const proposal = leader.propose(bytes(7), { timeoutMs: 100 })
+      if (commits) expect(await cluster.settled(proposal)).toMatchObject({ result: 7 })
+      else expect(await errorOf(cluster.settled(proposal))).toMatchObject({ code: 'RAFT_TIMEOUT', outcome: 'unknown' })
+      cluster.network.heal()
+      await cluster.runUntil(() => ids.every((id) => cluster.machine(id).total === 7))
+    },
+  )
 
   it('sequential and concurrent proposals to any node are applied by all nodes in the same order', async () => {
     await begin()

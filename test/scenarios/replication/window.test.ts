@@ -110,7 +110,7 @@ describe('the in-flight window after a busy response', () => {
     expect(widths).toEqual([2, 4, 8, 8])
   })
 
-  it('a second busy response shrinks the in-flight window to one message again', () => {
+  it("a follower's second 'busy' response shrinks the leader's regrown in-flight window back to one message", () => {
     const leader = busyOnce()
     leader.tick(HEARTBEAT_MS)
     answerHeartbeat(leader)
@@ -144,7 +144,7 @@ describe('the backoff after a busy response', () => {
     expect(sentTo(leader)).toEqual([[1, 2]])
   })
 
-  it('the backoff after a busy response lasts at least half an interval, however many heartbeats reads trigger', () => {
+  it("after a 'busy' response the leader sends no entries for half a heartbeat interval, even if reads cause extra heartbeats", () => {
     const leader = busyAfter(0)
     for (let elapsed = 1; elapsed < HEARTBEAT_MS / 2; elapsed++) {
       leader.tick(1)
@@ -185,14 +185,17 @@ describe('Progress.inflight', () => {
     { acknowledged: 7, left: [9] },
     { acknowledged: 9, left: [] },
     { acknowledged: 20, left: [] },
-  ])('acknowledging index $acknowledged leaves $left in flight', ({ acknowledged, left }) => {
-    const progress = window(4, 2, 5, 7, 9)
-    acknowledge(progress, acknowledged)
-    expect(progress.inflight).toEqual(left)
-    expect(progress.nextIndex).toBe(Math.max(10, acknowledged + 1))
-  })
+  ])(
+    'when a follower acknowledges index $acknowledged, the messages that end at indexes $left remain in flight',
+    ({ acknowledged, left }) => {
+      const progress = window(4, 2, 5, 7, 9)
+      acknowledge(progress, acknowledged)
+      expect(progress.inflight).toEqual(left)
+      expect(progress.nextIndex).toBe(Math.max(10, acknowledged + 1))
+    },
+  )
 
-  it('a range merged into the previous message counts as one in-flight message', () => {
+  it('entries that are merged into the previous AppendEntries take no additional slot in the in-flight window', () => {
     const progress = window(2, 3)
     sentRange(progress, 6, true)
     expect(progress.inflight).toEqual([6])

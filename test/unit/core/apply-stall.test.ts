@@ -60,7 +60,7 @@ describe('a leader with a stalled state machine', () => {
     expect(timeoutNowTargets(leader)).not.toEqual([])
   })
 
-  it('a stalled leader asks the next voter when one declines, and accepts proposals again after the last', () => {
+  it('a leader with a stalled state machine offers leadership to each voter in turn, and accepts proposals again if all decline', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -86,7 +86,7 @@ describe('a leader with a stalled state machine', () => {
     expect(third - second).toBeGreaterThanOrEqual(4 * LIMIT_MS - TIMEOUT_MS)
   })
 
-  it('a stalled leader skips unresponsive voters, and stops asking once the entry is applied', () => {
+  it('a leader with a stalled state machine offers leadership only to responsive voters, and stops once applying resumes', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS, ['c'])
     stall(leader)
@@ -97,7 +97,7 @@ describe('a leader with a stalled state machine', () => {
     expect(timeoutNowTargets(leader)).toEqual([])
   })
 
-  it('control: with the isStuck rule disabled, a stalled leader sends no TimeoutNow', () => {
+  it('control: with stall detection disabled, a leader whose state machine is stalled sends no TimeoutNow', () => {
     const leader = stuckLeader({ rules: { ...RULES, isStuck: () => false } })
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -105,7 +105,7 @@ describe('a leader with a stalled state machine', () => {
     expect(timeoutNowTargets(leader)).toEqual([])
   })
 
-  it('applyStall resets after ten times the limit without another stall', () => {
+  it('the record of a state machine stall is cleared once ten times applyStallMs has passed without another stall', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -120,7 +120,7 @@ describe('a leader with a stalled state machine', () => {
 })
 
 describe('applyStall', () => {
-  it('applyStall remembers a stall for less than ten times the limit, in case another follows', () => {
+  it('the record of a state machine stall is kept until ten times applyStallMs has passed, in case another stall follows', () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     stall(leader)
@@ -135,7 +135,7 @@ describe('applyStall', () => {
 })
 
 describe('a leader whose disk is also stalled', () => {
-  it('a leader whose disk is also stalled does not transfer to voters whose disks may be just as slow', () => {
+  it("a leader whose state machine and disk are both stalled keeps leadership if the voters' disks may be just as slow", () => {
     const leader = stuckLeader()
     pass(leader, LIMIT_MS)
     leader.step({ type: 'storageStalled', now: leader.clock, tookMs: LIMIT_MS, limitMs: LIMIT_MS })

@@ -59,7 +59,7 @@ describe('invalid events from the driver', () => {
         node.step(received(snapshotOf(9, 3)))
       },
     ],
-  ])('an invalid driver event fails the assertion "%s"', (message, run) => {
+  ])('an invalid event passed to the Raft core fails the assertion "%s"', (message, run) => {
     expect(run).toThrow(message)
   })
 })

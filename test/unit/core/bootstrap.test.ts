@@ -60,7 +60,7 @@ describe('the bootstrap node', () => {
     expect(storesOf(founder)).toBe('a:store-a b:store-b c:store-c')
   })
 
-  it('the bootstrap node promotes all other members in one change, and reports isFounded when it takes effect', () => {
+  it('the bootstrapping node makes all other members voters in one membership change, and then reports the cluster as created', () => {
     const cluster = empty()
     let foundedBy = ''
     cluster.onOutput = (node, output) => {
@@ -140,7 +140,7 @@ describe('during bootstrap', () => {
     expect(founder.results.at(-1)?.type).toBe('appended')
   })
 
-  it('a membership change requested during bootstrap gets a retry result, and succeeds afterwards', () => {
+  it('a membership change requested during bootstrap is told to retry, and succeeds once bootstrap is complete', () => {
     const cluster = begun()
     const founder = cluster.node('a')
     const first = founder.change('remove', ['c'])
@@ -250,7 +250,7 @@ describe("a member's store id", () => {
     expect(storesOf(leader)).toBe('a:store-a d:store-d')
   })
 
-  it('the store id of a disconnected peer is not reused, because the peer may return with a new store', () => {
+  it('a re-added member is not bound to the store id from its closed connection, because it may return with a new store', () => {
     for (const status of ['closed', 'reset'] as const) {
       const cluster = grown()
       const leader = cluster.node('a')

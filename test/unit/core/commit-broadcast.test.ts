@@ -55,7 +55,7 @@ describe('the commit broadcast', () => {
     [4, 5],
     [5, 1],
   ])(
-    'after a batch of %i entries, followers have commitIndex %i, and have committed all of them 1 ms later',
+    'after a batch of %i entries, followers have commitIndex %i at first, and commit the whole batch 1 ms later',
     (count, at) => {
       const { cluster, commits } = idleCluster()
       write(cluster, count)
@@ -68,18 +68,21 @@ describe('the commit broadcast', () => {
   it.each([
     ['a caller that writes in a loop', 1, 4 * 3],
     ['64 callers', 64, 0],
-  ])('the commit broadcast sends no extra messages for %s after the first few writes', (_, count, expected) => {
-    const { cluster, heartbeats, commits } = idleCluster()
-    for (let round = 0; round < 50; round++) {
-      write(cluster, count)
-      cluster.run(0.25)
-    }
-    expect(heartbeats()).toBe(expected)
-    cluster.run(1)
-    expect(commits()).toEqual([0, 0, 0].fill(50 * count + 1))
-  })
+  ])(
+    'with %s, the leader sends no extra heartbeats to announce commits after the first few writes',
+    (_, count, expected) => {
+      const { cluster, heartbeats, commits } = idleCluster()
+      for (let round = 0; round < 50; round++) {
+        write(cluster, count)
+        cluster.run(0.25)
+      }
+      expect(heartbeats()).toBe(expected)
+      cluster.run(1)
+      expect(commits()).toEqual([0, 0, 0].fill(50 * count + 1))
+    },
+  )
 
-  it('the commit broadcast is immediate again after a pause in writes', () => {
+  it('after a pause in writes, the leader again notifies followers of each commit immediately', () => {
     const { cluster, commits } = idleCluster()
     write(cluster, 64)
     cluster.run(0.5)

@@ -107,7 +107,7 @@ function leaderOfMany(lastIndex: number): RaftCore {
 
 describe('entries retained for lagging peers', () => {
   it.each([-1, 0, 1])(
-    'the leader retains at most MAX_ENTRIES_KEPT_FOR_PEERS entries for a peer that lags by the limit plus %i',
+    'the leader keeps at most MAX_ENTRIES_KEPT_FOR_PEERS entries for a lagging peer (lag: that limit plus %i)',
     (beyond) => {
       const lastIndex = MAX_ENTRIES_KEPT_FOR_PEERS + 10
       const core = leaderOfMany(lastIndex)
@@ -119,7 +119,7 @@ describe('entries retained for lagging peers', () => {
     },
   )
 
-  it('entries retained for peers are compacted up to expendableIndex, but never beyond compactableIndex', () => {
+  it('the leader compacts even entries that a lagging peer needs, up to the lower of expendableIndex and compactableIndex', () => {
     const core = leaderOfMany(20)
     const taken = { type: 'snapshotTaken', now: core.state.now, lastIncludedIndex: 20, compactableIndex: 8 } as const
     expect(core.step(taken).compactTo).toBe(undefined)

@@ -53,13 +53,13 @@ const problemsOf = (count: number, rules = RULES): readonly string[] =>
   Array.from({ length: count }, (_, at) => problemOf(at + 1, rules) ?? []).flat()
 
 describe('one rolled-back disk', () => {
-  it(`one rolled-back disk loses no acknowledged write in ${RUNS} random runs`, {
+  it(`no acknowledged write is lost in ${RUNS} random runs in which one node's disk is rolled back to an earlier state`, {
     timeout: 90_000 + 100 * RUNS,
   }, () => {
     expect(problemsOf(RUNS)).toEqual([])
   })
 
-  it('control: without the holdsKnownCommit rule, a rolled-back disk loses writes in most runs', () => {
+  it('control: if elections ignore commits that a voter has heard of but lacks, a disk rollback loses writes in most runs', () => {
     const problems = problemsOf(CONTROLS, { ...RULES, holdsKnownCommit: () => true })
     expect(problems.filter((text) => text.includes('leader completeness')).length).toBeGreaterThan(CONTROLS / 2)
   })

@@ -40,7 +40,7 @@ describe('a cluster with one rolled-back disk', () => {
     cluster.run(600)
   }
 
-  it('after a disk rollback, no node that lacks an acknowledged write is elected until the node with it returns', () => {
+  it('after a disk rollback, no leader is elected until the only node that still has an acknowledged write is reachable again', () => {
     const { cluster } = afterRollback()
     cutOffLeader(cluster)
     expect(cluster.up.map(({ state }) => state.currentTerm)).toEqual([1, 1, 1])
@@ -51,7 +51,7 @@ describe('a cluster with one rolled-back disk', () => {
     cluster.checks.checkNothingLost()
   })
 
-  it('control: without the holdsKnownCommit rule, a disk rollback violates leader completeness', () => {
+  it('control: if elections ignore commits that a voter has heard of but lacks, a disk rollback violates leader completeness', () => {
     const { cluster } = afterRollback({ ...RULES, holdsKnownCommit: () => true })
     expect(() => cutOffLeader(cluster)).toThrow('leader completeness')
   })
@@ -88,7 +88,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     { lastLogIndex: 5, lastLogTerm: 2, voteGranted: true },
     { lastLogIndex: 6, lastLogTerm: 3, voteGranted: true },
   ])(
-    'a node that knows index 5 committed in term 2 grants a log ending at $lastLogIndex, term $lastLogTerm: $voteGranted',
+    'a voter that heard index 5 committed in term 2 responds $voteGranted to a candidate at $lastLogIndex, term $lastLogTerm',
     ({ voteGranted, ...log }) => {
       const node = told()
       node.timeOut()
@@ -99,7 +99,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     },
   )
 
-  it("a node does not infer the committed entry's term from a leader that has committed nothing in its own term", () => {
+  it("a voter does not assume that leaderCommit refers to an entry of the leader's term before that leader has committed one", () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 2, echoMs: -1 }))
     node.timeOut()
@@ -107,7 +107,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     expect(node.last('requestVoteResponse').voteGranted).toBe(true)
   })
 
-  it('knownCommitIndex is learned from rejected AppendEntries too, never decreases, and ignores a deposed leader', () => {
+  it('the highest leaderCommit that a node has seen counts rejected AppendEntries, never decreases, and ignores stale leaders', () => {
     const node = new SoloCore({ terms: [1] })
     node.receive('b', append({ term: 2, prevLogIndex: 7, prevLogTerm: 2, leaderCommit: 6 }))
     node.receive('b', heartbeat({ term: 2, leaderCommit: 4 }))
@@ -115,7 +115,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     expect(node.state).toMatchObject({ knownCommitIndex: 6, knownCommitFrom: 'b', knownCommitTerm: 0 })
   })
 
-  it("a node learns the committed entry's term from a prevLogTerm at or below leaderCommit", () => {
+  it("a voter that saw a committed entry's term in prevLogTerm rejects a candidate whose log ends in an earlier term", () => {
     const node = new SoloCore({ terms: [1, 1] })
     node.receive('b', append({ term: 3, prevLogIndex: 5, prevLogTerm: 2, leaderCommit: 5 }))
     node.timeOut()
@@ -126,14 +126,17 @@ describe('a node that knows of a committed entry that it lacks', () => {
   it.each([
     { what: 'too short', terms: [1, 2] },
     { what: 'long but too outdated', terms: [1, 1, 1, 1, 1, 1] },
-  ])('a node whose log is $what for the known commit never becomes a candidate, even on TimeoutNow', ({ terms }) => {
-    const node = told({ terms })
-    node.receive('b', { type: 'timeoutNow', term: 2 })
-    node.becomeCandidate()
-    expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
-  })
+  ])(
+    'a node whose log is $what to contain an entry known to be committed never becomes a candidate, even on TimeoutNow',
+    ({ terms }) => {
+      const node = told({ terms })
+      node.receive('b', { type: 'timeoutNow', term: 2 })
+      node.becomeCandidate()
+      expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
+    },
+  )
 
-  it('a node that lacks a known commit does not elect itself when an outdated configuration makes it the only voter', () => {
+  it('a node that knows it lacks a committed entry does not elect itself, even as the only voter of an outdated configuration', () => {
     const node = new SoloCore({ voters: ['a'], learners: ['b'], terms: [1] })
     node.receive('b', heartbeat({ term: 2, leaderCommit: 5 }))
     expect(node.deadline).toBeGreaterThan(node.clock)
@@ -141,7 +144,7 @@ describe('a node that knows of a committed entry that it lacks', () => {
     expect(node.state).toMatchObject({ role: 'preCandidate', currentTerm: 2 })
   })
 
-  it('a node can be elected as soon as it has caught up with the known commit', () => {
+  it('a node that knew it lacked committed entries can be elected as soon as it has received them', () => {
     const node = told()
     node.receive('b', append({ term: 2, prevLogIndex: 2, prevLogTerm: 1, entries: entriesOf(3, 2, 2, 2) }))
     node.becomeLeader()
@@ -167,7 +170,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     leader.receive('b', appendResponse({ term: 2, addedAt: sessionOf(leader), ...verdict }))
   }
 
-  it('the leader stops counting an acknowledgement that the peer later denies, and ignores late duplicates of it', () => {
+  it('when a peer reports that it lacks an entry it acknowledged, the leader discards that acknowledgement and its duplicates', () => {
     const leader = leaderOfFive()
     deny(leader)
     leader.acknowledge('b', 4, { addedAt: 0 })
@@ -177,7 +180,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.commitIndex).toBe(4)
   })
 
-  it('the leader immediately probes a peer that denies an entry, and derives lostEntries from the rejection', () => {
+  it('the leader immediately probes a peer that reports a missing acknowledged entry, and records which entries the peer lost', () => {
     const leader = leaderOfFive()
     deny(leader)
     expect(leader.last('appendEntries')).toMatchObject({ addedAt: 2 ** 52 + 1, prevLogIndex: 4, entries: [] })
@@ -190,7 +193,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 2, lastIndex: 4, isRepaired: true })
   })
 
-  it('the leader reports no lost entries if an older release denied an entry only while installing a snapshot', () => {
+  it('the leader reports no lost entries if a peer on an older release reported one missing only while installing a snapshot', () => {
     const leader = leaderOfFive()
     deny(leader)
     refuse(leader, 0, 0)
@@ -198,7 +201,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')).toMatchObject({ matchIndex: 4, deniedIndex: 0, lostEntries: null })
   })
 
-  it('the leader reports no lost entries if the peer turns out to have everything that it denied', () => {
+  it('the leader reports no lost entries if a peer that reported acknowledged entries as missing turns out to have them all', () => {
     const leader = leaderOfFive()
     leader.propose('5')
     deny(leader)
@@ -206,7 +209,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toBeNull()
   })
 
-  it('the leader still reports lost entries after the peer has acknowledged only part of what it denied', () => {
+  it('the leader still reports lost entries if a peer acknowledges again only some of the entries that it reported missing', () => {
     const leader = leaderOfFive()
     deny(leader)
     leader.acknowledge('b', 2, { addedAt: sessionOf(leader) })
@@ -214,7 +217,7 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     expect(leader.state.progress.get('b')?.lostEntries).toEqual({ firstIndex: 3, lastIndex: 4, isRepaired: false })
   })
 
-  it('the leader starts one new replication session per loss, and never reuses a session number', () => {
+  it('the leader restarts replication once each time a peer loses acknowledged entries, always with a new session number', () => {
     const leader = leaderOfFive()
     deny(leader)
     deny(leader)
@@ -238,14 +241,14 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
       return leader
     }
 
-    it('the leader detects lost entries from the probe at baseIndex, and sends the snapshot in a new session', () => {
+    it("the leader detects a peer's lost entries even after compacting them, and restarts the snapshot transfer to that peer", () => {
       const leader = compacted()
       refuse(leader, 6, 1)
       const lostEntries = { firstIndex: 2, lastIndex: 4, isRepaired: false }
       expect(leader.state.progress.get('b')).toMatchObject({ session: 2 ** 52 + 1, transfer: 2, lostEntries })
     })
 
-    it('the leader ignores a denial during a snapshot transfer, because older releases send one while installing', () => {
+    it("the leader ignores a peer's report of missing entries during a snapshot transfer, as older releases send false ones then", () => {
       const leader = compacted()
       deny(leader)
       expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
@@ -254,21 +257,24 @@ describe('a leader whose peer denies entries that it acknowledged', () => {
     it.each([
       { what: 'that may predate the acknowledgement', index: 4, hintIndex: 1 },
       { what: 'from a peer that only lags', index: 6, hintIndex: 4 },
-    ])('the leader does not report lost entries for a rejection $what', ({ index, hintIndex }) => {
-      const leader = compacted()
-      refuse(leader, index, hintIndex)
-      expect(leader.state.progress.get('b')).toMatchObject({ session: 0, transfer: 1, lostEntries: null })
-    })
+    ])(
+      'the leader does not conclude that a peer lost entries from an AppendEntries rejection $what',
+      ({ index, hintIndex }) => {
+        const leader = compacted()
+        refuse(leader, index, hintIndex)
+        expect(leader.state.progress.get('b')).toMatchObject({ session: 0, transfer: 1, lostEntries: null })
+      },
+    )
   })
 
-  it('the leader does not repair a peer with a different store id, because that is a wiped disk (H19)', () => {
+  it('the leader does not resend lost entries to a peer whose store id changed, because its disk was wiped (H19)', () => {
     const leader = leaderOfFive()
     leader.step({ type: 'peerStatus', now: leader.clock, peer: 'b', status: 'up', storeId: 'second' })
     deny(leader)
     expect(leader.state.progress.get('b')).toMatchObject({ session: 0, matchIndex: 4 })
   })
 
-  it('the leader does not replay a cached proposal response to a machine that was rolled back with its memory', () => {
+  it("after a peer's disk and memory are rolled back, the leader does not answer its new proposal with an old cached response", () => {
     const leader = leaderOfFive()
     const forward = (command: string): void => {
       const request = { type: 'proposeRequest', term: 2, boot: 1, number: 1, entryType: 'command' } as const
@@ -299,7 +305,7 @@ describe('a node that has heard from the leader of a term', () => {
     expect(node.durable.hardState).toEqual({ currentTerm: 2, votedFor: 'c' })
   })
 
-  it('a node answers heartbeats while its implicit vote for the leader is still being persisted', () => {
+  it('a node that records its leader as votedFor answers heartbeats without waiting for that write', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.persistence = 'later'
     node.receive('b', heartbeat({ term: 2 }))

@@ -12,7 +12,7 @@ function settledLeader(): SoloCore {
 }
 
 describe('freshness of a former leader', () => {
-  it("a former leader's freshness is measured from its last confirmed contact with a quorum", () => {
+  it('a former leader measures the staleness of its state from its last confirmed contact with a quorum', () => {
     const leader = settledLeader()
     leader.clock += 300_000
     const { currentTerm: term } = leader.state
@@ -23,7 +23,7 @@ describe('freshness of a former leader', () => {
     expect(freshness(leader.state, leader.clock)).toBe(25)
   })
 
-  it("a former leader's freshness is unknown until it has applied everything that it committed", () => {
+  it("the staleness of a former leader's state is unknown until it has applied everything that it committed", () => {
     const leader = settledLeader()
     const { currentTerm: term } = leader.state
     leader.applies = 'later'
@@ -36,7 +36,7 @@ describe('freshness of a former leader', () => {
     expect(freshness(leader.state, leader.clock)).toBe(5)
   })
 
-  it("H63: a former leader's freshness is unknown if it committed nothing in its own term", () => {
+  it("H63: the staleness of a former leader's state is unknown if it committed nothing in its own term", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     const { currentTerm: term } = leader.state

@@ -22,19 +22,19 @@ function leaderWithFullTable(): SoloCore {
   return leader
 }
 
-it("a full forwardOrigins table rejects a new origin if nothing is evictable, but accepts a known origin's new boot", () => {
+it('a leader whose table of forwarding nodes is full ignores a new node if none can be evicted, but accepts a restarted one', () => {
   const leader = leaderWithFullTable()
   expect([isAnswered(leader, 'c'), isAnswered(leader, 'b', 2)]).toEqual([false, true])
 })
 
-it('a full forwardOrigins table evicts the node that was removed first, and only to admit a member', () => {
+it('a leader whose table of forwarding nodes is full evicts the node that left the cluster first, and only to admit a member', () => {
   const leader = leaderWithFullTable()
   for (const id of ['b', 'x9', 'x5']) dropCachedResponses(leader, id)
   expect([isAnswered(leader, 'stranger'), isAnswered(leader, 'c')]).toEqual([false, true])
   expect(['b', 'x1', 'x5', 'x9'].filter((id) => !leader.state.forwardOrigins.has(id))).toEqual(['x9'])
 })
 
-it('a re-elected leader starts with an empty forwardOrigins table', () => {
+it('a re-elected leader starts with an empty table of the nodes that have forwarded proposals to it', () => {
   const leader = leaderWithFullTable()
   leader.receive('b', heartbeat({ term: 2 }))
   leader.becomeLeader()

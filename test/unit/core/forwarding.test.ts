@@ -106,7 +106,7 @@ describe('a forwarded proposal', () => {
     expect(ask(again, { number: 1 })).toEqual([])
   })
 
-  it("the leader ignores forwarded proposals from an origin's earlier boot, and restarts numbering for a new boot", () => {
+  it('once a node has restarted, the leader ignores proposals that it forwarded earlier, and accepts its numbers from 1 again', () => {
     const leader = leaderOf()
     ask(leader, { number: 7, boot: 2 })
     expect(ask(leader, { number: 8, boot: 1 })).toEqual([])
@@ -114,7 +114,7 @@ describe('a forwarded proposal', () => {
     expect(commandsOf(leader)).toEqual(['forward 7', 'forward 1'])
   })
 
-  it('the leader tracks forwarded proposal numbers separately for each origin', () => {
+  it('the leader tracks the sequence numbers of forwarded proposals separately for each forwarding node', () => {
     const leader = leaderOf()
     ask(leader, { number: 5 }, 'b')
     expect(ask(leader, { number: 1 }, 'c')).toMatchObject([{ refusal: null }])
@@ -135,7 +135,7 @@ describe('a forwarded proposal', () => {
     }
   })
 
-  it('the leader caches at most FORWARD_WINDOW responses per origin, even when the numbers jump', () => {
+  it('the leader caches at most FORWARD_WINDOW responses per forwarding node, even if its proposal numbers skip ahead', () => {
     const leader = leaderOf()
     for (let number = 1; number <= FORWARD_WINDOW + 50; number++) ask(leader, { number, commands: [new Uint8Array(1)] })
     const answers = () => leader.state.forwardOrigins.get('b')?.answers.size
@@ -169,7 +169,7 @@ describe('a follower that forwards proposals', () => {
     return node
   }
 
-  it("a follower tags each forwarded proposal with the leader's term, its own boot and a consecutive number", () => {
+  it("a follower tags each forwarded proposal with the leader's term, its own restart counter and a sequence number", () => {
     const node = follower()
     node.propose('x', 'y')
     node.propose('z')

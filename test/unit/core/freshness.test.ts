@@ -7,7 +7,7 @@ const UNKNOWN = Number.POSITIVE_INFINITY
 const SUSPENDED_MS = 60_000
 
 describe('freshness', () => {
-  it("a follower's freshness is unknown until it has applied everything that the leader had committed", () => {
+  it("the staleness of a follower's state is unknown until it has applied everything that the leader had committed", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.applies = 'later'
     node.receive('b', append({ term: 1, entries: entriesOf(1, 1, 1), leaderCommit: 2 }))
@@ -19,7 +19,7 @@ describe('freshness', () => {
     expect(freshness(node.state, 60)).toBe(20)
   })
 
-  it("H117: a follower's freshness is unknown if the echoed timestamp predates a suspension of its machine", () => {
+  it("H117: a follower's staleness is unknown if the leader echoes a timestamp from before the follower's machine was suspended", () => {
     const node = new SoloCore({ currentTerm: 1 })
     node.clock = 60
     node.receive('b', heartbeat({ term: 1 }))
@@ -28,7 +28,7 @@ describe('freshness', () => {
     expect(freshness(node.state, 60)).toBe(UNKNOWN)
   })
 
-  it("H117: a leader's freshness ignores responses to heartbeats sent before its machine was suspended", () => {
+  it("H117: when measuring its state's staleness, a leader ignores responses to heartbeats sent before its machine was suspended", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)
@@ -42,7 +42,7 @@ describe('freshness', () => {
     expect(freshness(leader.state, leader.clock)).toBe(0)
   })
 
-  it("the leader echoes the latest timestamp from a follower's latest boot", () => {
+  it("the leader's heartbeat echoes the newest timestamp that the follower has sent since its latest restart", () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     leader.acknowledge('b', 1)

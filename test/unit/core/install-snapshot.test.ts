@@ -133,7 +133,7 @@ describe('during a snapshot install', () => {
     expect(node.state).toMatchObject({ commitIndex: 0, leaderContactAt: 50 })
   })
 
-  it("during a snapshot install, a heartbeat's round is confirmed, but nothing is committed", () => {
+  it('a follower that is installing a snapshot acknowledges heartbeats, but does not advance its commitIndex', () => {
     const node = installing()
     node.receive('b', heartbeat({ term: 3, prevLogIndex: 3, prevLogTerm: 1, leaderCommit: 3, round: 7 }))
     expect(node.last('heartbeatResponse')).toMatchObject({ index: 0, round: 7 })
@@ -303,7 +303,7 @@ describe('completing a snapshot transfer', () => {
     expect(node.last('installSnapshotResponse')).toMatchObject({ outcome: 'installed', index: 5, transfer: 1 })
   })
 
-  it('a snapshot install establishes freshness if the snapshot covers the last known leaderCommit', () => {
+  it("a follower's staleness becomes known when it installs a snapshot that covers the last leaderCommit it received", () => {
     const node = installing()
     node.clock = 60
     node.receive('b', heartbeat({ term: 3, leaderCommit: 5, echoBoot: 1, echoMs: 40 }))

@@ -52,7 +52,7 @@ describe('a leader whose large messages are lost', () => {
     },
   )
 
-  it('a leader whose connections are blocked by large messages transfers leadership once they close', () => {
+  it('a leader whose large messages are stuck in its connections transfers leadership only once those connections close', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 6_000, { held: BULK })
@@ -63,7 +63,7 @@ describe('a leader whose large messages are lost', () => {
     expect(termOf(cluster)).toBe(2)
   })
 
-  it('a leader whose large messages are lost transfers to the voter with the longest log', () => {
+  it('a leader whose large messages are dropped by the network transfers leadership to the voter with the longest log', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 10, { lost: (packet) => isLarge(packet) && packet.to === 'b' })
@@ -72,7 +72,7 @@ describe('a leader whose large messages are lost', () => {
     expect([cluster.leader?.id, termOf(cluster)]).toEqual(['c', 2])
   })
 
-  it('a leader whose large messages are lost stays and reports the peer, if the others have no quorum without it', () => {
+  it('a leader whose large messages are lost keeps leading and reports the affected peer if no quorum exists without the leader', () => {
     const cluster = ledByA()
     cluster.crash('c')
     cluster.node('a').propose(LARGE)
@@ -80,7 +80,7 @@ describe('a leader whose large messages are lost', () => {
     expect([termOf(cluster), cluster.node('a').transfers, cutOff(cluster)]).toEqual([1, [], ['b']])
   })
 
-  it('if only one follower loses large messages, the leader stays and reports it until entries arrive again', () => {
+  it('if large messages to only one follower are lost, the leader keeps leading and reports that follower until entries arrive', () => {
     const cluster = ledByA()
     cluster.node('a').propose(LARGE)
     run(cluster, 3_000, { lost: largeAt('c') })
@@ -118,7 +118,7 @@ describe('a leader whose entries are only delayed', () => {
     expect([termOf(cluster), cluster.checks.committedIndex]).toEqual([1, 2])
   })
 
-  it('a leader whose followers have slow disks stays, and reports no network fault when one of them crashes', () => {
+  it('a leader whose followers have slow disks keeps leading, and reports no network fault when one of them crashes', () => {
     const cluster = ledByA()
     for (const id of ['b', 'c']) cluster.node(id).persistence = 'later'
     cluster.node('a').propose(LARGE)
@@ -131,7 +131,7 @@ describe('a leader whose entries are only delayed', () => {
 })
 
 describe('an unanswered large forwarded proposal', () => {
-  it('an unanswered large forward makes the leader test its links with a padded no-op, and transfer if that is lost too', () => {
+  it('when a large forwarded proposal is lost, the leader sends a large no-op as a test, and hands over if that is lost too', () => {
     const cluster = ledByA()
     cluster.node('b').propose(LARGE)
     run(cluster, 150, { lost: largeAt('a') })
@@ -140,7 +140,7 @@ describe('an unanswered large forwarded proposal', () => {
     expect(termOf(cluster)).toBe(2)
   })
 
-  it("unanswered large forwards cause one link test and no election if the follower's link is at fault", () => {
+  it("if a follower's own link drops its large forwarded proposals, the leader sends one large test entry and keeps leading", () => {
     const cluster = ledByA()
     for (let round = 0; round < 20; round++) {
       cluster.node('b').propose(LARGE)
@@ -149,7 +149,7 @@ describe('an unanswered large forwarded proposal', () => {
     expect([termOf(cluster), cluster.checks.committedIndex, cutOff(cluster)]).toEqual([1, 2, ['b']])
   })
 
-  it('unanswered large forwards on a slow link cause at most one 16 KiB link test every five seconds', () => {
+  it('large forwarded proposals delayed on a slow link make the leader send at most one 16 KiB test entry every five seconds', () => {
     const cluster = ledByA()
     for (let round = 0; round < 18; round++) {
       cluster.node('b').propose('x'.repeat(100_000))
@@ -163,7 +163,7 @@ describe('an unanswered large forwarded proposal', () => {
     ['is small', 'x'.repeat(255), ofType('proposeRequest'), undefined],
     ['is answered', LARGE, () => false, undefined],
     ['is lost while no other node could take over', LARGE, isLarge, 'c'],
-  ])('a forwarded proposal triggers no link test if it %s', (_, command, lost, down) => {
+  ])('the leader appends no large no-op to test its links if a forwarded proposal %s', (_, command, lost, down) => {
     const cluster = ledByA()
     if (down !== undefined) cluster.crash(down)
     cluster.run(100)

@@ -71,7 +71,7 @@ function followerAt(timestamp: number, options: ConstructorParameters<typeof Sol
 }
 
 describe('log time of a new leader', () => {
-  it("a new leader continues log time from its latest entry, regardless of its monotonic clock's value", () => {
+  it("a new leader's entry timestamps continue from its latest entry, regardless of its monotonic clock's value", () => {
     const node = new TimedCore({ currentTerm: 1 })
     node.clock = 500_000
     const [entry] = entriesOf(1, 1)
@@ -82,7 +82,7 @@ describe('log time of a new leader', () => {
 })
 
 describe('log time', () => {
-  it('log time starts at the wall clock time', () => {
+  it("entry timestamps in a new cluster start at the leader's wall clock time", () => {
     const node = new TimedCore({ voters: ['a'] })
     node.wrongByMs = 5_000
     node.sampleClocks()
@@ -90,7 +90,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.correctTime + 5_000)
   })
 
-  it('log time follows the monotonic clock, unaffected by temporary wall clock jumps in either direction', () => {
+  it('entry timestamps follow the monotonic clock, unaffected by temporary wall clock jumps in either direction', () => {
     for (const jumpMs of [HOUR, -HOUR, 1_500, -1_500]) {
       const node = settled()
       node.wrongByMs = jumpMs
@@ -104,7 +104,7 @@ describe('log time', () => {
     }
   })
 
-  it('log time jumps to a wall clock that stays ahead for five minutes, and reports the jump', () => {
+  it('entry timestamps jump forward to a wall clock that has been far ahead for five minutes, and the core reports the jump', () => {
     const node = settled()
     node.wrongByMs = HOUR
     node.sampleClocks()
@@ -116,7 +116,7 @@ describe('log time', () => {
     expect(node.jumps).toEqual([HOUR])
   })
 
-  it('log time runs 10 % faster to catch up with a wall clock that stays slightly ahead', () => {
+  it('entry timestamps advance 10 % faster to catch up with a wall clock that stays slightly ahead', () => {
     const node = settled()
     node.wrongByMs = 9_000
     node.sampleClocks()
@@ -130,7 +130,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.correctTime + 9_000)
   })
 
-  it('log time runs 10 % slower, without stopping, until it meets a wall clock that is behind', () => {
+  it('entry timestamps advance 10 % slower, without stopping, until a wall clock that is behind has caught up', () => {
     const node = settled()
     node.wrongByMs = -9_000
     node.sampleClocks()
@@ -144,7 +144,7 @@ describe('log time', () => {
     expect(node.time()).toBe(node.correctTime - 9_000)
   })
 
-  it('log time does not drift when entries are much less than a millisecond apart', () => {
+  it('entry timestamps do not drift when entries are appended much less than a millisecond apart', () => {
     const node = settled()
     const before = node.time() - node.clock
     for (let at = 0; at < 400; at++) {
@@ -154,7 +154,7 @@ describe('log time', () => {
     expect(node.time() - node.clock).toBe(before)
   })
 
-  it("log time is continuous across a leader change, regardless of the new leader's wall clock", () => {
+  it("entry timestamps are continuous across a leader change, regardless of the new leader's wall clock", () => {
     for (const wrongByMs of [HOUR, -HOUR]) {
       const node = followerAt(EPOCH)
       node.wrongByMs = wrongByMs
@@ -164,7 +164,7 @@ describe('log time', () => {
     }
   })
 
-  it('a new leader also waits five minutes before log time follows its wall clock', () => {
+  it('a new leader whose wall clock is ahead waits five minutes after its election before it moves entry timestamps forward', () => {
     const node = followerAt(EPOCH)
     node.wrongByMs = HOUR
     node.pass(HOUR)
@@ -176,7 +176,7 @@ describe('log time', () => {
     expect(Math.abs(node.time() - node.correctTime - HOUR)).toBeLessThanOrEqual(1)
   })
 
-  it('log time keeps advancing after a timestamp in the far future', () => {
+  it('entry timestamps keep advancing after an entry with a timestamp in the far future', () => {
     const node = followerAt(EPOCH + 1_000 * HOUR)
     node.becomeLeader()
     const from = node.time()
@@ -186,14 +186,14 @@ describe('log time', () => {
     expect(passed).toBeLessThanOrEqual(HOUR)
   })
 
-  it('H127: log time does not go backwards when the entry that carried it is truncated', () => {
+  it('H127: entry timestamps do not go backwards when the entry with the newest timestamp is truncated', () => {
     const node = followerAt(EPOCH + 8_000)
     node.receive('c', append({ term: 2, entries: entriesOf(1, 2) }))
     node.becomeLeader()
     expect(node.time()).toBe(8_000 + node.correctTime)
   })
 
-  it('H127: log time survives a restart', () => {
+  it('H127: entry timestamps do not go backwards after a restart, even if they are ahead of the wall clock', () => {
     const node = followerAt(EPOCH + 8_000)
     node.crash()
     node.start()
@@ -201,7 +201,7 @@ describe('log time', () => {
     expect(node.time()).toBe(8_000 + node.correctTime)
   })
 
-  it('after a restart, log time resumes immediately from the wall clock, so that nothing new expires early', () => {
+  it('after a restart, entry timestamps catch up with the wall clock immediately, so that new TTLs do not expire early', () => {
     const node = followerAt(EPOCH)
     node.crash()
     node.start()
@@ -214,7 +214,7 @@ describe('log time', () => {
     expect(node.jumps).toEqual([])
   })
 
-  it('after a long downtime, the core reports the gap as a jump in log time', () => {
+  it('after a long downtime, the core reports the gap as a jump in entry timestamps', () => {
     const node = followerAt(EPOCH)
     node.crash()
     node.start()
@@ -224,7 +224,7 @@ describe('log time', () => {
     expect(Math.abs((node.jumps[0] as number) - 24 * HOUR)).toBeLessThanOrEqual(1)
   })
 
-  it('old entries that a follower catches up on do not set log time back', () => {
+  it('a follower that catches up on old entries still gives new entries current timestamps once it is leader', () => {
     const day = 24 * HOUR
     for (const [term, leaderCommit] of [
       [1, 1],
@@ -238,7 +238,7 @@ describe('log time', () => {
     }
   })
 
-  it('log time does not follow a wall clock that runs much too fast', () => {
+  it('entry timestamps do not keep pace with a wall clock that runs much too fast', () => {
     const node = settled()
     const from = node.time()
     for (let at = 0; at < 60; at++) {

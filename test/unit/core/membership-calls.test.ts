@@ -33,7 +33,7 @@ function leader(): SoloCore {
 }
 
 describe('a follower that is asked for a membership change', () => {
-  it('a membership change gets a retry result on a node that knows no leader', () => {
+  it('a membership change is told to retry if it is requested on a node that knows no leader', () => {
     const node = new SoloCore()
     const id = node.change('add', ['d'])
     expect(node.changes).toEqual([{ type: 'retry', id }])
@@ -170,7 +170,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(node.state.changeOrigins.size).toBe(0)
   })
 
-  it('changeOrigins holds 256 nodes, and evicts a former member only after it has been answered', () => {
+  it('the leader tracks membership requests of at most 256 nodes, and evicts a non-member only after answering its request', () => {
     const full = (answer: MembershipResponse | null) => {
       const node = leader()
       for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
@@ -185,7 +185,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(changed.size).toBe(256)
   })
 
-  it('changeOrigins never evicts a current member, even after it has been answered', () => {
+  it("the leader's table of membership requests never evicts a current member, even after its request has been answered", () => {
     const node = leader()
     for (let at = 0; at < 255; at++) node.state.changeOrigins.set(`gone${at}`, { boot: 1, number: 1, answer: null })
     node.state.changeOrigins.set('b', { boot: 1, number: 1, answer: response({}) })
@@ -193,7 +193,7 @@ describe('a node that receives a forwarded membership change', () => {
     expect(node.state.changeOrigins.has('new')).toBe(false)
   })
 
-  it("a leader abandons a forwarded change and responds 'notLeader' when the requester stops repeating it", () => {
+  it("a leader abandons a forwarded membership change with 'notLeader' when the forwarding node stops resending the request", () => {
     const node = leader()
     node.receive('c', request({ change: { type: 'add', members: [{ ...LEARNER, suffrage: 'voter' }] } }))
     node.sent = []
@@ -207,7 +207,7 @@ describe('a node that receives a forwarded membership change', () => {
 })
 
 describe('a removed member', () => {
-  it("the leader ignores a late duplicate of a removed member's proposal, because its cached response is gone", () => {
+  it("the leader drops a removed member's cached responses, and ignores a late duplicate of its forwarded proposal", () => {
     const node = leader()
     node.receive('c', proposeRequest({ term: 1, number: 1 }))
     node.receive('c', proposeRequest({ term: 1, number: 1 }))

@@ -101,9 +101,12 @@ describe('wantedMembers', () => {
     ['a b', 'set a? b?', 'there is no voter'],
     ['a b', 'set a a', "member 'a' is listed twice"],
     ['a b', 'set', 'there is no voter'],
-  ])('given the members "%s", the change "%s" is rejected: %s', (current, change, problem) => {
-    expect(wantedMembers(simple(current), asked(change))).toEqual({ problem })
-  })
+  ])(
+    'given the members "%s", the membership change "%s" is rejected with the reason: %s',
+    (current, change, problem) => {
+      expect(wantedMembers(simple(current), asked(change))).toEqual({ problem })
+    },
+  )
 
   it("wantedMembers rejects re-adding a member at another address, and an update keeps the member's other fields", () => {
     const [held] = membersOf('a')
@@ -162,10 +165,13 @@ describe('intermediate configurations', () => {
     ['a b c', 'a b c?', 1],
     ['a b c', 'a b d', 2],
     ['a b', 'c d', 4],
-  ])('votersThatDiffer of "%s" and "%s" is %d', (from, to, count) => {
-    expect(votersThatDiffer(membersOf(from), membersOf(to))).toBe(count)
-    expect(votersThatDiffer(membersOf(to), membersOf(from))).toBe(count)
-  })
+  ])(
+    'votersThatDiffer compares the member lists "%s" and "%s" and counts %d added or removed voters',
+    (from, to, count) => {
+      expect(votersThatDiffer(membersOf(from), membersOf(to))).toBe(count)
+      expect(votersThatDiffer(membersOf(to), membersOf(from))).toBe(count)
+    },
+  )
 
   it("withNewLearners sets each new learner's addedAt to the index of the entry that adds it", () => {
     const learners = withNewLearners(simple('a b c'), membersOf('a d e f?'), 9)

@@ -204,11 +204,14 @@ describe('H19: a wiped and re-added member', () => {
   it.each([
     ['old', 'candidate'],
     ['new', 'follower'],
-  ])('a sole voter campaigns only if the configuration has its current store id (%s store)', (storeId, role) => {
-    const core = start(storeId)
-    core.step({ type: 'tick', now: 1_000 })
-    expect(core.state.role).toBe(role)
-  })
+  ])(
+    'a sole voter campaigns only if its store id matches the one recorded in the configuration (case: %s store)',
+    (storeId, role) => {
+      const core = start(storeId)
+      core.step({ type: 'tick', now: 1_000 })
+      expect(core.state.role).toBe(role)
+    },
+  )
 })
 
 describe('a membership change whose requester is gone', () => {
@@ -245,7 +248,7 @@ describe('a membership change whose requester is gone', () => {
     return { cluster, leader, asking, id }
   }
 
-  it('the leader abandons a change after a long silence from its requester, and then accepts the next one', () => {
+  it('the leader abandons a membership change when the requesting node has long been silent, and then accepts another one', () => {
     const { cluster, leader } = start()
     cluster.crash('b')
     runWithoutCatchingUp(cluster, (ABANDONED_TIMEOUTS - 2) * TIMEOUT_MS)
@@ -259,7 +262,7 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.state.log.configurations.at(-1)?.configuration.members.map(({ id }) => id)).toEqual(['a', 'b', 'c'])
   })
 
-  it('the leader never abandons a change while its requester is still waiting', () => {
+  it('the leader never abandons a slow membership change while the node that requested it is still waiting for the result', () => {
     const { cluster, leader, asking, id } = start()
     runWithoutCatchingUp(cluster, 5 * ABANDONED_TIMEOUTS * TIMEOUT_MS)
     expect(leader.state.change).toMatchObject({ phase: 'catchingUp', origin: 'b', id })
@@ -268,14 +271,14 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.voters).toBe('abcd/')
   })
 
-  it('the leader does not abandon a change because of its own stall', () => {
+  it('after a pause of its own process, the leader does not abandon a membership change as if the requester had gone silent', () => {
     const { leader, id } = start()
     leader.clock += (ABANDONED_TIMEOUTS + 1) * TIMEOUT_MS
     leader.tick()
     expect(leader.state.change).toMatchObject({ id })
   })
 
-  it('a requester that was only partitioned gets a retry result for its abandoned change', () => {
+  it('a partitioned node is told to retry its membership change, which the leader has abandoned in the meantime', () => {
     const { cluster, leader, asking, id } = start()
     cluster.cut('b', 'a')
     runWithoutCatchingUp(cluster, (ABANDONED_TIMEOUTS + 1) * TIMEOUT_MS)
@@ -283,7 +286,7 @@ describe('a membership change whose requester is gone', () => {
     expect(asking.changes.at(-1)).toEqual({ type: 'retry', id })
   })
 
-  it('a change that is already in the log completes even if its requester has crashed', () => {
+  it('a membership change that is already in the log completes even if the node that requested it has crashed', () => {
     const { cluster, leader } = start()
     runUntilVoting(cluster, leader)
     const isAnswer = ofType('appendEntriesResponse')
@@ -300,7 +303,7 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.state.change).toBeNull()
   })
 
-  it('a new request from a restarted requester immediately replaces its earlier change', () => {
+  it('a membership request from a restarted node immediately replaces the one that it left pending before the restart', () => {
     const { cluster, leader } = start()
     cluster.crash('b')
     cluster.restart('b')
@@ -312,7 +315,7 @@ describe('a membership change whose requester is gone', () => {
     expect(leader.voters).toBe('ab/')
   })
 
-  it('the result of a change is not sent to a restarted requester that reuses the request number', () => {
+  it('a restarted node that reuses a request number does not get the result of its membership change from before the restart', () => {
     const { cluster, leader, id: number } = start()
     runUntilVoting(cluster, leader)
     const isAnswer = ofType('appendEntriesResponse')
@@ -331,7 +334,7 @@ describe('a membership change whose requester is gone', () => {
     expect(answer?.message).toMatchObject({ boot: 2, number, outcome: 'pending' })
   })
 
-  it('removing the learner that a pending change waits for cancels that change, but other changes are rejected', () => {
+  it('removing a learner that is still catching up cancels its promotion, while other membership changes are rejected', () => {
     const { cluster, leader, asking, id } = start()
     leader.change('remove', ['c'])
     leader.change('promote', ['d'])
@@ -350,7 +353,7 @@ describe('a membership change whose requester is gone', () => {
     ])
   })
 
-  it('removing a learner does not cancel a pending change once its promotion is in the log', () => {
+  it('removing a learner is rejected, and does not cancel its promotion, once that promotion is in the log', () => {
     const { cluster, leader } = start()
     runUntilVoting(cluster, leader)
     leader.change('remove', ['d'])

@@ -142,7 +142,7 @@ describe('Output', () => {
     fc.assert(property, { numRuns: 60 })
   })
 
-  it('a durable vote that wins the election, and a truncating append, each get a new Output', () => {
+  it('the core starts a new Output batch when a persisted vote wins the election, and when an append truncates the log', () => {
     const alone = new SoloCore({ voters: ['a'] })
     alone.persistence = 'later'
     alone.tick()
@@ -200,7 +200,7 @@ describe('Output', () => {
     expect(() => output.setCommitIndex(5)).toThrow('commitIndex never falls')
   })
 
-  it('Output.pushRange merges contiguous ranges up to the limit, but not across peers, sessions, terms or empty probes', () => {
+  it('Output.pushRange merges adjacent entry ranges up to a size limit, never across peers, sessions, terms or empty ranges', () => {
     const range = (first: number, last: number, extra = {}) => {
       const place = { prevLogIndex: first - 1, prevLogTerm: 1, first, last, leaderCommit: first }
       return { type: 'appendRange' as const, term: 1, addedAt: 0, ...place, ...extra }
@@ -268,7 +268,7 @@ describe('Output', () => {
       expect(Object.assign(new Output(), { [name]: value }).isEmpty, name).toBe(false)
   })
 
-  it('Output keeps the highest lease promise and compaction index, and allows only one snapshot decision', () => {
+  it('a core Output keeps the highest lease duration and compaction index set on it, and rejects a second snapshot decision', () => {
     const output = new Output()
     output.setLeasePromise(50)
     output.setLeasePromise(20)

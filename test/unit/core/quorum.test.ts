@@ -92,7 +92,7 @@ describe('Quorum', () => {
     expect(isVoter(quorum, 'c')).toBe(true)
   })
 
-  it('isSoleVoter is true only if the node is the only voter in both halves', () => {
+  it('isSoleVoter is true only if the node is the only voter, counting both the incoming and the outgoing configuration', () => {
     expect(isSoleVoter({ incoming: ['a'], outgoing: [] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['a'] }, 'a')).toBe(true)
     expect(isSoleVoter({ incoming: ['a'], outgoing: ['b'] }, 'a')).toBe(false)

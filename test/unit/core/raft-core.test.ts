@@ -72,7 +72,10 @@ describe('RaftCore.standsAlone', () => {
     ['a pre-vote response', follower, from(preVoteResponse), true],
     ['a vote response', follower, from(vote), true],
     ['a RequestVote in the current term', follower, from(requestVote({ term: 2 })), false],
-  ])('standsAlone correctly decides whether a separate batch is needed for %s', (_, nodeOf, event, expected) => {
-    expect(nodeOf().core?.standsAlone(event)).toBe(expected)
-  })
+  ])(
+    'standsAlone correctly decides whether the core must process this event in a batch of its own: %s',
+    (_, nodeOf, event, expected) => {
+      expect(nodeOf().core?.standsAlone(event)).toBe(expected)
+    },
+  )
 })

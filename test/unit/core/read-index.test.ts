@@ -130,7 +130,7 @@ describe('a linearizable read on the leader', () => {
     expect(leader.state.reads).toHaveLength(MAX_PENDING_READS)
   })
 
-  it("H64: a read is not confirmed by a response to a heartbeat from the leader's earlier term and boot", () => {
+  it('H64: a re-elected leader does not confirm a read with a response to a heartbeat that it sent before it restarted', () => {
     // Given: the leader's heartbeat of round 1 to b is delayed.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.elect('a')
@@ -176,7 +176,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'ready', id, readIndex: 7 }])
   })
 
-  it('H66: a follower ignores a read index response for an earlier boot or another request, and a duplicate', () => {
+  it('H66: a follower ignores a read index response that is a duplicate, is for another request, or predates its restart', () => {
     const node = follower()
     const id = node.read()
     const response = { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: 7 } as const
@@ -197,7 +197,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toHaveLength(1)
   })
 
-  it("a follower's read gets a retry result after an election timeout without a response", () => {
+  it('a read on a follower is told to retry if the leader does not respond within an election timeout', () => {
     const node = follower()
     const id = node.read()
     node.tick(99)
@@ -206,7 +206,7 @@ describe('a linearizable read on a follower', () => {
     expect(node.reads).toEqual([{ type: 'retry', id }])
   })
 
-  it("a follower's read gets a retry result if the node that it asked is not the leader of that term", () => {
+  it('a read on a follower is told to retry if the node that it asked for a read index is not the leader of that term', () => {
     const node = follower()
     const id = node.read()
     node.receive('b', { type: 'readIndexResponse', term: 2, boot: 1, number: id, readIndex: -1 })
@@ -257,7 +257,7 @@ describe('a linearizable read on a follower', () => {
 })
 
 describe('freshness of a local read', () => {
-  it("a follower's freshness is unknown until a heartbeat echoes a timestamp from its current boot", () => {
+  it("a follower's staleness is unknown until a heartbeat echoes a timestamp that the follower sent since it last started", () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.tick(50)
     node.receive('b', heartbeat({ term: 2 }))
@@ -266,7 +266,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(13)
   })
 
-  it("H121: an old heartbeat that arrives after a pause does not make a follower's state look fresher", () => {
+  it('H121: an old heartbeat that arrives after a process pause does not make a follower underestimate its staleness', () => {
     const node = new SoloCore({ currentTerm: 2 })
     node.tick(50)
     const old = heartbeat({ term: 2, echoMs: 40, echoBoot: 1, quorumAgeMs: 0 })
@@ -276,7 +276,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(1_010)
   })
 
-  it('freshness ignores an echoed timestamp from an earlier boot, whose clock may have been ahead', () => {
+  it('when measuring its staleness, a follower ignores an echo of a timestamp that it sent before it restarted', () => {
     const cluster = new CoreCluster({ clocks: { b: 50_000 } })
     cluster.elect('a')
     cluster.run(60)
@@ -292,7 +292,7 @@ describe('freshness of a local read', () => {
     expect(freshness(cluster.node('b').state, cluster.node('b').clock)).toBeLessThan(100)
   })
 
-  it("a follower's freshness becomes known once it has applied everything that the leader had committed", () => {
+  it("the staleness of a follower's state becomes known once it has applied everything that the leader had committed", () => {
     const node = new SoloCore({ terms: [1, 1], currentTerm: 1 })
     node.applies = 'later'
     node.tick(50)
@@ -304,7 +304,7 @@ describe('freshness of a local read', () => {
     expect(freshness(node.state, node.clock)).toBe(15)
   })
 
-  it("H63: a follower's freshness is unknown while its leader has committed nothing in its own term", () => {
+  it("H63: the staleness of a follower's state is unknown while its leader has committed nothing in the current term", () => {
     // Given: entry 2 is committed and applied on a. b and c have it, but do not know that it is committed.
     const cluster = new CoreCluster({ checkFreshness: false })
     cluster.campaign('a')
@@ -330,7 +330,7 @@ describe('freshness of a local read', () => {
     expect(freshness(state, clock)).toBe(Number.POSITIVE_INFINITY)
   })
 
-  it('H121: a leader echoes no timestamp while it has no known quorum contact, such as after a machine suspension', () => {
+  it('H121: a leader with no known quorum contact, as after a machine suspend, stops confirming that its peers are up to date', () => {
     const leader = settledLeader({ learners: ['d'] })
     const { currentTerm: term } = leader.state
     const tell = (from: string) => leader.receive(from, heartbeatResponse({ term, sentMs: 500, echoMs: leader.clock }))
@@ -349,7 +349,7 @@ describe('freshness of a local read', () => {
     expect(told()).toMatchObject({ echoMs: 500, quorumAgeMs: 30 })
   })
 
-  it("a leader's freshness is the time since its last confirmed quorum contact", () => {
+  it("the staleness of a leader's state is the time since its last confirmed contact with a quorum", () => {
     const leader = settledLeader()
     expect(freshness(leader.state, leader.clock)).toBe(Number.POSITIVE_INFINITY)
     leader.receive('b', heartbeatResponse({ term: leader.state.currentTerm, echoMs: leader.clock - 5 }))

@@ -57,7 +57,7 @@ describe('a follower', () => {
     expect(node.deadline).toBe(node.clock + 10)
   })
 
-  it('a reconfigured follower stays sticky to its leader for the new election timeout', () => {
+  it('after electionTimeoutMs is changed, a follower rejects pre-votes for the new timeout after hearing from its leader', () => {
     const grants = (electionTimeoutMs: number): boolean => {
       const node = follower()
       reconfigure(node, electionTimeoutMs, 5)

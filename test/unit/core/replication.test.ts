@@ -180,7 +180,7 @@ describe('heartbeats', () => {
     expect(beats.find((sent) => sent.to === 'c')?.message).toMatchObject({ prevLogIndex: 0, prevLogTerm: 0 })
   })
 
-  it('a heartbeat response that denies no acknowledged entry leaves matchIndex and nextIndex unchanged', () => {
+  it('a heartbeat response leaves matchIndex and nextIndex unchanged unless it reports that an acknowledged entry is missing', () => {
     const leader = leaderOf({ terms: [1, 1] })
     leader.acknowledge('b', 3)
     for (const index of [0, 3, 4]) {
@@ -191,7 +191,7 @@ describe('heartbeats', () => {
 })
 
 describe('a response to a stale leader', () => {
-  it('the rejection of a stale AppendEntries carries the new term, and cannot change progress in that term (H10)', () => {
+  it('rejecting a stale AppendEntries returns the new term, and has no effect if the sender now leads that term (H10)', () => {
     const follower = new SoloCore({ terms: [1, 1], currentTerm: 4 })
     follower.receive('b', append({ term: 3, prevLogIndex: 1, prevLogTerm: 1, entries: entriesOf(2, 1) }))
     const answer = follower.last('appendEntriesResponse')
@@ -299,7 +299,7 @@ describe("the leader's own log", () => {
     expect(node.state).toMatchObject({ currentTerm: 2 ** 40 + 1, commitIndex: 2 })
   })
 
-  it('H127: a duplicate AppendEntries does not move log time backwards', () => {
+  it("H127: a duplicate AppendEntries does not set back the follower's clock for entry timestamps", () => {
     const cluster = new CoreCluster()
     cluster.elect('a').propose('x')
     const packet = cluster.network.find(both(ofType('appendEntries'), to('b')))

@@ -38,7 +38,7 @@ describe('after a restart', () => {
     expect(start()).toMatchObject({ reads: [], forwardedReads: new Map(), forwardedChange: null, change: null })
   })
 
-  it("after a restart, log time continues from the latest entry, regardless of the new process's monotonic clock", () => {
+  it("after a restart, entry timestamps continue from the latest entry, regardless of the new process's monotonic clock", () => {
     const node = new SoloCore({ voters: ['a'] })
     node.receive('b', append({ term: 1, entries: [{ ...entriesOf(1, 1)[0]!, timestamp: 900 }] }))
     node.start(500_000)

@@ -37,7 +37,7 @@ describe('activating the next state machine version', () => {
     expect(inForce(leader)).toBe(2)
   })
 
-  it('the leader does not activate a version that a member supported earlier but has since withdrawn', () => {
+  it('the leader does not activate a state machine version that a member supported earlier but no longer supports', () => {
     const leader = newLeader()
     round(leader, { b: 2, c: 1 })
     round(leader, { b: 1, c: 2 })
@@ -45,7 +45,7 @@ describe('activating the next state machine version', () => {
   })
 
   it.each(['a heartbeat', 'a version request'])(
-    'a version that a member reported before a restart is ignored once its new boot has answered %s',
+    'the leader ignores the state machine version that a member reported before restarting, once it has answered %s since',
     (answered) => {
       const leader = newLeader()
       const reportVersion = (peer: string, boot: number, version: number): void => {
@@ -88,7 +88,7 @@ describe('activating the next state machine version', () => {
     expect(largestConfigurationBytes(configuration)).toBe(raised.length)
   })
 
-  it('the leader delays a new version until a removed member that lacks it has received its removal', () => {
+  it('the leader delays a state machine upgrade until a removed member that does not support it has learned of its removal', () => {
     const leader = newLeader()
     leader.change('remove', ['c'])
     leader.acknowledge('b', 2)

@@ -40,7 +40,7 @@ describe('a leader with a stalled disk', () => {
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'c' }])
   })
 
-  it('a leader with a stalled disk stays until a voter is ahead of it, and then transfers at the next heartbeat', () => {
+  it('a leader with a stalled disk keeps leading until a voter has more durable entries, then hands over at the next heartbeat', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 1)
     pass(leader, LIMIT_MS)
@@ -52,7 +52,7 @@ describe('a leader with a stalled disk', () => {
     expect(timeoutNowTargets(leader)).toEqual(['b'])
   })
 
-  it('a leader with a stalled disk stays if the others are not a quorum, because its own vote would need that disk', () => {
+  it('a leader with a stalled disk keeps leading if a successor would need its vote, which it could not persist', () => {
     const leader = writingLeader()
     leader.acknowledge('b', 2)
     pass(leader, LIMIT_MS, ['b'])
@@ -64,17 +64,20 @@ describe('a leader with a stalled disk', () => {
     expect(leader.transfers).toEqual([{ type: 'begun', id: 0, to: 'b' }])
   })
 
-  it.each([[['a']], [['a', 'b']]])('a leader with a stalled disk starts no transfer if the voters are %j', (voters) => {
-    const leader = writingLeader({ voters, learners: ['d'] })
-    for (const peer of ['b', 'd']) if (leader.state.progress.has(peer)) leader.acknowledge(peer, 2)
-    pass(leader, LIMIT_MS, ['b', 'd'])
-    stallStorage(leader, LIMIT_MS)
-    pass(leader, 5 * LIMIT_MS, ['b', 'd'])
-    expect(leader.transfers).toEqual([])
-    expect(leader.state.role).toBe('leader')
-  })
+  it.each([[['a']], [['a', 'b']]])(
+    'a leader with a stalled disk starts no leadership transfer if the other voters are not a quorum (voters %j)',
+    (voters) => {
+      const leader = writingLeader({ voters, learners: ['d'] })
+      for (const peer of ['b', 'd']) if (leader.state.progress.has(peer)) leader.acknowledge(peer, 2)
+      pass(leader, LIMIT_MS, ['b', 'd'])
+      stallStorage(leader, LIMIT_MS)
+      pass(leader, 5 * LIMIT_MS, ['b', 'd'])
+      expect(leader.transfers).toEqual([])
+      expect(leader.state.role).toBe('leader')
+    },
+  )
 
-  it('a leader whose disk recovers in time starts no transfer, and resumes after a transfer that times out', () => {
+  it('a leader keeps leading if its stalled disk recovers in time, and accepts proposals again if its transfer times out', () => {
     const inTime = writingLeader()
     inTime.persist()
     for (const peer of ['b', 'c']) inTime.acknowledge(peer, 2)
@@ -127,7 +130,7 @@ describe('repeated transfers because of a stalled disk', () => {
     return { at, to }
   }
 
-  it('a leader with a stalled disk doubles its wait between transfers, and alternates between targets', () => {
+  it('a leader with a stalled disk doubles its wait between leadership transfer attempts, and alternates between targets', () => {
     const { at, to } = handOvers(LIMIT_MS, 40 * LIMIT_MS)
     const waits = at.map((time, index) => time - (at[index - 1] ?? 0))
     expect(waits).toHaveLength(5)
@@ -144,11 +147,14 @@ describe('repeated transfers because of a stalled disk', () => {
     [MAX_STALL_PATIENCE_MS / 2, MAX_STALL_PATIENCE_MS],
     [MAX_STALL_PATIENCE_MS / 2 + 1, MAX_STALL_PATIENCE_MS],
     [2 * MAX_STALL_PATIENCE_MS, 2 * MAX_STALL_PATIENCE_MS],
-  ])('nextStallPatience(%d) is %d: it doubles up to a minute, but never decreases', (patienceMs, next) => {
-    expect(RULES.nextStallPatience(patienceMs)).toBe(next)
-  })
+  ])(
+    'the backoff after a disk stall goes from %d ms to %d ms: it doubles up to a minute, and never decreases',
+    (patienceMs, next) => {
+      expect(RULES.nextStallPatience(patienceMs)).toBe(next)
+    },
+  )
 
-  it('the disk stall backoff resets after exactly ten times its length without a slow write', () => {
+  it('the backoff after a disk stall resets once ten backoff periods have passed without a slow write, and no earlier', () => {
     const leader = writingLeader()
     for (const peer of ['b', 'c']) leader.acknowledge(peer, 2)
     stallStorage(leader, LIMIT_MS)

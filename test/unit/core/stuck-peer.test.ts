@@ -56,7 +56,7 @@ describe('peersWithoutEntries', () => {
     [199, [], []],
     [200, ['b', 'c'], ['b']],
   ])(
-    'when connections close after %i ms without an acknowledgement, the peers cut off from entries are %j',
+    'if connections close after entries went unacknowledged for %i ms, the leader marks the peers %j as not receiving entries',
     (ms, cutOff, successors) => {
       const leader = new Leader().getStuck()
       leader.advance(ms)
@@ -66,7 +66,7 @@ describe('peersWithoutEntries', () => {
     },
   )
 
-  it('a peer does not count as cut off from entries if it has them all, or also missed heartbeats', () => {
+  it('the leader does not mark a peer as unable to receive entries if the peer has them all, or also misses heartbeats', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.advance(300, ['b'])
@@ -74,7 +74,7 @@ describe('peersWithoutEntries', () => {
     expect(leader.cutOff).toEqual([])
   })
 
-  it('a peer that needs a snapshot does not count as cut off from entries', () => {
+  it('the leader does not mark a peer as unable to receive entries if the peer needs a snapshot', () => {
     const leader = new Leader().getStuck()
     leader.acknowledge('b', 2)
     leader.step({
@@ -94,7 +94,7 @@ describe('peersWithoutEntries', () => {
     ['acknowledges an entry', (leader) => leader.acknowledge('c', 2)],
     ['responds that it is busy', (leader) => leader.acknowledge('c', 1, { outcome: 'busy' })],
     ['restarts', (leader) => leader.answer(['c'], 2)],
-  ])('a peer stops counting as cut off from entries when it %s', (_, happen) => {
+  ])('the leader stops marking a peer as unable to receive entries when the peer %s', (_, happen) => {
     const leader = new Leader().getStuck()
     leader.advance(200)
     leader.dropConnections(['c'])
@@ -107,7 +107,7 @@ describe('peersWithoutEntries', () => {
     [1, ['c']],
     [2, []],
   ])(
-    'a rejection marks a peer as cut off only if it shows that no new entry arrived (hintIndex %i)',
+    'a rejection marks a peer as unable to receive entries only if it shows that no new entry arrived (hintIndex %i)',
     (hintIndex, cutOff) => {
       const leader = new Leader()
       leader.propose('2', '3')
@@ -126,13 +126,13 @@ describe('a leader that cannot commit', () => {
     leader.advance(10)
   }
 
-  it('a leader whose entries are lost tries another voter if the first transfer fails', () => {
+  it('a leader whose entries do not reach its followers tries another voter if its first leadership transfer fails', () => {
     const leader = new Leader().getStuck()
     for (const _ of [1, 2]) escapeAgain(leader)
     expect(leader.successors).toEqual(['b', 'c'])
   })
 
-  it('a leader whose entries are lost always transfers to the voter with the longest log, never to a learner', () => {
+  it('a leader whose entries do not reach its followers hands over to the voter with the longest log, never to a learner', () => {
     const leader = new Leader({ learners: ['d'] })
     leader.propose('2', '3')
     leader.acknowledge('c', 2)
@@ -141,7 +141,7 @@ describe('a leader that cannot commit', () => {
     expect(leader.successors).toEqual(['c', 'c'])
   })
 
-  it('a leader whose entries are lost waits four times as long before its second transfer', () => {
+  it('a leader whose entries do not reach its followers waits four times longer before its second transfer than its first', () => {
     const leader = new Leader().getStuck()
     escapeAgain(leader)
     leader.advance(790)
@@ -150,7 +150,7 @@ describe('a leader that cannot commit', () => {
     expect(leader.successors).toHaveLength(2)
   })
 
-  it('a leader whose entries are lost does not interrupt a requested transfer', () => {
+  it('a leader whose entries do not reach its followers does not interrupt a leadership transfer that a user requested', () => {
     const leader = new Leader().getStuck()
     leader.advance(200)
     leader.dropConnections()
@@ -174,7 +174,7 @@ describe('a follower with an unanswered forwarded proposal', () => {
     return node.take('unansweredForward').map(({ message }) => message.sizeBytes)
   }
 
-  it('a follower reports its first unanswered large forwarded proposal once, after an election timeout', () => {
+  it('a follower notifies the leader once when a large forwarded proposal has had no response for an election timeout', () => {
     const node = forwarded()
     node.propose('x'.repeat(999))
     node.receive('b', {
@@ -189,7 +189,7 @@ describe('a follower with an unanswered forwarded proposal', () => {
     expect([99, 1, 50].map((ms) => reportsAfter(node, ms))).toEqual([[], [256], []])
   })
 
-  it('a follower does not report an unanswered forwarded proposal to the leader of a later term', () => {
+  it('after a leader change, a follower does not notify the new leader that the old one ignored a forwarded proposal', () => {
     const node = forwarded()
     expect([reportsAfter(node, 50), reportsAfter(node, 50, 2)]).toEqual([[], []])
   })
@@ -201,7 +201,7 @@ describe('a leader that receives unansweredForward', () => {
     return leader.state.log.lastIndex - 1
   }
 
-  it('unansweredForward makes the leader test its links at most once every five seconds', () => {
+  it("followers' reports of unanswered proposals make the leader append a large test entry at most once every five seconds", () => {
     const leader = new Leader()
     const tests = [1, 4_999, 1].map((ms) => {
       leader.advance(ms)
@@ -210,7 +210,7 @@ describe('a leader that receives unansweredForward', () => {
     expect(tests).toEqual([1, 1, 2])
   })
 
-  it('the leader ignores unansweredForward from a non-member, from an earlier term, and during a transfer', () => {
+  it('the leader ignores a report of an unanswered proposal from a non-member or an earlier term, or during a transfer', () => {
     const leader = new Leader()
     expect([report(leader, 'x'), report(leader, 'b', 0)]).toEqual([0, 0])
     leader.transfer('c')

@@ -59,7 +59,7 @@ describe('responses queued behind a stalled disk write', () => {
   }
 
   test.each([-1, 0, 1])(
-    'LogWriter queues up to MAX_WAITING_RESPONSES responses and drops the rest (limit offset %d) (H87)',
+    'LogWriter holds at most MAX_WAITING_RESPONSES responses for a write, and drops the rest (that limit plus %d) (H87)',
     async (beside) => {
       const count = MAX_WAITING_RESPONSES + beside
       expect(await submitted(count)).toBe(Math.min(count, MAX_WAITING_RESPONSES))
@@ -68,7 +68,7 @@ describe('responses queued behind a stalled disk write', () => {
 })
 
 describe('probes to a peer during a stalled log read', () => {
-  test('repeated probes queued during a stalled log read are sent once when the read completes (H87)', async () => {
+  test('identical probes to a peer that queue up during a stalled log read are sent as one when the read completes (H87)', async () => {
     const { outbound, store, sent } = await outboundOf20()
     let read: (() => void) | undefined
     store.read = () => new Promise((resolve) => (read = () => resolve([store.entries[0] as LogEntry])))
@@ -87,7 +87,7 @@ describe('unapplied entries on a leader', () => {
       return { index: first + at, term: 1, type: 'command', timestamp: 0, data: new Uint8Array(0) }
     })
 
-  test('LogBudget caps unapplied entries by count too: empty commands at limit - 1, limit and limit + 1 (H33)', () => {
+  test('LogBudget admits no more proposals at MAX_UNAPPLIED_ENTRIES unapplied entries, even if they are all empty (H33)', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     const first = 1_000
     budget.append(empty(first, first + MAX_UNAPPLIED_ENTRIES - 2))
@@ -138,7 +138,7 @@ describe('unapplied entries on a leader', () => {
 })
 
 describe('origins of forwarded proposals', () => {
-  test('a leader tracks up to MAX_FORWARD_ORIGINS origins and ignores proposals from any further one', () => {
+  test('a leader accepts forwarded proposals from up to MAX_FORWARD_ORIGINS nodes, and ignores those from any further node', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     for (let at = 1; at <= MAX_FORWARD_ORIGINS + 1; at++) {
@@ -152,7 +152,7 @@ describe('origins of forwarded proposals', () => {
     expect(leader.take('proposeResponse')).toHaveLength(1)
   })
 
-  test('H115: when the origin table is full, a leader evicts the earliest departed origin to admit a member', () => {
+  test('H115: to admit a member to its full table of forwarding nodes, a leader evicts the node that left the cluster first', () => {
     const leader = new SoloCore()
     leader.becomeLeader()
     const isAnswered = (from: string): boolean => {

@@ -35,7 +35,7 @@ async function start(options: Partial<RaftNodeOptions<Uint8Array, number>> = {})
 }
 
 describe('state divergence', () => {
-  it('a repaired node is not stopped by its earlier divergence, and no divergence is reported after its removal', async () => {
+  it('a diverged node that restarts with a correct state keeps running, and no divergence is reported after it is removed', async () => {
     const { machines, diverged, wrong } = await start({ onDivergence: 'stop', logger: consoleLogger('silent') })
     ;(machines.get(wrong) as DigestAdder).excess = 1
     await cluster.settled(cluster.leader.propose(bytes(5)))

@@ -119,7 +119,7 @@ describe.each(Object.keys(KINDS))('stopping %s', (kind) => {
 
 describe('stop()', () => {
   test.each(['a follower', 'a learner', 'a single voter'])(
-    '%s without pending calls stops immediately',
+    'stop() returns immediately on %s that has no pending calls',
     async (kind) => {
       const node = await KINDS[kind]!()
       // A waitFor that may never resolve must not delay the stop.
@@ -144,7 +144,7 @@ describe('stop()', () => {
     expect(anyNode().isLeader).toBe(true)
   })
 
-  test("calls still pending after transferMs fail with the reason and outcome 'rejected'", async () => {
+  test("calls still waiting for a leader when stop() reaches transferMs fail as 'rejected', with the cause in the message", async () => {
     const { leader, followers } = await begin()
     const [node, other] = followers
     await Promise.all([leader, other!].map((each) => each.stop({ transferMs: 0 })))

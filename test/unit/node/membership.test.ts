@@ -40,7 +40,7 @@ const isLearner = (node: TestNode): boolean =>
   node.status().configuration.members.some(({ id, suffrage }) => id === 'd' && suffrage === 'learner')
 
 describe('a new member that does not catch up', () => {
-  it('a stuck addMember no longer blocks other changes once the requesting node has stopped', async () => {
+  it('an addMember whose new member never catches up stops blocking membership changes once the calling node has stopped', async () => {
     const { cluster, leader, asking } = await start()
     const added = errorOf(asking.addMember({ id: 'd', address: 'd:1' }))
     await cluster.runUntil(() => isLearner(leader))
@@ -72,7 +72,7 @@ describe('a new member that does not catch up', () => {
 })
 
 describe('errors of membership changes', () => {
-  it('addMember for a running node of another cluster reports the refusal instead of advising to start it', async () => {
+  it('addMember for a running node of another cluster fails with the handshake refusal, not with advice to start the node', async () => {
     const cluster = new TestCluster()
     await cluster.start()
     const { network, clock, leader } = cluster

@@ -56,7 +56,7 @@ describe('node metrics', () => {
     await node.stop()
   })
 
-  test("a proposal's wait for a leader is timed, and the winner reports the election's duration", async () => {
+  test('metrics record how long a proposal waited for a leader, and the new leader records how long its election took', async () => {
     const { told, instrumentation } = listener()
     const cluster = await new TestCluster({ options: { instrumentation } }).start()
     // The first election after startup isn't measured, because the members may have been started at different times.

@@ -28,7 +28,7 @@ async function start(places: string[]): Promise<{ leader: TestNode; asked: strin
 }
 
 describe('a member whose address has changed', () => {
-  it('a moved member logs both its new address and the address in the configuration', async () => {
+  it('a member that starts at a new address logs both that address and the one in the configuration', async () => {
     const lines: string[] = []
     const ignore = () => undefined
     const logger = {
@@ -54,7 +54,7 @@ describe('a member whose address has changed', () => {
   it.each([
     ['still responds at the old address', ['b:1', 'b:2']],
     ['does not respond at the new address', []],
-  ])("a moved member's address is not updated while it %s", async (_, places) => {
+  ])("the leader does not record a member's new address while the member %s", async (_, places) => {
     const { leader, asked } = await start(places)
     await cluster.clock.run(60_000)
     expect(addressOf(leader, 'b')).toBe('b:1')
@@ -65,7 +65,7 @@ describe('a member whose address has changed', () => {
     await cluster.runUntil(() => addressOf(leader, 'b') === 'b:2', 120_000)
   })
 
-  it('a pending address update does not block a membership change made through the moved member', async () => {
+  it('a member that is waiting for its new address to be recorded can still make a membership change', async () => {
     const { leader, asked } = await start(['silence'])
     await cluster.runUntil(() => asked.length > 0)
     await cluster.settled(cluster.node('b').updateMember('c', { address: 'c:2' }))
@@ -78,7 +78,7 @@ describe('a member whose address has changed', () => {
     await cluster.settled(cluster.node('b').stop({ transferMs: 10_000 }), 100)
   })
 
-  it("a moved member's address update does not displace a client's change that is waiting for a leader", async () => {
+  it("a member's automatic update of its own address does not displace a user's membership change that awaits a leader", async () => {
     await start(['silence'])
     const { network, clock } = cluster
     network.isolate('a', 'b', 'c')

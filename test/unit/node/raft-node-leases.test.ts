@@ -75,7 +75,7 @@ describe('lease reads', () => {
     expect(finish.length).toBe(2)
   })
 
-  test("each follower persists its lease promise once, with the leader's election timeout as the duration", async () => {
+  test("each follower persists the duration of the leader's lease only once, and it equals the leader's election timeout", async () => {
     await begin()
     const stored = (id: string): readonly number[] =>
       cluster

@@ -103,7 +103,7 @@ describe('start', () => {
       ],
       false,
     ],
-  ])('%s', async (_what, bootstrap, warns) => {
+  ])('on start(), %s', async (_what, bootstrap, warns) => {
     const lines: string[] = []
     const line = (_fields: object, message: string) => void lines.push(message)
     const { node } = createSingleVoter({ bootstrap, logger: { ...SILENT, info: line, warn: line } })

@@ -79,7 +79,7 @@ describe('status', () => {
     ['b', 'old'],
     ['e', 'new'],
   ])(
-    "faultTolerance in a joint configuration is that of the weaker half: '%s' of the %s voters is down",
+    "in a joint configuration, faultTolerance is the lower of the old and new voters' values ('%s' of the %s voters is down)",
     async (away) => {
       const { leader, network, clock } = await begin({ ids: ['a', 'b', 'c', 'd', 'e'] })
       const withVotes = (voters: string): readonly MemberSpec[] =>
@@ -121,7 +121,7 @@ describe('an isolated candidate', () => {
 })
 
 describe('a candidate whose reachable voters withhold their votes', () => {
-  test("a candidate's explanation suggests that it was removed once reachable voters have had time to respond", async () => {
+  test("a candidate's status suggests that it may have been removed if reachable voters keep withholding their votes", async () => {
     const { network, clock } = await begin()
     const [asking, deaf] = cluster!.followers
     network.local(asking!.id).peerStatus(deaf!.id, 'up')
@@ -168,7 +168,7 @@ describe('late timers', () => {
 })
 
 describe('a follower at limits.uncommittedBytes', () => {
-  test('a follower at its byte limit still accepts the entries needed to commit those it already holds', async () => {
+  test('a follower at limits.uncommittedBytes still accepts the entries that a new leader needs to commit the earlier ones', async () => {
     const limits = { limits: { uncommittedBytes: 20, commandBytes: 10 }, electionTimeoutMs: 600 }
     const { leader, network, clock } = await begin({ perNode: { a: limits, b: limits } })
     expect(leader.id).toBe('c')

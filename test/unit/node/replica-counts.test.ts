@@ -15,7 +15,7 @@ describe('replicas', () => {
     }
   })
 
-  it('replicas resolves with the current count on timeout instead of rejecting', async () => {
+  it('replicas() resolves with the number of voters that have the entry so far when it times out, instead of rejecting', async () => {
     cluster = await new TestCluster().start()
     const [down, other] = cluster.followers
     cluster.network.isolate(down!.id)

@@ -51,7 +51,7 @@ describe('restoreBackup', () => {
     await server.node.stop()
   })
 
-  it("each restore gets a new nonce and store id, and the backup's cluster id unless another is given", async () => {
+  it("restoreBackup generates a new bootstrap id and store id, and keeps the backup's cluster id unless another is given", async () => {
     const seen: { clusterId: string; nonce: string; storeId: string }[] = []
     for (const clusterId of [undefined, 'green']) {
       const held = stores()

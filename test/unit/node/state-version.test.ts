@@ -94,7 +94,7 @@ describe('state machine versions', () => {
     expect((await a.node.propose('free')).result).toBe(3)
   })
 
-  it("the state version is raised when the last member's wantedVersion changes through a snapshot, with no later entry", async () => {
+  it('the state machine version is raised even if the last member becomes ready for it by installing a snapshot', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     for (const id of cluster.ids)
@@ -162,7 +162,7 @@ describe('state machine versions', () => {
     }
   })
 
-  it('start() fails with RAFT_VERSION if the program is too old for the snapshot, and a newer one has all data', async () => {
+  it('start() fails with RAFT_VERSION if the snapshot needs a newer state machine version, and an upgrade recovers all data', async () => {
     const make = makeCluster()
     const nodes = [make('a', 2), make('b', 2), make('c', 2)]
     await Promise.all(nodes.map((each) => each.start()))

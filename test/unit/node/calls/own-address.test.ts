@@ -51,7 +51,7 @@ async function asksAt(code: RaftErrorCode, seconds: number): Promise<readonly nu
   return times
 }
 
-it('a member requests an address change only if the new address is at least as reachable from other machines', () => {
+it('a member asks to update its address only if the new one is no worse: never from DNS name to IP, or to loopback', () => {
   const better = [
     ['10.0.0.2:7000', '10.0.0.1:7000'],
     ['10.0.0.1:7001', '10.0.0.1:7000'],
@@ -73,7 +73,7 @@ it('a member requests an address change only if the new address is at least as r
   expect(worse.filter(([told, known]) => asks(told, known))).toEqual([])
 })
 
-it('address change requests back off exponentially when rejected, but not on RAFT_CONFIGURATION_PENDING', async () => {
+it('a member retries a rejected update of its address with exponential backoff, except after RAFT_CONFIGURATION_PENDING', async () => {
   expect(await asksAt('RAFT_INVALID_CONFIGURATION', 40)).toEqual([0, 1, 3, 7, 15, 31])
   expect(await asksAt('RAFT_CONFIGURATION_PENDING', 5)).toEqual([0, 1, 2, 3, 4, 5])
 })

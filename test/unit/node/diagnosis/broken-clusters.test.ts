@@ -121,9 +121,12 @@ const BROKEN: readonly Broken[] = [
   ],
 ]
 
-test.each(BROKEN)('diagnose reports %s: %s', async (_trouble, cause, kind, findings) => {
-  const [finding, ...rest] = await findings()
-  expect(finding).toMatchObject({ kind, cause })
-  // Any other findings are only advice.
-  expect(rest.filter(({ severity }) => severity !== 'advice')).toEqual([])
-})
+test.each(BROKEN)(
+  'diagnose identifies the fault "%s" and reports the cause: %s',
+  async (_trouble, cause, kind, findings) => {
+    const [finding, ...rest] = await findings()
+    expect(finding).toMatchObject({ kind, cause })
+    // Any other findings are only advice.
+    expect(rest.filter(({ severity }) => severity !== 'advice')).toEqual([])
+  },
+)

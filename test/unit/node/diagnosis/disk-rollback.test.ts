@@ -76,7 +76,7 @@ describe('a member with a rolled-back disk', () => {
     return setup
   }
 
-  test('a rolled-back member is reported with its lost entries during repair, and not as a slow member', async () => {
+  test('a member whose disk was rolled back is reported as having lost entries, not as slow, while the leader repairs it', async () => {
     const { cluster, said, metric } = await underRepair()
     expect(said('a', /forgotten|repaired/)).toEqual([`warn ${LOSS}. It is being repaired`])
     expect(lossOf(cluster, 'b')).toEqual({ firstIndex: 4, lastIndex: 8, isRepaired: false })
@@ -90,7 +90,7 @@ describe('a member with a rolled-back disk', () => {
     expect((await renderPage(cluster.node('a'))).words).toMatch(/ b b:1 State Being repaired voter /)
   })
 
-  test('a repaired rollback is still reported as advice, and the cluster counts as healthy', async () => {
+  test("after a member's rolled-back disk is repaired, diagnose still mentions it as advice, and the cluster counts as healthy", async () => {
     const { cluster, said, metric } = await underRepair()
     cluster.network.heal()
     await cluster.clock.run(500)
@@ -132,7 +132,7 @@ describe('a voter that lacks committed entries', () => {
     return setup
   }
 
-  test("a voter missing committed entries explains the wait in its log (once), status and errors until 'a' returns", async () => {
+  test('a voter that lacks committed entries says so in a warning, its status and its errors until a node that has them returns', async () => {
     const { cluster, said, standstillAt } = await standingStill()
     const c = cluster.node('c')
     expect(said('c', WAITS)).toEqual([expect.stringMatching(/^warn .* Start or reconnect 'a', .* Don't restart this/)])
@@ -149,7 +149,7 @@ describe('a voter that lacks committed entries', () => {
     expect(c.status()).toMatchObject({ standstill: null, explanation: null })
   })
 
-  test("'standstill' is the only finding when the running voters lack committed entries, connected or not", async () => {
+  test("diagnose reports only 'standstill' when no running voter has all committed entries, whether or not they are connected", async () => {
     const { cluster } = await standingStill()
     const [b, c] = [cluster.node('b').status(), cluster.node('c').status()]
     const connected = [
@@ -180,7 +180,7 @@ describe('a voter that lacks committed entries', () => {
     expect(said('c', WAITS)).toEqual([])
   })
 
-  test('a lagging voter is diagnosed as partitioned when a running node has the committed entries', async () => {
+  test('diagnose reports a partition, not lost entries, for an isolated voter that lacks entries which another running node has', async () => {
     const { cluster, said } = await lagging()
     cluster.network.isolate('c')
     await cluster.clock.run(2_000)

@@ -48,7 +48,7 @@ describe('loss of large messages', () => {
     expect(findingsOf(...nodesOf(cluster))).toEqual([])
   })
 
-  it('a leader that can neither commit nor transfer leadership explains that large messages are lost', async () => {
+  it('a leader that can neither commit nor transfer leadership explains in status() that the network drops large messages', async () => {
     const { cluster } = await startWithLargeMessageLoss('a', ['a', 'b'])
     expect(cluster.node('a').status().explanation).toContain(`${lostBetween("'a' and 'b'")} Nothing is committed.`)
   })

@@ -50,7 +50,7 @@ describe('a node after a process pause', () => {
 })
 
 describe('a node that waits for its disk while it stops', () => {
-  it('a stopping node does not mistake the wait for its disk for a process pause', async () => {
+  it('a node that waits for a slow disk write during stop() does not log the wait as a process pause', async () => {
     const { cluster, warnings } = await started(['a'])
     cluster.store('a').isHeld = true
     cluster.leader.propose(bytes(1)).catch(() => {})
@@ -68,7 +68,7 @@ describe('PauseWatch', () => {
     [LONG_PAUSE_MS - 1, []],
     [LONG_PAUSE_MS, [LONG_PAUSE_MS]],
     [LONG_PAUSE_MS + 1, [LONG_PAUSE_MS + 1]],
-  ])('PauseWatch, given a turn that is %d ms late, reports the pauses %j', (lateMs, told) => {
+  ])("when the node's event loop runs %d ms late, PauseWatch reports the process pauses %j", (lateMs, told) => {
     const pauses: number[] = []
     const watch = new PauseWatch({ electionTimeoutMs: 10_000 }, (pausedMs) => pauses.push(pausedMs))
     watch.onTurn(100_000)

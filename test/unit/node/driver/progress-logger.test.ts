@@ -22,7 +22,7 @@ afterEach(async () => {
   said.length = 0
 })
 
-test('a peer catching up is logged at info once and again after an outage; routine replication is logged at debug', async () => {
+test('the leader logs at info level when a peer catches up, at first or after an outage, and routine replication at debug', async () => {
   const { leader, followers, clock, network } = await begin()
   const caughtUp = () => linesOf('Log replication successful').filter(({ level }) => level === 'info')
   const [other] = followers
@@ -50,7 +50,7 @@ test('a peer catching up is logged at info once and again after an outage; routi
   expect(caughtUp().map(({ fields }) => fields)).toEqual([{ peer: other!.id, matchIndex: lastIndex + 2 }])
 })
 
-test('a burst of writes produces few log lines, and the last one has the final index', async () => {
+test("a burst of writes produces only a few logger messages, and the last 'Entries applied' message has the final index", async () => {
   const { leader, clock } = await begin()
   said.length = 0
   for (let write = 0; write < 200; write++) {

@@ -78,7 +78,7 @@ describe('a leader whose apply hangs', () => {
     expect(await cluster.settled(next)).toBeNull()
   })
 
-  test('a leader is not replaced when every apply is slow but within the limit', async () => {
+  test('a leader is not replaced when every apply is slow but finishes before it would count as stalled', async () => {
     const { leader } = await begin()
     cluster.machine(leader.id).onApply = () =>
       new Promise((resolve) => void cluster.clock.schedule(cluster.clock.now() + LIMIT_MS - 20, resolve))
@@ -101,7 +101,7 @@ describe('a leader whose apply hangs', () => {
 })
 
 describe('calls that wait for an apply', () => {
-  test('a call that times out before the stall limit names the running apply in its error', async () => {
+  test('a call that times out during a slow apply names the entry being applied in its error, even before any stall warning', async () => {
     const { leader, clock } = await begin()
     hang(leader)
     const proposed = errorOf(leader.propose(bytes(SLOW), { timeoutMs: LIMIT_MS - 100 }))

@@ -59,16 +59,19 @@ describe('a node that restarts without its peers', () => {
     ['an entry beyond its log', { index: 5, term: 1 }, []],
     ['of another term', { index: 4, term: 2 }, []],
     ['not an integer', { index: 2.5, term: 1 }, []],
-  ])('a restarted node whose stored commit position is %s (%o) applies %o', async (_, claims, values) => {
-    const { server, logStore } = await written()
-    await server.node.stop()
-    logStore.claims = claims
-    const next = await restartWithoutPeers(logStore)
-    await next.clock.run(10)
-    expect(next.machine.values).toEqual(values)
-  })
+  ])(
+    'a node restarted without peers, whose stored commit position is %s (%o), applies the commands %o',
+    async (_, claims, values) => {
+      const { server, logStore } = await written()
+      await server.node.stop()
+      logStore.claims = claims
+      const next = await restartWithoutPeers(logStore)
+      await next.clock.run(10)
+      expect(next.machine.values).toEqual(values)
+    },
+  )
 
-  test('a restarted node applies nothing without a leader if its store has no noteCommitted', async () => {
+  test('a restarted node applies nothing until it has a leader if its store lacks the optional noteCommitted method', async () => {
     const { server, logStore } = await written()
     await server.node.stop()
     const next = await restartWithoutPeers(Object.assign(logStore, { noteCommitted: undefined }))
@@ -89,7 +92,7 @@ describe('a node that restarts without its peers', () => {
 })
 
 describe('a node that rejoins a cluster that has lost committed entries', () => {
-  test('a node stops at a snapshot that contradicts its committed log, and installs it after the next restart', async () => {
+  test('a node fails on receiving a snapshot that contradicts its committed entries, and installs that snapshot after a restart', async () => {
     const cluster = new TestCluster({ options: { snapshot: { trailingEntries: 0 } } })
     onTestFinished(() => cluster.stop())
     const disks = { a: memoryStorage(), b: memoryStorage(), c: memoryStorage() }

@@ -36,7 +36,7 @@ describe('EntryCache', () => {
     expect([cache.firstIndex, cache.lastIndex, cache.sizeBytes]).toEqual([8, 10, 138 * 3])
   })
 
-  test('EntryCache.trim applies a lower limit to durable entries that are no longer needed', () => {
+  test('EntryCache.trim uses a smaller size limit for durable entries that are already applied and replicated', () => {
     const cache = new EntryCache(138 * 8, 138 * 2)
     cache.append(run(1, 8))
     cache.trim(8, 3)

@@ -8,7 +8,7 @@ const run = (first: number, last: number, sizeBytes: number) =>
   })
 
 describe('LogBudget', () => {
-  test('LogBudget counts queued bytes, plus unapplied bytes on a leader, and has no limit when empty (H34)', () => {
+  test('LogBudget counts queued proposals, plus unapplied entries on a leader, and admits any size when nothing is counted (H34)', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 100 } })
     expect(budget.proposableBytes(true)).toBe(Number.POSITIVE_INFINITY)
     budget.addWaiting(30)
@@ -24,7 +24,7 @@ describe('LogBudget', () => {
     expect(budget.usedBytes(true)).toBe(0)
   })
 
-  test('LogBudget stops counting a batch whose unapplied part was truncated', () => {
+  test('LogBudget releases the bytes of a partly applied batch of entries when the rest of that batch is truncated', () => {
     const budget = new LogBudget({ limits: { uncommittedBytes: 256 } })
     budget.append(run(23, 31, 26))
     budget.persisted(31)

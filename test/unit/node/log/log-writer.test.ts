@@ -59,7 +59,7 @@ describe('LogWriter', () => {
     ])
   })
 
-  test('LogWriter splits batches at 1 MiB, keeps their order, and releases responses with their batch (H16)', async () => {
+  test('LogWriter splits writes into ordered batches at 1 MiB, and sends each response once its batch is durable (H16)', async () => {
     const { store, writer, durable, released } = await makeWriter()
     const large = (first: number, last: number) => {
       return run(first, last).map((entry) => ({ ...entry, data: new Uint8Array(300 * 1024) }))
@@ -158,7 +158,7 @@ describe('LogWriter', () => {
     expect(released.at(-1)).toBe('nothing under way')
   })
 
-  test("a test harness can override LogWriter's rule for holding responses", async () => {
+  test('a test can override the rule by which LogWriter delays responses until earlier writes are durable', async () => {
     const { writer, released } = await makeWriter(({ writes }) => writes)
     writer.write(output({ vote: 'b' }))
     writer.write(output({ answers: ['too early'] }))
@@ -190,7 +190,7 @@ describe('LogWriter', () => {
     expect([store.writes.length, failures.length]).toEqual([1, 1])
   })
 
-  test('LogWriter starts the next write after reporting the previous one, batching the outputs that the report causes', async () => {
+  test('LogWriter reports a completed write before starting the next, so appends triggered by the report share one write', async () => {
     const { store, runtime, writer } = await makeWriter()
     runtime.push = (item) => {
       if (item.type !== 'persisted' || item.index !== 1) return

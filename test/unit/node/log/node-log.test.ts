@@ -8,7 +8,7 @@ import { FakeRuntime } from '../../../support/fake-runtime.js'
 test.each([
   ['write', (log: NodeLog) => void log.reset({ index: 1, term: 1 })],
   ['compaction', (log: NodeLog) => log.compact(1)],
-])('NodeLog is not idle during a %s', async (_what, use) => {
+])('NodeLog.idle() does not resolve while a %s is using the log store', async (_what, use) => {
   const store = new TestLogStore()
   await store.open()
   store.isHeld = true

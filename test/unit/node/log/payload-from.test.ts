@@ -17,7 +17,7 @@ function cacheOf(first: number, last: number): EntryCache {
 describe('payloadFrom', () => {
   const log = { firstIndex: 1, lastIndex: 10, sizeBytes: null }
 
-  test('payloadFrom is exact for a few cached entries', () => {
+  test('payloadFrom returns the exact payload size from an index onward when that range is a few cached entries', () => {
     const cache = cacheOf(1, 10)
     expect([8, 10, 11].map((first) => payloadFrom(first, cache, log))).toEqual([27, 10, 0])
   })
@@ -29,7 +29,7 @@ describe('payloadFrom', () => {
     expect(Math.abs(bytes - exact)).toBeLessThan(exact / 50)
   })
 
-  test('payloadFrom uses the average entry size on disk for entries that are not cached', () => {
+  test('payloadFrom estimates the payload size of uncached entries from the average entry size on disk', () => {
     const cache = cacheOf(10, 10)
     expect(payloadFrom(8, cache, { ...log, sizeBytes: 1_000 })).toBe(210)
     expect(payloadFrom(8, cache, log)).toBe(30)

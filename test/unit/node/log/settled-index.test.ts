@@ -10,7 +10,7 @@ function withPeers(role: string, mode: string, matches: readonly number[]): Core
 }
 
 describe('settledIndex', () => {
-  test('settledIndex is the applied index on a node that replicates to no peer', () => {
+  test('settledIndex (the last entry that the cache no longer needs) is the applied index on a node that is not replicating', () => {
     expect(settledIndex(state('follower', 3), 9, 1)).toBe(9)
   })
 
@@ -19,13 +19,13 @@ describe('settledIndex', () => {
     expect(settledIndex(state('leader', 8, 12), 7, 3)).toBe(7)
   })
 
-  test('settledIndex is 0 while a peer catches up from the store, so that the peer can reach the cached entries', () => {
+  test('settledIndex is 0 while a peer catches up from disk, so that the cache keeps its entries until the peer reaches them', () => {
     expect(settledIndex(state('leader', 8, 5), 9, 6)).toBe(5)
     expect(settledIndex(state('leader', 8, 5), 9, 7)).toBe(0)
   })
 
   test.each(['probe', 'snapshot'])(
-    'settledIndex ignores a peer in state %s that needs entries older than the cache',
+    'settledIndex (the last entry that the cache no longer needs) ignores a peer in state %s that is behind the cache',
     (mode) => {
       expect(settledIndex(withPeers('leader', mode, [8, 5]), 9, 7)).toBe(8)
     },

@@ -86,7 +86,7 @@ describe('a leader whose disk hangs', () => {
       /remains the leader, because no other node can take over: it hears no voter .*, or no quorum without itself\.$/,
     ],
   ])(
-    'a leader with a hung disk stays leader, warns and explains why when the voters are %j',
+    'a leader with a hung disk and no possible successor keeps leading, logs a warning and explains why (voters %j)',
     async (ids, explanation) => {
       const { leader, clock } = await begin({ ids })
       void hang(leader)

@@ -66,7 +66,7 @@ describe('isDueBySize', () => {
     { policy: { everyBytes: 100 }, since: { entries: 1, bytes: 100 }, due: true },
     { policy: { everyBytes: 100 }, since: { entries: 10_000, bytes: 99 }, due: false },
   ])(
-    'with the explicit policy $policy, isDueBySize is $due after $since, regardless of state size',
+    'with the snapshot policy $policy and log growth of $since, isDueBySize returns $due, regardless of state size',
     ({ policy, since, due }) => {
       expect(isDueBySize(resolveSnapshotPolicy(policy), { ...since, snapshotBytes: 1024 * MIB, ms: 0 })).toBe(due)
     },

@@ -84,7 +84,7 @@ describe('AddressBook', () => {
     expect([32_000, 40_000].map(addressAt)).toEqual(['new:1', 'new:1'])
   })
 
-  test("a node keeps a peer's address once a heartbeat echoes its boot number (the core's, not the store's bootCount)", () => {
+  test("a node keeps using a peer's address once a heartbeat from that peer shows that the node's messages arrive there", () => {
     const clock = new TestClock()
     const dialled: (string | undefined)[] = []
     const transport = { ...NO_TRANSPORT, send: (to: Destination) => void dialled.push(to.address) }

@@ -43,7 +43,7 @@ test('a node that knows it was removed does not announce itself', async () => {
   expect(await restart({}, (cluster) => cluster.leader.removeMember('b'))).toEqual([])
 })
 
-test('a node that may be a clone does not announce itself, but one that knows it has moved does (H19)', async () => {
+test('a restarted node does not announce itself while a clone may be running at its old address, but does if none is (H19)', async () => {
   const answersAt = async () => false
   expect(await restart({ answersAt, whoIsAt: () => new Promise(() => {}) })).toEqual([])
   expect(await restart({ answersAt, whoIsAt: () => Promise.reject(new Error('nobody')) })).toEqual(VOTERS)

@@ -59,7 +59,7 @@ describe('Bootstrap.explanation', () => {
     ])
   })
 
-  test('the bootstrap explanation names a bootstrapping node that was started without the list', () => {
+  test('a node waiting for bootstrap explains that the node which should create the cluster has no bootstrap list', () => {
     const { founding, up } = createBootstrap('b')
     founding.begin()
     up('c')
@@ -69,7 +69,7 @@ describe('Bootstrap.explanation', () => {
     )
   })
 
-  test('the bootstrap explanation does not suggest a lost disk when another node merely joined first', () => {
+  test('a node waiting for bootstrap does not suggest that its disk was lost merely because another node joined first', () => {
     const { founding, up } = createBootstrap('b')
     founding.begin()
     up('a')
@@ -79,7 +79,7 @@ describe('Bootstrap.explanation', () => {
     expect(founding.explanation).toMatch(/its disk was lost/)
   })
 
-  test('a node does not bootstrap when an unlisted peer already belongs to the cluster, and names that peer', () => {
+  test('a node does not bootstrap if a peer outside its bootstrap list already belongs to the cluster, and names that peer', () => {
     const { founding, founded, up } = createBootstrap('a')
     founding.begin()
     up('later', 'first')
@@ -91,7 +91,7 @@ describe('Bootstrap.explanation', () => {
     )
   })
 
-  test('a node that missed the bootstrap waits to be added; one that has joined or has no list explains nothing', () => {
+  test('a node that missed the bootstrap reports that it waits to be added, unless it has joined or has no bootstrap list', () => {
     const late = createBootstrap('a')
     late.founding.begin()
     late.up('b', 'first')
@@ -123,7 +123,7 @@ describe('the bootstrapping node', () => {
     ])
   })
 
-  test('only the voter with the smallest id bootstraps, and not before begin() or after close()', () => {
+  test('only the voter with the smallest id creates the cluster, and only between Bootstrap.begin() and Bootstrap.close()', () => {
     for (const id of ['b', 'c']) {
       const { founding, founded, up } = createBootstrap(id)
       founding.begin()
@@ -183,7 +183,7 @@ describe('Bootstrap.visibleEvents', () => {
     return output
   }
 
-  test('the bootstrap explanation mentions a lost disk only after a member was refused for an empty store', () => {
+  test("the bootstrapping node's status suggests a lost disk only after it has refused a member whose store was empty", () => {
     const { founding, state, runtime } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.explanation).not.toMatch(/disk/)
@@ -202,7 +202,7 @@ describe('Bootstrap.visibleEvents', () => {
     expect([2, 3, 4].map(isFirstAt)).toEqual([true, true, false])
   })
 
-  test('leader events are withheld until all initial members have joined, then emitted once', () => {
+  test("during bootstrap, the 'leader' event is delayed until all initial members have joined, and is then emitted once", () => {
     const { founding, state } = createBootstrap('a')
     state.log.configurations.push({ index: 1, configuration: alone })
     expect(founding.isInProgress).toBe(true)

@@ -47,7 +47,7 @@ describe('a second process of a peer', () => {
     expect(b(8)).toBe('b')
   })
 
-  test("a peer's new process is accepted after the old one ignores a probe for half an election timeout", async () => {
+  test("a second process with a peer's identity is accepted once the first has not answered for half an election timeout", async () => {
     const { clock, b, asked } = createNodeWithPeer()
     expect(() => b(8)).toThrow(REFUSED)
     await clock.run(TIMEOUT_MS / 2 - 1)
@@ -58,7 +58,7 @@ describe('a second process of a peer', () => {
   })
 
   test.each(['message', 'hello'])(
-    "after a %s from a peer's old process, the new one is refused until the old one disconnects",
+    "if a peer's first process still sends a %s, a second process with its identity is refused until the first disconnects",
     async (sign) => {
       const { clock, local, b } = createNodeWithPeer()
       expect(() => b(8)).toThrow(REFUSED)
@@ -121,7 +121,7 @@ describe("a hello with this node's own store id", () => {
     expect(() => greet({ auth, nodeId: 'c' })).toThrow(/has the store of 'a'/)
   })
 
-  test('a node accepts its own hello only while the startup clone check is waiting', () => {
+  test('a node accepts a handshake from itself only at startup, while it checks whether a clone of it is running', () => {
     const { runtime, check, greet } = createNodeWithPeer()
     expect(() => greet({})).toThrow(/calls itself/)
     void check.ask(runtime.configuration)
@@ -130,7 +130,7 @@ describe("a hello with this node's own store id", () => {
     expect(() => greet({})).toThrow(expect.objectContaining({ code: 'RAFT_TIMEOUT' }))
   })
 
-  test('the clone check is skipped if the node listens at its configured address or is not a member', () => {
+  test('a starting node does not check for a clone of itself if it listens at its configured address or is not a member', () => {
     expect(createNodeWithPeer({ address: 'a:1' }).check.ask(voters('a', 'b'))).toBeNull()
     expect(createNodeWithPeer().check.ask(voters('b'))).toBeNull()
   })

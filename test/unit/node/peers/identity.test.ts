@@ -100,13 +100,13 @@ describe('Identity.accept (H47, H49)', () => {
 })
 
 describe('Identity.accept: bootstrap nonces and store ids', () => {
-  test('a peer from another bootstrap of the same cluster is refused, with both nonces in the error (H120)', () => {
+  test('a peer from a separate bootstrap with the same cluster id is refused, with both bootstrap ids in the error (H120)', () => {
     const refused = refusal(identityOf(memberIdentity), { ...member, nonce: 'second' })
     expect(refused?.code).toBe('RAFT_IDENTITY')
     expect(refused?.message).toMatch(/bootstrap id 'second' of cluster 'blue' and 'a' has 'first'.*must be wiped/)
   })
 
-  test('a nonce that was only offered for a bootstrap does not cause a refusal', () => {
+  test('differing bootstrap ids do not fail the handshake while one node has only proposed its id and has no cluster yet', () => {
     const own = identityOf(memberIdentity)
     expect(hears(own, { ...hello, nonce: 'its own' })).toBe('b')
     expect(hears(identityOf(bootstrappingIdentity), member)).toBe('b')
@@ -126,7 +126,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(hears(unbound, { ...hello, storeId: 'any' })).toBe('b')
   })
 
-  test('a member with the same nonce but another store is accepted, since it may have been re-added (H122)', () => {
+  test('a member with the right bootstrap id but another store id is accepted, since it may have been re-added (H122)', () => {
     const own = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     expect(hears(own, { ...member, storeId: 'new' })).toBe('b')
     expect(own.hasOtherStore('b')).toBe(true)
@@ -137,7 +137,7 @@ describe('Identity.accept: bootstrap nonces and store ids', () => {
     expect(own.hasOtherStore('c')).toBe(false)
   })
 
-  test("a member's old store is refused once its replacement store has connected", () => {
+  test('a member that connects with its old store is refused once it has connected with the store that replaced it', () => {
     const [older, newer] = ['00000000000aold', '00000000000bnew']
     const inForce = {
       ...voters('a', 'b'),
@@ -189,14 +189,14 @@ describe('adoptFrom', () => {
     expect(decodeHello(own.hello)).toMatchObject({ clusterId: 'blue', nonce: 'first', bootstrapDigest: '' })
   })
 
-  test('adoptFrom adopts the nonce that the bootstrapping node offered while its store was empty', () => {
+  test('a joining node adopts the bootstrap id that the bootstrapping node proposed before it created the cluster', () => {
     const own = listed()
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
     expect(own.isFounded).toBe(false)
     expect(own.adoptFrom('0')?.nonce).toBe('offered')
   })
 
-  test("adoptFrom uses the bootstrapping node's offered nonce if the leader's hello predates the cluster", () => {
+  test("a joining node adopts the bootstrapping node's proposed bootstrap id if its handshake with the leader carried none", () => {
     const own = listed()
     hears(own, said({}))
     hears(own, said({ nodeId: '0', storeId: 'store-0', nonce: 'offered' }))
@@ -231,13 +231,13 @@ describe('isFromOtherCluster', () => {
 describe('isFromOtherCluster for a peer that offers its own bootstrap nonce (H49)', () => {
   const offers = { ...hello, nonce: 'its own', storeId: 'store-b' }
 
-  test('a peer that offers its own nonce counts as from another cluster, since it may lead one by now', () => {
+  test('a non-member that proposed its own bootstrap id counts as part of another cluster, since it may have created one since', () => {
     const own = identityOf(memberIdentity, { inForce: voters('a') })
     hears(own, offers)
     expect(own.isFromOtherCluster('b', false)).toBe(true)
   })
 
-  test('a peer that offers a nonce is not foreign if it is a member, or this node has no cluster or adopted the nonce', () => {
+  test('a peer proposing a bootstrap id is not from another cluster if it is a member, or this node has no cluster or took that id', () => {
     const member = identityOf(memberIdentity, { inForce: voters('a', 'b') })
     hears(member, offers)
     expect(member.isFromOtherCluster('b', false)).toBe(false)
@@ -261,12 +261,12 @@ describe('isSeenAsForeign', () => {
     return [before, own.isSeenAsForeign]
   }
 
-  test('isTakenForStranger is true for a wiped bootstrapping node that rejoins, until the members know its store', () => {
+  test('a wiped bootstrapping node that rejoins knows that peers see it as another cluster until its new store is recorded', () => {
     expect(joins(bootstrappingIdentity, 'b')).toEqual([false, true])
     expect(joins(bootstrappingIdentity, 'a', 'b')).toEqual([false, false])
   })
 
-  test('isTakenForStranger is false for a node that offered no nonce or completed its own bootstrap', () => {
+  test('isSeenAsForeign is false for a node that never proposed a bootstrap id, or that created the cluster itself', () => {
     expect(joins(waitingIdentity, 'b')).toEqual([false, false])
     const own = identityOf(bootstrappingIdentity, { inForce: voters('b') })
     own.founded()
@@ -275,7 +275,7 @@ describe('isSeenAsForeign', () => {
 })
 
 describe('Identity.founded', () => {
-  test('Identity.founded() commits to the offered nonce, after which other nonces are refused', () => {
+  test('Identity.founded() makes the proposed bootstrap id final, after which peers with another bootstrap id are refused', () => {
     const own = identityOf(bootstrappingIdentity)
     expect(own.isFounded).toBe(false)
     expect(own.founded()).toEqual({ ...bootstrappingIdentity, bootstrapDigest: '' })
@@ -285,7 +285,7 @@ describe('Identity.founded', () => {
 })
 
 describe('lastHelloOf', () => {
-  test('lastHelloOf remembers 1024 peers and evicts the least recently heard', () => {
+  test('Identity.heardOf remembers the handshakes of 1024 peers, and evicts the peer heard from least recently', () => {
     const own = identityOf(memberIdentity)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
     for (let number = 1; number <= 1_023; number++) hear(number)

@@ -53,7 +53,7 @@ describe('Inbound.receive', () => {
     expect(pushed).toEqual([])
   })
 
-  test("a node adopts a leader's cluster before delivering its messages, and drops them if it names no cluster", () => {
+  test("a joining node adopts the leader's cluster id before handling its messages, and drops them if that id is unknown", () => {
     const mute = createInbound({ isFounded: false })
     mute.local.receive('b', heartbeat)
     expect([mute.pushed, mute.adopted]).toEqual([[], []])

@@ -35,7 +35,7 @@ describe('Outbound with a lagging peer', () => {
     ])
   })
 
-  test('Outbound discards merged ranges when the core restarts replication within them', async () => {
+  test('Outbound discards entries queued for a peer when the core restarts replication from an index among them', async () => {
     const { outbound, state, spans, acknowledge } = await leader({}, 20)
     state.progress.get('b')!.state = 'replicate'
     for (let index = 1; index <= 6; index++) outbound.send([{ to: 'b', message: range(index, index) }])

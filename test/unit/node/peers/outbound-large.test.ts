@@ -24,12 +24,15 @@ describe('Outbound', () => {
     [CHEAP_BYTES - 1, [20, 21, 21]],
     [CHEAP_BYTES, [20, 21, 21]],
     [CHEAP_BYTES + 1, QUESTION],
-  ])('a probe includes an entry of %d bytes only if it is within CHEAP_BYTES', async (sizeBytes, sent) => {
-    const { send } = await leaderWith(sizeBytes)
-    expect(send('probe', 21, 21)).toEqual([sent])
-  })
+  ])(
+    'a probe to a follower carries an entry only if its size is at most CHEAP_BYTES (entry of %d bytes)',
+    async (sizeBytes, sent) => {
+      const { send } = await leaderWith(sizeBytes)
+      expect(send('probe', 21, 21)).toEqual([sent])
+    },
+  )
 
-  test('Outbound resends large entries only when a later probe is acknowledged and they are not', async () => {
+  test('Outbound resends large entries only after the peer has answered a later probe without acknowledging those entries', async () => {
     const { send } = await leaderWith(CHEAP_BYTES)
     send('replicate', 21, 22)
     expect(send('probe', 21, 22)).toEqual([QUESTION])
@@ -40,7 +43,7 @@ describe('Outbound', () => {
   })
 
   test.each([23, 20])(
-    'Outbound skips large entries still in flight when one is acknowledged after a probe up to index %d',
+    'Outbound does not resend large in-flight entries if the peer acknowledges the first of them after a probe (to index %d)',
     async (last) => {
       const { send, acknowledge } = await leaderWith(2 * CHEAP_BYTES)
       send('replicate', 21, 22)

@@ -113,7 +113,7 @@ describe('Outbound', () => {
     ])
   })
 
-  test('Outbound keeps one message of store reads in flight to a nearby peer, and more to a distant one', async () => {
+  test('when sending entries read from disk, Outbound keeps one message in flight to a nearby peer, and more to a distant one', async () => {
     for (const { answerMs, onTheirWay } of [
       { answerMs: 24, onTheirWay: 1 },
       { answerMs: 60, onTheirWay: 3 },
@@ -135,7 +135,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('possibly lost messages do not block a probe whose entries are read from the store', async () => {
+  test('Outbound sends a probe with entries read from disk even while earlier messages to that peer are unacknowledged', async () => {
     const { outbound, state, spans } = await leader({ appendBytes: 20 }, 20)
     const progress = state.progress.get('b')!
     progress.state = 'replicate'
@@ -150,7 +150,7 @@ describe('Outbound', () => {
     }
   })
 
-  test('possibly lost messages do not block a later probe, which still respects inflightBytes', async () => {
+  test('Outbound sends a probe even while earlier messages are unacknowledged, and limits that probe to inflightBytes', async () => {
     const { outbound, state, spans } = await leader({ inflightBytes: 40, appendBytes: 20 })
     state.progress.get('b')!.state = 'replicate'
     outbound.send([{ to: 'b', message: range(1, 8) }])
@@ -237,7 +237,7 @@ describe('Outbound', () => {
     expect(dropped).toEqual([])
   })
 
-  test('Outbound silently drops entries read for an earlier leadership or peer progress (H98, H128)', async () => {
+  test("Outbound drops entries read from disk if the node's role or term changed, or the peer was removed, meanwhile (H98, H128)", async () => {
     for (const change of [
       (state: CoreState) => void (state.role = 'follower'),
       (state: CoreState) => void (state.currentTerm = 6),

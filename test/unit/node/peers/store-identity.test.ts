@@ -43,7 +43,7 @@ describe('nextBootCount', () => {
     ['on a restart within a second', storeId, madeAtMs + 60_999],
     ['when the clock went back', storeId, madeAtMs - 3_600_000],
     ['when the store id has no creation time', 'of-a-user', madeAtMs],
-  ])('nextBootCount increments by one %s', (_, id, wallMs) => {
+  ])('nextBootCount returns the stored boot count plus one %s', (_, id, wallMs) => {
     expect(nextBootCount({ storeId: id, bootCount: 60 }, wallMs)).toBe(61)
   })
 })
@@ -58,7 +58,7 @@ describe('identityAtStart with an empty store', () => {
     expect(first.storeId).not.toBe(identityAtStart(options(), empty).storeId)
   })
 
-  test("identityAtStart generates a nonce only on the bootstrapping node, and records the bootstrap list's digest", () => {
+  test('identityAtStart generates a bootstrap id only on the node that creates the cluster, and stores a hash of the member list', () => {
     const asFounder = identityAtStart(options(), empty)
     expect(asFounder).toMatchObject({ bootstrapDigest: digestOf('a', 'b'), clusterId: digestOf('a', 'b') })
     expect(asFounder.nonce).toMatch(/^[0-9a-f]{32}$/)
@@ -71,7 +71,7 @@ describe('identityAtStart with an empty store', () => {
     expect(identityAtStart(options({ clusterId: 'blue' }), empty).clusterId).toBe('blue')
   })
 
-  test('identityAtStart accepts a changed bootstrap list, and bootstrapping node, until the bootstrap begins', () => {
+  test('identityAtStart accepts a changed bootstrap list until bootstrap begins, even if another node now creates the cluster', () => {
     const begun = { identity: { ...bootstrappingIdentity, clusterId: digestOf('a', 'b') }, configuration: null }
     const same = identityAtStart(options(), begun)
     expect(same).toEqual({ ...begun.identity, bootCount: 5 })

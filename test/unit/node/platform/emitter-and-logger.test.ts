@@ -86,7 +86,7 @@ describe('untrusted text', () => {
 })
 
 describe('LogThrottle', () => {
-  test('LogThrottle allows each kind of message once per interval, and limits the kinds it tracks', () => {
+  test('LogThrottle lets each log message key through once per interval, and tracks a bounded number of keys', () => {
     const clock = new TestClock(0)
     const throttle = new LogThrottle(clock)
     expect([throttle.allows('a'), throttle.allows('a'), throttle.allows('b')]).toEqual([true, false, true])

@@ -67,7 +67,7 @@ describe('wakingClock', () => {
     }
   })
 
-  test('wakingClock adds the smaller of the uptime gain and the wall clock gain after a suspend', () => {
+  test('after a system suspend, wakingClock advances by the suspend time from the uptime or the wall clock, whichever is less', () => {
     const ahead = new Machine()
     ahead.sleep(HOUR)
     ahead.wallMs += HOUR

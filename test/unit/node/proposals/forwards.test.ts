@@ -49,13 +49,13 @@ function follower(maxMessageBytes = 1_000_000) {
 }
 
 describe('forwarded proposals', () => {
-  test('a follower batches the proposals of one turn into as few forwards as the message size allows', async () => {
+  test('a follower forwards the proposals of one event loop turn in as few messages as the size limit allows', async () => {
     const { propose, forwardAll } = follower(96 + 3 * (32 + 10))
     for (let call = 0; call < 7; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(3)
   })
 
-  test('a follower holds back forwards while the leader takes it for a node of another cluster, then sends them', () => {
+  test('a follower delays forwarding proposals for as long as the leader regards it as a node of another cluster', () => {
     const { peers, pushed, proposals, propose, forwardAll } = follower()
     peers.isSeenAsForeign = true
     void propose(bytes(1))
@@ -69,7 +69,7 @@ describe('forwarded proposals', () => {
     expect(forwardAll()).toBe(1)
   })
 
-  test('a follower has at most FORWARD_WINDOW forwards in flight', async () => {
+  test('a follower has at most FORWARD_WINDOW messages with forwarded proposals in flight', async () => {
     const { proposals, propose, forwardAll } = follower(96 + 32 + 10)
     for (let call = 0; call < FORWARD_WINDOW + 1; call++) void propose(new Uint8Array(10))
     expect(forwardAll()).toBe(FORWARD_WINDOW)
@@ -92,7 +92,7 @@ describe('forwarded proposals', () => {
     ])
   })
 
-  test('a forward applied before its response arrives resolves, or is rejected if another term took its index (H116)', async () => {
+  test("if the leader's response arrives after the apply, a forwarded proposal resolves, or fails if it was overwritten (H116)", async () => {
     const { proposals, propose, forwardAll, apply } = follower()
     const calls = [propose(bytes(1)), propose(bytes(2))]
     forwardAll()
@@ -103,7 +103,7 @@ describe('forwarded proposals', () => {
     expect(await errorOf(calls[1]!)).toMatchObject({ code: 'RAFT_LEADERSHIP_LOST', outcome: 'rejected' })
   })
 
-  test("a forward has outcome 'unknown' once its result is older than the last APPLIED_RESULTS entries", async () => {
+  test("a forwarded proposal has outcome 'unknown' if APPLIED_RESULTS later entries are applied before the leader's response", async () => {
     for (const [firstIndex, isKept] of [
       [2, true],
       [1, false],
@@ -118,7 +118,7 @@ describe('forwarded proposals', () => {
     }
   })
 
-  test('a forward releases its bytes and its slot whether it is refused, applied, timed out or lost', async () => {
+  test("a forwarded proposal stops counting against the follower's limits whether it is refused, applied, timed out or lost", async () => {
     const { proposals, budget, propose, forwardAll, clock, state, apply } = follower()
     const refused = propose(bytes(1))
     forwardAll()
@@ -143,7 +143,7 @@ describe('forwarded proposals', () => {
 })
 
 describe('a forward from a previous term', () => {
-  test("a forward from a previous term waits one heartbeat interval for the old leader's response", async () => {
+  test("after a term change, a forwarded proposal waits one heartbeat interval for the old leader's response before it fails", async () => {
     const { proposals, propose, forwardAll, clock, state, apply } = follower()
     const taken = propose(bytes(1))
     forwardAll()
@@ -168,7 +168,7 @@ describe('a forward from a previous term', () => {
 })
 
 describe('a refused forward', () => {
-  test('a refused forward fails instead of being retried if a later one already went to a new leader', async () => {
+  test('a proposal refused by the old leader fails instead of being retried if a later proposal already went to the new leader', async () => {
     const { proposals, propose, forwardAll, state } = follower()
     const first = propose(bytes(1))
     forwardAll()
@@ -182,7 +182,7 @@ describe('a refused forward', () => {
     expect(forwardAll(2)).toBe(1)
   })
 
-  test('a refused forward waits at most MAX_WAIT_INTERVALS heartbeat intervals for the response to a later one', async () => {
+  test('a refused forwarded proposal fails if a later one is still unanswered after MAX_WAIT_INTERVALS heartbeat intervals', async () => {
     const { proposals, propose, forwardAll, clock } = follower()
     const first = propose(bytes(1))
     forwardAll()

@@ -50,7 +50,7 @@ function createTracedLeader() {
 }
 
 describe('ProposalTraces', () => {
-  it('a raft.replicate span ends when its member acknowledges, even while newer spans are being opened', () => {
+  it('a raft.replicate trace span ends when the follower acknowledges the entry, even while newer spans are being opened', () => {
     const { now, open, propose } = createTracedLeader()
     propose()
     propose()

@@ -71,7 +71,7 @@ describe('SessionTable', () => {
     expect(log.ran).toEqual(['s/5', 's/9'])
   })
 
-  it('an acknowledgement also rules out lower sequence numbers that never ran', () => {
+  it('after a client acknowledges a sequence number, its session rejects lower ones, even those that never ran', () => {
     const log = new Log()
     log.open()
     log.command(1)
@@ -79,7 +79,7 @@ describe('SessionTable', () => {
     expect(log.command(4)).toEqual({ type: 'refused', reason: 'acknowledged' })
   })
 
-  it('a session expires when idle for longer than its TTL in log time, and runs nothing afterwards (H72)', () => {
+  it('a session expires when entry timestamps show it idle for longer than its TTL, and runs no command afterwards (H72)', () => {
     const log = new Log()
     log.open('s', 100)
     log.command(1)
@@ -102,7 +102,7 @@ describe('SessionTable', () => {
     expect(log.ran).toEqual(['s/1'])
   })
 
-  it('opening with openedAt resumes only that incarnation of a session, and never creates one', () => {
+  it('opening a session with openedAt only resumes the session that was opened at that index, and never creates one', () => {
     const log = new Log()
     log.open()
     expect(log.open('s', 100, 1)).toMatchObject({ type: 'opened', openedAt: 1 })
@@ -203,7 +203,7 @@ describe('SessionTable limits', () => {
     ])
   })
 
-  it('an expired session that is reopened keeps its position in the sweep order', () => {
+  it('reopening an expired session does not change the order in which sessions are checked for expiry', () => {
     const log = new Log()
     for (const id of ['a', 'b', 'c', 'd', 'e']) log.open(id, id === 'c' ? 10 : 10_000)
     const order = () => log.table.capture().map(({ id }) => id)

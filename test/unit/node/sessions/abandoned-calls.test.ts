@@ -46,7 +46,7 @@ describe.each([
   { fate: 'ran', lost: 'proposeResponse', ran: 1 },
   { fate: 'never reached the log', lost: 'proposeRequest', ran: 0 },
 ] as const)('after an abandoned call that $fate', ({ lost, ran }) => {
-  it('by default, an abandoned call makes a session reject commands at 1,024 cached responses, but keeps its outcome', async () => {
+  it('by default, a session keeps the outcome of an abandoned call, and rejects commands once 1,024 responses are cached', async () => {
     await openOnFollower({})
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS - ran)).toEqual([])
@@ -55,21 +55,21 @@ describe.each([
     expect(await again).toMatchObject(ran === 1 ? { result: 5 } : { outcome: 'rejected' })
   })
 
-  it('with forgetAbandonedCalls, a session runs more than 1,024 commands after an abandoned call', async () => {
+  it('with forgetAbandonedCalls, a call that the client gave up on does not limit the session to 1,024 further commands', async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     expect(await refusalsOf(MAX_ANSWERS + 1)).toEqual([])
     await cluster.expectTotal(5 * ran + MAX_ANSWERS + 1)
   })
 
-  it('with forgetAbandonedCalls, the error suggests no retry, but a retry before any later command succeeds', async () => {
+  it("with forgetAbandonedCalls, an abandoned call's error does not advise a retry, though an immediate retry still works", async () => {
     await openOnFollower(FORGETTING)
     expect((await abandon(lost)).message).not.toContain('propose it again')
     expect(await cluster.settled(session.propose(bytes(5), { sequence: 1 }))).toMatchObject({ result: 5 })
     await cluster.expectTotal(5)
   })
 
-  it("with forgetAbandonedCalls, a retry after a later command fails with outcome 'unknown'", async () => {
+  it("with forgetAbandonedCalls, retrying an abandoned call after a later command has run fails with outcome 'unknown'", async () => {
     await openOnFollower(FORGETTING)
     await abandon(lost)
     await cluster.settled(session.propose(bytes(1)))
@@ -80,7 +80,7 @@ describe.each([
 })
 
 describe('a session with forgetAbandonedCalls', () => {
-  it('a delayed copy of an abandoned call runs if it arrives before the next command', async () => {
+  it('a session command that the client gave up on still runs if its delayed message arrives before the next command', async () => {
     await openOnFollower(FORGETTING)
     await abandon('proposeRequest')
     deliver(lastForward())
@@ -88,7 +88,7 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(applied()).toEqual([5, 1])
   })
 
-  it('a delayed copy of an abandoned call never runs if it is appended after the next command', async () => {
+  it("a session command that the client gave up on never runs if it reaches the log after the session's next command", async () => {
     await openOnFollower({ ...FORGETTING, id: 's' })
     // The leader itself would refuse a late forward, so the copy comes from another node.
     const elsewhere = await cluster.open(cluster.leader, { id: 's' })
@@ -99,7 +99,7 @@ describe('a session with forgetAbandonedCalls', () => {
     expect(applied()).toEqual([1])
   })
 
-  it('forgetAbandonedCalls keeps the responses of calls that were batched with an abandoned one', async () => {
+  it('with forgetAbandonedCalls, calls that were batched with a timed-out call still get their cached responses', async () => {
     await openOnFollower(FORGETTING)
     cluster.network.isLost = ({ message }) => message.type === 'proposeResponse'
     const first = session.propose(bytes(1))
@@ -115,7 +115,7 @@ describe('a session with forgetAbandonedCalls', () => {
     await cluster.expectTotal(10 + MAX_ANSWERS + 1)
   })
 
-  it('forgetAbandonedCalls also acknowledges a call whose result could not be decoded', async () => {
+  it('with forgetAbandonedCalls, a session also releases the cached response of a call whose result could not be decoded', async () => {
     let decoded = 0
     const decode = (): number => {
       if (decoded++ === 0) throw new Error('boom')

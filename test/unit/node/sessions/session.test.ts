@@ -32,7 +32,7 @@ describe('session.propose', () => {
     await expectTotal(30)
   })
 
-  it('a session forwards the commands of one turn in one message, and each gets its own result', async () => {
+  it('a session on a follower forwards the commands of one event loop turn in one message, and each gets its own result', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -66,7 +66,7 @@ describe('session.propose', () => {
     await expectTotal(5)
   })
 
-  it('a session resends a lost forward within the same term', async () => {
+  it('a session on a follower resends a command that was lost on the way to the leader, without waiting for a new term', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -118,7 +118,7 @@ describe('session.propose', () => {
     expect(await failed).toMatchObject({ code: 'RAFT_NO_LEADER', outcome: 'rejected', retryable: true })
   })
 
-  it('a rejected session command is not sent with the commands that were queued next to it', async () => {
+  it('a session command that is aborted or times out while queued is left out of the batch that is sent later', async () => {
     await started()
     const [follower] = cluster.followers
     const session = await open(follower!)
@@ -255,7 +255,7 @@ describe('openSession', () => {
     await expectTotal(8)
   })
 
-  it('a resumed session does not acknowledge responses that only another client received', async () => {
+  it('a client that resumes a session does not release cached responses that only the previous client received', async () => {
     await started()
     const session = await open(cluster.leader, { id: 's' })
     const first = await cluster.settled(session.propose(bytes(7)))
@@ -278,7 +278,7 @@ describe('openSession', () => {
     expect(ids.size).toBe(6)
   })
 
-  it('a session expires by log time, and openSession with the same id then starts a new one', async () => {
+  it('a session expires after its TTL, and openSession with the same id then starts a new one', async () => {
     await started()
     const session = await open(cluster.leader, { id: 's', ttlMs: 1_000 })
     await cluster.settled(session.propose(bytes(1)))

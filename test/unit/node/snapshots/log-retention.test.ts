@@ -41,9 +41,12 @@ describe('LogRetention', () => {
     [10, 4, 4],
     [10, 25, 10],
     [Number.POSITIVE_INFINITY, 25, 25],
-  ])('with trailingEntries %d and %d small entries, LogRetention keeps %d', (trailingEntries, entryCount, trailing) => {
-    expect(kept({ policy: { trailingEntries }, entryCount, entryBytes: 1 }).trailing).toBe(trailing)
-  })
+  ])(
+    'with trailingEntries %d and a log of %d small entries, LogRetention keeps %d entries after a snapshot',
+    (trailingEntries, entryCount, trailing) => {
+      expect(kept({ policy: { trailingEntries }, entryCount, entryBytes: 1 }).trailing).toBe(trailing)
+    },
+  )
 
   test.each([
     [0, 0],
@@ -67,13 +70,13 @@ describe('LogRetention', () => {
     expect(kept({ ...scenario, policy: { trailingEntries: 10_001, trailingBytes: 8 * MIB } }).trailing).toBe(4)
   })
 
-  test('LogRetention keeps as many log bytes as a large snapshot has, and twice that for peers', () => {
+  test("after a large snapshot, LogRetention keeps as many log bytes as the snapshot's size, and twice that for lagging peers", () => {
     const scenario = { entryCount: 1_000, entryBytes: 16 * MIB, snapshotBytes: 480 * MIB }
     expect(kept(scenario)).toEqual({ trailing: 30, forPeers: 60 })
     expect(kept({ ...scenario, policy: { trailingBytes: 16 * MIB } }).trailing).toBe(1)
   })
 
-  test('LogRetention stays just under the byte limit for peers when entries are much smaller than the limit', () => {
+  test('LogRetention keeps just under MAX_BYTES_KEPT_FOR_PEERS for lagging peers when each entry is much smaller than that', () => {
     const { forPeers } = kept({ entryCount: 10_000, entryBytes: MAX_BYTES_KEPT_FOR_PEERS / 1_000 })
     expect(forPeers).toBeLessThanOrEqual(1_000)
     expect(forPeers).toBeGreaterThanOrEqual(1_000 - 1_000 / 60)
@@ -83,7 +86,7 @@ describe('LogRetention', () => {
     [90, 41],
     [91, 1],
   ])(
-    'LogRetention counts the entries from before startup as one block of %d bytes, and keeps %d entries',
+    'LogRetention keeps or drops the entries from before startup as a whole: if they take %d bytes, it keeps %d entries',
     (logBytes, trailing) => {
       const scenario = { policy: { trailingBytes: 100 }, entryCount: 1, entryBytes: 10 }
       expect(kept({ ...scenario, beginning: { snapshotIndex: 40, logBytes } }).trailing).toBe(trailing)

@@ -102,7 +102,7 @@ describe('restarting from a snapshot', () => {
     await server.node.stop()
   })
 
-  it("log time resumes from the snapshot's timestamp, even if the wall clock is earlier (H127)", async () => {
+  it("after a restart, entry timestamps continue from the snapshot's timestamp, even if the wall clock is earlier (H127)", async () => {
     const server = new SingleNodeServer({ snapshot: ALL })
     await put(server.snapshotStore, metaOf(5, 0), 1, 2)
     await server.start()

@@ -21,21 +21,21 @@ function pausesOf(entriesPerPiece: number, { pieces = 100, tookMs = 4 } = {}): n
 }
 
 describe('SnapshotPace', () => {
-  it('SnapshotPace pauses longer than it writes while entries are being applied', () => {
+  it('while entries are being applied, SnapshotPace pauses between snapshot chunks for longer than each took to write', () => {
     expect(new Set(pausesOf(10))).toEqual(new Set([8]))
   })
 
-  it('SnapshotPace does not pause on an idle node', () => {
+  it('SnapshotPace does not throttle the writing of a snapshot on an idle node', () => {
     expect(new Set(pausesOf(0))).toEqual(new Set([0]))
   })
 
-  it('SnapshotPace does not pause while the log grows at least half as fast as the snapshot', () => {
+  it('SnapshotPace does not throttle a snapshot while the log grows at least half as fast as the snapshot is written', () => {
     const entries = PIECE / 2 / (100 + 256)
     expect(new Set(pausesOf(Math.ceil(entries)))).toEqual(new Set([0]))
     expect(new Set(pausesOf(Math.floor(entries)))).toEqual(new Set([8]))
   })
 
-  it('SnapshotPace caps the pause after a stalled write', () => {
+  it('SnapshotPace limits the pause between snapshot chunks, even after a chunk that took very long to write', () => {
     expect(pausesOf(1, { pieces: 1, tookMs: 10_000 })).toEqual([20])
   })
 

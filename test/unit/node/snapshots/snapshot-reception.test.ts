@@ -73,7 +73,7 @@ describe('SnapshotReception', () => {
     expect(receiver.offsets).toEqual([1, 2, 1])
   })
 
-  it('SnapshotReception installs or discards a complete snapshot as the core decides', async () => {
+  it("SnapshotReception installs or discards a fully received snapshot, according to the Raft core's decision", async () => {
     for (const decision of ['install', 'discard'] as const) {
       const receiver = new Receiver()
       await receiver.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
@@ -87,7 +87,7 @@ describe('SnapshotReception', () => {
     }
   })
 
-  it("SnapshotReception keeps a complete snapshot on 'keep', and asks the core again at the next chunk", async () => {
+  it('SnapshotReception holds a received snapshot if the core postpones the install, and asks again at the next chunk', async () => {
     const receiver = new Receiver()
     await receiver.take(chunk(9, 1, 0), chunk(9, 1, 1), chunk(9, 1, 2))
     receiver.reception.decide('keep')

@@ -50,7 +50,7 @@ describe('a follower that needs compacted entries', () => {
     { distance: 'moderately far away', latencyMs: 13, window: 2 },
     { distance: 'far away', latencyMs: 40, window: WINDOW_CHUNKS },
   ])(
-    'the leader keeps $window one-byte chunks in flight to a follower that is $distance',
+    'with one-byte snapshot chunks, the leader keeps $window in flight to a follower that is $distance',
     async ({ latencyMs, window }) => {
       const cluster = await new SnapshotTransferCluster({ everyEntries: 25 }).start()
       const id = await cluster.compactPastFollower()

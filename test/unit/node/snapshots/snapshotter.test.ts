@@ -137,7 +137,7 @@ describe('takeSnapshot', () => {
 })
 
 describe('a snapshot in progress', () => {
-  it('a snapshot has the state as of its first pull, and applying continues while its chunks are read (H52)', async () => {
+  it('a snapshot captures the state when its first chunk is requested, and applying continues while the rest is read (H52)', async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1, 2)
     const { opened, open } = gate()
@@ -153,7 +153,7 @@ describe('a snapshot in progress', () => {
     await server.node.stop()
   })
 
-  it('an async snapshot() blocks the next apply until it resolves, and its first chunk is pulled in that turn', async () => {
+  it('an async snapshot() blocks applying until it resolves, and its first chunk is read before the next entry is applied', async () => {
     const server = await new SingleNodeServer({ snapshot: NEVER }).start()
     await server.propose(1)
     const { opened, open } = gate()
@@ -243,7 +243,7 @@ describe('the snapshot policy', () => {
     await server.node.stop()
   })
 
-  it('the default everyBytes triggers a snapshot when everyEntries is off, and it is retried without new writes', async () => {
+  it('with everyEntries off, the default everyBytes triggers a snapshot, and a failed one is retried without new writes', async () => {
     const server = await new SingleNodeServer({ snapshot: { everyEntries: Number.POSITIVE_INFINITY } }).start()
     server.machine.onSnapshot = () => raise('broken')
     const megabytes = Array.from({ length: 5 }, () => new Uint8Array(1024 * 1024))
