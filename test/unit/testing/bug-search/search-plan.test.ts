@@ -39,7 +39,7 @@ function run(
 
 const orders = { first: () => 0, last: (open: number) => open - 1, middle: (open: number) => open >> 1 }
 
-describe('HuntPlan', () => {
+describe('SearchPlan', () => {
   it.each(Object.keys(orders))(
     "SearchPlan reports each bug's lowest failing seed, whichever thread finishes first: %s",
     (order) => {

@@ -34,7 +34,7 @@ describe('CompactionChecker', () => {
     expect(violationOf(900)).toBe(null)
   })
 
-  it("CompactionChecker uses the peer's silence before the step, even if the step appends a configuration", () => {
+  it('CompactionChecker lets a leader compact entries that a silent peer needs, even if that step resets the quorum check timer', () => {
     expect(violationOf(700, 1_000)).toBe(null)
   })
 })

@@ -42,7 +42,7 @@ describe('StaleResponseChecker', () => {
     { term: 2, addedAt: 7, problem: 'an appendEntriesResponse of term 2 counted in term 3' },
     { term: 3, addedAt: 0, problem: 'an appendEntriesResponse of session 0, and b is in session 7 counted' },
   ])(
-    'StaleResponseChecker reports $problem when a response of term $term and session $addedAt is counted',
+    'StaleResponseChecker reports $problem when a leader in term 3, session 7 accepts an ack of term $term, session $addedAt',
     ({ problem, ...answer }) => {
       const watch = new StaleResponseChecker()
       watch.observe(leader(0), null)

@@ -126,7 +126,7 @@ describe('log compaction', () => {
     ['follower', 0, 'log-is-bounded'],
     ['leader', 0, null],
   ])(
-    'with a two-entry byte limit, a %s whose log begins after %d gets the violation %s (H86)',
+    'with trailing entries limited to the size of two, SnapshotChecker on a %s compacted up to index %d reports %s (H86)',
     (role, baseIndex, check) => {
       const invariants = ofCommands()
       const state = { role, installing: null, snapshotIndex: 3, compactableIndex: 1, log: { baseIndex } }

@@ -67,7 +67,7 @@ describe('replay', () => {
     expect(steps).toBeGreaterThan(50)
   })
 
-  it('a trace in which clients count replicas replays without diverging', async () => {
+  it("a trace that includes 'replicas' events, which ask how many nodes hold an entry, replays without diverging", async () => {
     const trace: string[] = []
     await runSeed(1n, { profile: 'sessions', onTrace: (line) => trace.push(line) })
     lineOf(trace, 'replicas')

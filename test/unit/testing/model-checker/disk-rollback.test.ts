@@ -37,7 +37,7 @@ describe('a rolled-back disk', () => {
     ])
   })
 
-  it('the model checker reports no violation when an entry lost in a disk rollback is committed only after the next election', () => {
+  it('the model checker reports no violation if an entry whose ack was lost in a disk rollback commits after the next election', () => {
     const model: Model = { ...ELECTED, maxTerm: 2, candidates: [2], oldDisks: [1], sendsEagerly: true }
     const { complete, violation } = new Search(model).run()
     expect(violation?.script).toBeUndefined()
