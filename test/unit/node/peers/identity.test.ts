@@ -284,7 +284,7 @@ describe('Identity.founded', () => {
   })
 })
 
-describe('lastHelloOf', () => {
+describe('Identity.heardOf', () => {
   test('Identity.heardOf remembers the handshakes of 1024 peers, and evicts the peer heard from least recently', () => {
     const own = identityOf(memberIdentity)
     const hear = (number: number) => hears(own, { ...member, nodeId: `n${number}`, storeId: `store-${number}` })
