@@ -5,9 +5,9 @@ import { createRequire } from 'node:module'
 import { RaftError } from '../../errors.js'
 import { refuse, show } from '../../option-checks.js'
 
-// If fast-check is not installed, its types become `any`. The directive below stops the user's compiler from rejecting
-// the whole subpath, and only its JSDoc form is preserved in the declaration files. All other modules import these
-// types from here.
+// If fast-check is not installed, its types become `any`. The ts-ignore directive below stops the user's compiler from
+// rejecting all of `helios-raft/testing` in that case. It is written as JSDoc, because only that form is preserved in
+// the declaration files. All other modules import fast-check's types from here.
 // eslint-disable-next-line @typescript-eslint/ban-ts-comment
 /** @ts-ignore */
 import type * as fastCheck from 'fast-check'

@@ -3,7 +3,10 @@ import { RaftError } from '../../errors.js'
 import { show } from '../../option-checks.js'
 import { MAX_SEED } from './prng.js'
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates a seed and returns it as a bigint.
+ * @throws RaftError RAFT_INVALID_OPTION if it is not a whole number from 0 to 2^64 - 1
+ */
 export function resolveSeed(seed: number | bigint): bigint {
   const isWhole = typeof seed === 'bigint' || Number.isSafeInteger(seed)
   const resolved = isWhole ? BigInt(seed) : -1n

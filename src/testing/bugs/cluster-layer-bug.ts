@@ -10,7 +10,7 @@ export interface ClusterLayerBug {
   readonly rules?: Partial<ClusterRules> | undefined
   /** Breaks the replicated state of each incarnation of a process, before its node starts. */
   readonly breakState?: ((state: ClusterState) => void) | undefined
-  /** Breaks the engine that underlies locks, roles and jobs. */
+  /** Injects a bug into a process's `Engine`, the component on which locks, roles and jobs are built. */
   readonly breakEngine?: ((engine: Engine) => void) | undefined
   /** Breaks the membership management of a process. Used in the `deployments` and `churn` profiles. */
   readonly breakProcess?: ((engine: Engine, members: Members) => void) | undefined

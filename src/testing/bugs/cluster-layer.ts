@@ -3,7 +3,10 @@
 import type { ClusterState } from '../../cluster/state/cluster-state.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** Applies `breakParts` to the parts of the state, and again after each snapshot restore. */
+/**
+ * Returns a hook that injects a bug by calling `breakParts` on the components of the replicated state: once
+ * immediately, and again after each snapshot restore.
+ */
 export function broken(breakParts: (parts: ClusterState['parts']) => void): (state: ClusterState) => void {
   return (state) => {
     breakParts(state.parts)

@@ -34,7 +34,8 @@ export const FORWARD_BUGS: BugTable = {
         const forward = received(event, 'proposeRequest')
         if (forward === null || state.role !== 'leader' || forward.term >= state.currentTerm) return event
         const origin = originOf(state, event)
-        // Sequence numbers from different terms are not comparable.
+        // Reset the highest sequence number accepted from the forwarding node, because numbers from different terms are
+        // not comparable.
         if (origin !== undefined) origin.highestAccepted = 0
         return withFields(event, 'proposeRequest', { term: state.currentTerm })
       },

@@ -12,8 +12,8 @@ export const IDENTITY_BUGS: BugTable = {
     description: 'a re-added node campaigns under a configuration that refers to its lost store',
     hazard: 'H19',
     profile: 'storage',
-    // The commit index learned from the leader would also stop the node from campaigning, unless it restarts at just
-    // the wrong moment, which is very rare.
+    // Also disable the check that a candidate holds the commit index it learned from the leader. That check would mask
+    // this bug, except in the very rare case that the node restarts at just the wrong moment.
     internals: { rules: { isOwnStore: () => true, holdsKnownCommit: () => true } },
   },
   'copy-speaks-first': {

@@ -1,5 +1,5 @@
 // Seeded bugs in leases (thesis §6.4.1). Each lets a new leader be elected while the old one still serves lease reads.
-// Bugs in which a restart loses a lease promise are in `restarts.ts`.
+// Bugs in which a restarted voter forgets its promise not to vote during the leader's lease are in `restarts.ts`.
 import type { BugTable } from './seeded-bug.js'
 import { received, tampered, withFields } from './tampered-core.js'
 

@@ -10,7 +10,8 @@ export const LOG_FILE_BUGS: BugTable = {
     'H81',
     'corruption in the middle of a segment is mistaken for a torn write, and everything after it is truncated',
     (files) => ({
-      // Hide the high-water mark file, which would reveal the truncation.
+      // Hide the file that records how far the log was written, because the store would use it to detect the
+      // truncation.
       names: async () => (await files.names()).filter((name) => name !== 'reached'),
       open: async (name) => cutAtDamage(await files.open(name)),
     }),

@@ -1,4 +1,4 @@
-// Seeded bugs in log time, the only clock available to a state machine.
+// Seeded bugs in log time: the timestamps that the leader writes into entries, which are a state machine's only clock.
 import type { BugTable } from './seeded-bug.js'
 import { tampered } from './tampered-core.js'
 

@@ -127,7 +127,10 @@ export const READ_BUGS: BugTable = {
   },
 }
 
-/** Reproduces a bug that etcd had when its heartbeats carried the request id instead of a counter. */
+/**
+ * Reproduces a former etcd bug: heartbeats that confirm a read carry the request id instead of a counter, so an old
+ * response can confirm a duplicate of the request.
+ */
 function namesRoundsAfterRequests({ state }: TamperTarget): TamperHooks {
   const firstRounds = new Map<string, number>()
   const nameOf = ({ origin, boot, id }: CoreState['reads'][number]): string => `${origin} ${boot} ${id}`

@@ -201,8 +201,8 @@ export const REPLICATION_BUGS: BugTable = {
 }
 
 /**
- * Builds rules that can access the full state of the current node. This is safe because steps of different nodes never
- * overlap.
+ * Builds replacement rules for the core that can read the full state of the node that is processing an event. One
+ * shared variable is enough for that state, because nodes never process events concurrently.
  */
 function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['rules']>): Internals {
   let current: CoreState | null = null
@@ -219,7 +219,10 @@ function withState(rules: (stateOf: () => CoreState) => NonNullable<Internals['r
   return { ...watch, rules: rules(stateOf) }
 }
 
-/** Returns the upper of the two middle values, although a majority holds only the lower one. */
+/**
+ * Returns the median matchIndex, wrongly rounded up: with an even number of voters it picks the higher of the two
+ * middle values, but a majority has reached only the lower one.
+ */
 function upperMedian({ incoming }: Quorum, matchIndexOf: (id: NodeId) => LogIndex): LogIndex {
   const indexes = incoming.map(matchIndexOf).sort((one, other) => other - one)
   return indexes[Math.ceil(indexes.length / 2) - 1] ?? 0

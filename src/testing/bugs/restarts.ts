@@ -119,7 +119,7 @@ export const RESTART_BUGS: BugTable = {
   },
 }
 
-/** Alters the initial state of each incarnation of a node. */
+/** Returns hooks that alter the core's initial state each time a node starts. */
 function atStart(forget: (state: CoreState) => void): ReturnType<typeof tampered> {
   return tampered(({ state }) => {
     forget(state)

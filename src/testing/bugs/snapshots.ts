@@ -114,7 +114,8 @@ export const SNAPSHOT_BUGS: BugTable = {
         open: async () => {
           const log = await store.open()
           const { latestIndex } = disk.snapshots
-          // As after a crash during an install: the log after the snapshot is unknown.
+          // Drop the entries from the snapshot's index onward, as if the node had crashed while installing the
+          // snapshot.
           if (latestIndex < log.firstIndex || latestIndex === 0) return log
           const termRuns = log.termRuns.filter(({ first }) => first < latestIndex)
           return { ...log, lastIndex: latestIndex - 1, termRuns }
@@ -193,7 +194,7 @@ function withoutDamage(snapshot: StoredSnapshot | null): StoredSnapshot | null {
       try {
         yield* snapshot.read(offset)
       } catch {
-        // Treats the received part as the whole snapshot.
+        // The seeded bug: swallow the read error, so that the chunks read so far pass for the whole snapshot.
       }
     },
   }

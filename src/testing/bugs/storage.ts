@@ -106,7 +106,8 @@ export const STORAGE_BUGS: BugTable = {
   'large-entry-not-read': storeBug('H34', 'a read returns nothing if its first entry exceeds maxBytes', (store) => ({
     read: async (first, last, maxBytes) => {
       const entries = await store.read(first, last, maxBytes)
-      // The byte limit is irrelevant when a single entry is requested.
+      // Inject the bug only into reads of several entries, because the byte limit is irrelevant when just one is
+      // requested.
       const isOverLimit = first < last && (entries[0]?.data.length ?? 0) > maxBytes
       return isOverLimit ? [] : entries
     },

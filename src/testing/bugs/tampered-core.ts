@@ -21,7 +21,9 @@ export interface TamperTarget {
   readonly also: (event: CoreEvent, output: Output) => void
 }
 
-/** Returns internals that tamper with the core of every incarnation of every node. */
+/**
+ * Returns `Internals` (a node's test hooks) that install the hooks from `begin` on the core each time a node starts.
+ */
 export function tampered(begin: (victim: TamperTarget) => TamperHooks): Internals {
   return {
     wrapCore: (core, options) => {
@@ -45,7 +47,7 @@ export function withMessage(event: CoreEvent, message: Message): ReceiveEvent {
   return { ...(event as ReceiveEvent), message }
 }
 
-/** Sends matching messages immediately, although they should wait until the write is durable. */
+/** Makes the messages that match `isHurried` go out immediately, instead of after the pending write is durable. */
 export function sendBeforePersist(output: Output, isHurried: (message: OutboundMessage) => boolean): void {
   const waiting = output.messagesAfterPersist.splice(0)
   for (const envelope of waiting) {
@@ -92,15 +94,16 @@ class TamperedCore implements SteppedCore {
     const result = this.#core.step(altered, output)
     after?.(result, altered)
     this.#deadline = result.deadline
-    // An Output tracks the positions of its messages, so later events must not be merged into a modified Output.
+    // End the batch here. An Output remembers the array positions of its messages, and a hook may have moved them, so
+    // later events must not add to this Output.
     result.endsBatch = true
     return result
   }
 }
 
 /**
- * Merges the effects of an extra step into `output`. Unlike in the library's own batches, the step may follow a role
- * change.
+ * Adds the effects of an injected event (`more`) to `output`. Unlike the library's own batching, this also works after
+ * a role change.
  */
 function merge(more: Output, output: Output): void {
   if (more.append !== undefined) output.addEntries(more.append.entries, more.append.epoch)

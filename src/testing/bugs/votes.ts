@@ -6,7 +6,10 @@ import { HEALING, type Healing, healingOf } from '../../node/options/healing.js'
 import type { ClusterLayerBug } from './cluster-layer-bug.js'
 import type { BugTable } from './seeded-bug.js'
 
-/** Demotes the voters that match `isDropped` whenever the correct rule would change nothing. */
+/**
+ * Returns a seeded bug that demotes the voters matching `isDropped` whenever the real voter selection would change
+ * nothing.
+ */
 function demoteWhen(isDropped: (voter: MemberHealth) => boolean): ClusterLayerBug {
   const wantedVoters: ClusterRules['wantedVoters'] = (seen, wanted) => {
     const voters = seen.filter(({ votes }) => votes)
@@ -16,14 +19,17 @@ function demoteWhen(isDropped: (voter: MemberHealth) => boolean): ClusterLayerBu
   return { rules: { wantedVoters } }
 }
 
-/** Runs the correct rule on a falsified view of the members. */
+/** Returns a seeded bug that feeds falsified member health data to the real voter selection. */
 function withFalseHealth(mistake: (member: MemberHealth) => Partial<MemberHealth>): ClusterLayerBug {
   const mistaken = (seen: readonly MemberHealth[]): readonly MemberHealth[] =>
     seen.map((one) => ({ ...one, ...mistake(one) }))
   return { rules: { wantedVoters: (seen, wanted) => clusterRules.wantedVoters(mistaken(seen), wanted) } }
 }
 
-/** Passes wrong information about a process's disk to its node. */
+/**
+ * Returns a seeded bug that overrides a node's disk recovery options: whether to verify the log at startup, and whether
+ * corrupt data was quarantined.
+ */
 function withFalseHealing(wrong: Partial<Healing>): ClusterLayerBug {
   const breakDisk: ClusterLayerBug['breakDisk'] = (disk) => {
     const placeFor = disk.adjustMembership.bind(disk)

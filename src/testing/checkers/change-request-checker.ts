@@ -2,7 +2,9 @@
 // however many copies arrive: a `remove` that acts twice may remove a member that was added again since.
 import type { CoreEvent, CoreView } from '../../core/index.js'
 
-/** Checks one incarnation of a node. */
+/**
+ * Checks that one node, between a start and a crash, acts on each forwarded membership change at most once per term.
+ */
 export class ChangeRequestChecker {
   readonly #acted = new Set<string>()
   #before: CoreView['change'] = null

@@ -45,8 +45,8 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
 
   readonly apply = (command: Command, context: ApplyContext): Result | Promise<Result> => {
     const { id, inner, invariants, gate } = this.#options
-    // A process that crashed during this event keeps applying until the event ends. That is unobservable, so it isn't
-    // checked.
+    // A simulated process that crashed during this event keeps applying entries until the event ends. No client or peer
+    // can see those applies, so they aren't checked.
     if (!gate.isDead) invariants.applies(id, this.#lastApplied, context)
     this.#lastApplied = context.index
     const result = inner.apply(command, context)
@@ -80,7 +80,7 @@ export class CheckedStateMachine<Command, Result> implements StateMachine<Comman
 
   #settle(context: ApplyContext, result: Result): void {
     const { id, invariants, gate, onApplied } = this.#options
-    // Results that a dead process still computes are unobservable.
+    // Don't check results computed after the simulated process crashed, because no client can see them.
     if (gate.isDead) return
     invariants.applied(id, context.index, result)
     onApplied(context)
@@ -94,7 +94,9 @@ async function* hashed(chunks: AsyncIterable<Uint8Array>, digest: Sha256): Async
   }
 }
 
-/** Passes the chunks through lazily, and reports their digest at the end. */
+/**
+ * Yields the snapshot chunks unchanged and on demand, and passes their SHA-256 digest to `onEnd` after the last one.
+ */
 function digested(chunks: AsyncIterable<Uint8Array>, onEnd: (digest: Uint8Array) => void): AsyncIterable<Uint8Array> {
   return {
     [Symbol.asyncIterator]() {

@@ -2,7 +2,7 @@
 // detected it. The table of seeded bugs relies on these names.
 
 export type Check =
-  // Figure 3 and related rules, checked after each event
+  // Safety properties from figure 3 of the Raft paper, and related rules, checked after each event
   | 'election-safety'
   | 'one-vote-a-term'
   /** A node voted in a term after it had already heard from that term's leader. */
@@ -22,7 +22,8 @@ export type Check =
   /** A core uses a configuration other than the newest one in its log. */
   | 'configuration-in-force'
   /**
-   * A stale response had an effect: it was from an earlier term, or from before the peer was re-added or lost entries.
+   * A leader acted on a stale response: one from an earlier term, or one sent before the peer was re-added or lost
+   * entries.
    */
   | 'other-session'
   /** A membership change request took effect twice. */
@@ -33,7 +34,10 @@ export type Check =
   /** A leader mistook an intact or empty disk for a rolled-back one. */
   | 'repaired-is-old'
   | 'log-time'
-  /** Log time jumped with the wall clock, or stalled to let the wall clock catch up. */
+  /**
+   * The timestamps in log entries followed a change of the wall clock: they jumped ahead with it, or stopped advancing
+   * until it caught up.
+   */
   | 'log-time-pace'
   | 'applied-in-order'
   | 'applied-is-committed'
@@ -53,27 +57,27 @@ export type Check =
   | 'step'
   /** A core or node stopped on a failed assertion (`RAFT_INVARIANT`). */
   | 'assertion'
-  /** A node failed although its disk did not. */
+  /** A node stopped with a fatal error, although no disk fault had been injected. */
   | 'unexpected-end'
-  // Consistency between a node and its disk
+  // Checks that a node's state and messages agree with what is durable on its disk
   | 'term-is-durable'
   | 'vote-is-durable'
   | 'persisted-is-durable'
   | 'acknowledged-is-durable'
-  /** A voter promised its leader a longer lease than it has persisted. */
+  /** A voter promised its leader not to vote for a longer time than the maximum persisted in its store. */
   | 'promise-is-durable'
   | 'request-is-durable'
   | 'restored-as-stored'
   | 'written-as-logged'
   | 'silent-after-failure'
   | 'store-contract'
-  // A node's handling of time and leadership
+  // Checks on how a node handles stalls, leadership and commit announcements
   | 'stood-still'
   | 'sent-as-leader'
   | 'handed-over'
   /** A peer that holds the leader's whole log has to wait for the next heartbeat to learn of a commit. */
   | 'commit-told'
-  // Outcomes reported to callers
+  // Checks on the outcomes of client calls
   | 'call-settles'
   | 'call-deadline'
   | 'call-error'
@@ -96,7 +100,7 @@ export type Check =
   | 'read-value'
   | 'read-minimum'
   | 'read-staleness'
-  // The cluster layer: locks, roles, jobs and maps
+  // Checks on the locks, roles, jobs and maps of `helios-raft/cluster`
   /** Two processes concurrently held the same lock or role, or ran the same job. */
   | 'one-holder'
   /** A lock, role or job was granted with a fencing token that is not greater than the previous one. */
@@ -113,12 +117,12 @@ export type Check =
   | 'job-handed-out'
   /** The events delivered to a watcher do not match the changes to the map. */
   | 'watch-complete'
-  // Membership under process churn
+  // Checks on cluster membership while processes keep starting and stopping
   /** A majority of the voters is down, although the failures were within the cluster's reported fault tolerance. */
   | 'majority-alive'
   /** After a change of voters, the cluster tolerates fewer failures than before. */
   | 'change-bears-more'
-  /** A voter shut down without handing over its vote, although a spare was ready. */
+  /** A voter shut down without transferring its voter status, although a non-voting member was ready to take over. */
   | 'vote-handed-over'
   /** A diskless process, or one with `votes: false`, is a voter. */
   | 'voter-may-vote'
@@ -134,7 +138,7 @@ export type Check =
   | 'damage-healed'
   /** A quarantined data folder has disappeared. */
   | 'damage-kept'
-  // The cluster as a whole
+  // Checks on the cluster as a whole, such as liveness and agreement between nodes
   | 'liveness'
   | 'leader-changes'
   | 'agreement'

@@ -1,11 +1,11 @@
-// Checks that a leader announces a commit to each peer that holds its whole log, either immediately or on a tick one
-// millisecond later (H30). The next heartbeat would mask a bug here, so no other check would detect it.
+// Checks that a leader announces a new commit index to each fully caught-up peer, either immediately or within one
+// millisecond (H30). The next heartbeat would deliver a missed announcement, so no other check would detect this bug.
 import type { CoreView, LogIndex, NodeId, Output } from '../../core/index.js'
 
 const MAX_DELAY_MS = 1
 
 export class CommitBroadcastChecker {
-  /** Highest index that each peer can commit, given the messages sent during this leadership. */
+  /** For each peer, the highest commit index that it can learn from the messages this leader has sent in its term. */
   readonly #announced = new Map<NodeId, LogIndex>()
 
   /** Called after each step of the core. Returns a description of the violation, or null. */

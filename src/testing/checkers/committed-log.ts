@@ -53,7 +53,7 @@ export function chainOf(previous: number, entry: LogEntry): number {
   return hash
 }
 
-/** The global table (index → term, hash). */
+/** All entries committed in the cluster, by index, each with its term and a hash of the log up to it. */
 export class CommittedLog {
   readonly #entries: CommittedEntry[] = []
   readonly #configurations: IndexedConfiguration[] = []

@@ -8,7 +8,10 @@ export class CompactionChecker {
   #baseIndex: LogIndex = 0
   /** Peers that already needed a snapshot before the last step. */
   #needSnapshot: ReadonlySet<NodeId> = new Set()
-  /** Start of the peer-silence window before the last step. A step that compacts may restart the window afterwards. */
+  /**
+   * The time from which the leader measured its peers' silence, saved before the last step, because a step that
+   * compacts the log may reset that time afterwards.
+   */
   #quorumCheckSince = Number.NEGATIVE_INFINITY
 
   /** @param electionTimeoutMs - Infinity if unknown, in which case every peer counts as responsive */

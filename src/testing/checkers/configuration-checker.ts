@@ -34,8 +34,8 @@ export class ConfigurationChecker {
   }
 
   /**
-   * Checks that the leader of `term` was allowed to append `held` after `before`. Called after the commits of the same
-   * step.
+   * Checks that the leader of `term` was allowed to append the configuration `held` as the successor of `before`.
+   * Called once the entries committed in the same step have been recorded.
    */
   appended(
     id: NodeId,
@@ -54,8 +54,8 @@ export class ConfigurationChecker {
   }
 
   /**
-   * Checks the first configuration of a log. A single node bootstraps the cluster, with itself as the only member. It
-   * may do so again only if the entry was lost before any other node received it.
+   * Checks the first configuration of a log. A single node bootstraps the cluster, with itself as the only member. That
+   * node may bootstrap a second time only if its first entry was lost before any other node received it.
    */
   #checkBootstrap(id: NodeId, { index, configuration }: IndexedConfiguration, term: Term): void {
     const { committed } = this.#context

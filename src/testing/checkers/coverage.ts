@@ -44,7 +44,10 @@ export class StepCoverage {
   readonly #coverage: Coverage
   #electionTimeoutMs: number
   #before: Before | null = null
-  /** Expiry of the lease promises made by earlier incarnations, in ms on the event clock. */
+  /**
+   * Until when the node may not vote because of leases it granted before its restart, in ms on the clock used in
+   * events.
+   */
   #promisedUntil = 0
   /** Base index of the log after the last snapshot install; -1 if there has been none. */
   #installedIndex = -1
@@ -128,7 +131,10 @@ export class StepCoverage {
     this.#coverage.count(isOfAnother ? 'point.joint.leftByAnother' : 'point.joint.left')
   }
 
-  /** The steps of a batch share an Output, so only its latest items are counted. */
+  /**
+   * Counts only the last item of each list in the Output, because earlier steps of the same batch share this Output and
+   * were already counted.
+   */
   #countOutput({ reads, results, repairs, messagesAfterPersist }: Output, state: CoreView): void {
     const read = reads.at(-1)
     if (read !== undefined) this.#coverage.count(`read.${read.type}`)

@@ -118,7 +118,8 @@ export class History {
         this.#fail('call-real-time', record, `it stands at ${index}, but ${record.floor} was known before it began`)
       const applied = this.#invariants.resultAt(index)
       if (applied === undefined) this.#fail('call-place', record, `it resolved, but ${index} was applied nowhere`)
-      // A session result has passed through the result codec, so it may differ from the original.
+      // Skip the comparison for calls made through a session: their results were encoded and decoded, so they may
+      // differ from what the state machine returned.
       else if (
         record.isOnce !== true &&
         !Object.is(applied.result, result) &&

@@ -42,7 +42,7 @@ export class Invariants {
   readonly #timeline: Timeline
   readonly #disks: ReadonlyMap<NodeId, VirtualDisk>
   readonly #leaders = new Map<Term, NodeId>()
-  /** Node and term of every leadership. */
+  /** Every pair of node and term in which that node was the leader. */
   readonly #led = new Set<string>()
   /** Node and term → candidate, for every vote that was ever sent. */
   readonly #votes = new Map<string, NodeId>()
@@ -112,8 +112,8 @@ export class Invariants {
    */
   #hasVoted(voter: NodeId, store: DurableStore, term: Term, candidate: NodeId): boolean {
     const durable = store.voteIn(term)
-    // The node voted and then saw a later term before persisting. One write covered both, and no vote in the earlier
-    // term can follow it.
+    // A vote may never reach the disk if the node saw a later term first and persisted only that term. The vote still
+    // counts, because the node can no longer vote in the earlier term.
     const isPast = durable === undefined && store.hardState.currentTerm > term
     if (!isPast) return durable === candidate
     const stores = this.#disks.get(voter)?.past.stores ?? []
@@ -130,7 +130,10 @@ export class Invariants {
     this.#votes.set(key, candidate)
   }
 
-  /** A node that was re-added with a new store, or whose disk was rolled back, counts as a different node. */
+  /**
+   * Returns the key for a node's vote or leadership in a term. The key changes when the node's disk is wiped or rolled
+   * back, because it then counts as a different node.
+   */
   #keyOf(id: NodeId, term: Term): string {
     return `${id} ${this.#disks.get(id)?.past.stores.length ?? 1} ${term}`
   }
@@ -172,16 +175,16 @@ export class Invariants {
   }
 
   /**
-   * Returns the versions of the store that the configuration names for the node. Acknowledgements from before the store
-   * was lost or rolled back still count (H19, H131).
+   * Returns the current and past contents of the store that the configuration lists for this node. Past contents are
+   * included because acknowledgements sent before a wipe or rollback still count (H19, H131).
    */
   #storesOf(configuration: Configuration, id: NodeId): readonly DurableStore[] {
     return this.#disks.get(id)?.past.storesOf(findMember(configuration, id)?.storeId) ?? []
   }
 
   /**
-   * Called when a leader discards the acknowledgements from a peer's store `storeId`. Only a rolled-back disk justifies
-   * this (H131).
+   * Called when a leader resets its replication progress for a peer's store `storeId`. Reports a violation unless that
+   * peer's disk was really rolled back (H131).
    */
   checkProgressReset(by: NodeId, peer: NodeId, storeId: string | undefined): void {
     if ((this.#disks.get(peer)?.past.storesOf(storeId).length ?? 0) > 1) return

@@ -1,6 +1,6 @@
-// Tracks what leaders have reported to one incarnation of a node: which term has a leader, and how much is committed.
-// It is derived from the messages, never from the core's state, because the rules for rolled-back disks depend on it
-// (H131).
+// Tracks what a node has heard from leaders since it started: which term has a leader, and the commit index. This is
+// derived from received messages rather than the core's state, because it is used to test how the core handles
+// rolled-back disks (H131).
 import type { CoreEvent, CoreView, LogIndex, NodeId, Term } from '../../core/index.js'
 import type { LogEnd } from '../disk/durable-log.js'
 

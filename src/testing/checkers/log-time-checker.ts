@@ -1,5 +1,6 @@
-// Checks that log time advances at the rate of the leader's monotonic clock, within 10% (H127). A wall clock may be off
-// by an hour, and log time must neither jump with it nor wait for it.
+// Checks that log time (the timestamps in entries) advances at the rate of the leader's monotonic clock, within 10%
+// (H127). If a wall clock is off by an hour, log time must neither jump ahead to match it nor pause until it catches
+// up.
 import type { CoreEvent, CoreView, Output, Term } from '../../core/index.js'
 
 const SLOWEST = 0.9
@@ -8,21 +9,22 @@ const FASTEST = 1.1
 /** Rounding tolerance, because timestamps are whole milliseconds. */
 const ROUNDED_MS = 2
 
-/** Time in office after which a leader may make log time jump to its wall clock, in ms. */
+/** How long a node must have been leader before its entry timestamps may jump to match its wall clock, in ms. */
 const JUMPS_AFTER_MS = 300_000
 
-/** Checks one incarnation of a node. */
+/** Checks the timestamps of the entries that one node appends as leader, from its start until it crashes or stops. */
 export class LogTimeChecker {
   #term: Term = 0
   #ledSinceMs = 0
   /**
-   * First command of the term. Earlier entries need not agree with any clock, because the node may not have known the
-   * log's age.
+   * Clock reading and timestamp of this leader's first command, the baseline for measuring how fast timestamps advance.
+   * Earlier entries are not used, because the node may not yet have known how old its log was.
    */
   #first: { readonly atMs: number; readonly timestamp: number } | null = null
   #lastIndex = 0
   /**
-   * Whether an entry or snapshot has arrived since startup. Until then, only the wall clock indicates the log's age.
+   * Whether an entry or snapshot has arrived since startup. Until one has, the node can tell how old its log is only
+   * from its wall clock.
    */
   #hasNewEntries = false
   #wallAheadMs = 0
@@ -43,7 +45,7 @@ export class LogTimeChecker {
       this.#first = null
       this.#lastIndex = 0
     }
-    // Several steps may share one Output.
+    // Skip an entry that was already checked, which happens when several steps share one Output.
     if (entry.index <= this.#lastIndex || entry.type !== 'command') return null
     this.#lastIndex = entry.index
     this.#first ??= { atMs: event.now, timestamp: entry.timestamp }

@@ -32,7 +32,7 @@ import { withArticle } from '../../values.js'
 /** Observer of one incarnation of one node. */
 export class NodeObserver {
   readonly id: NodeId
-  /** What leaders have reported to this node. */
+  /** The terms and commit positions that this node has heard from leaders. */
   readonly leaderClaims: LeaderClaims = new LeaderClaims()
   readonly #invariants: Invariants
   readonly #disk: VirtualDisk
@@ -112,7 +112,7 @@ export class NodeObserver {
     const before = this.#before
     if (before === null || event === null) this.#restore(state)
     else this.#checkStep(before, state)
-    // The log restarts after the snapshot.
+    // Installing a snapshot replaces the node's log, so reset the shadow copy to start after the snapshot.
     if (event?.type === 'snapshotInstalled' && event.outcome === 'installed') this.#resetLog(state.log.baseIndex)
     if (output !== null) this.#follow(output, state)
     const held = this.#log.lastIndex
@@ -143,7 +143,7 @@ export class NodeObserver {
 
   /** Checks that everything the core considers durable is on its disk (H26). */
   #checkPersisted({ persistedIndex: index, installing }: CoreView): void {
-    // During a snapshot install, the disk is reset before the core is.
+    // Skip the check during a snapshot install, because the log on disk is reset before the core's view of it.
     if (installing !== null) return
     const problem = this.#differenceAt(index)
     if (problem !== null) this.#fail('persisted-is-durable', `it takes for durable ${problem} (H26)`)
@@ -190,7 +190,8 @@ export class NodeObserver {
         `it sent ${withArticle(message.type)} of term ${message.term} while term ${hardState.currentTerm} is durable (H1)`,
       )
     }
-    // A store without an identity is new, so no leader can have sent the node its configuration yet.
+    // A node without a configuration must not take part in elections. A brand-new store (one without an identity) is
+    // exempt, because no leader can have sent it a configuration yet.
     if (this.#configuration === null && this.#disk.identity !== null && isElectoral(message))
       this.#fail(
         'voter-is-member',
@@ -198,7 +199,8 @@ export class NodeObserver {
       )
     if (message.type === 'requestVote') this.#checkVote(message.term, this.id, 'a vote request')
     if (message.type === 'requestVoteResponse' && message.voteGranted) this.#checkVote(message.term, to, 'a grant')
-    // Once a later term is durable, the log may have changed. Within a term, verified entries are never replaced.
+    // Compare the message with the disk only while its term is still the durable term. A later leader may replace
+    // entries, but within one term acknowledged entries never change.
     if (message.term === hardState.currentTerm) this.#checkClaim(message)
   }
 
@@ -222,7 +224,8 @@ export class NodeObserver {
   #checkVote(term: Term, candidate: NodeId, what: string): void {
     this.#invariants.votes(this.id, term, candidate)
     const durable = this.#disk.held.voteIn(term)
-    // Once a later term is durable, the node can no longer vote in this term, so this vote need not be durable itself.
+    // A vote must be durable before it is sent, unless a later term is already durable, which also prevents a second
+    // vote in this term.
     if (durable === candidate || (durable === undefined && this.#disk.hardState.currentTerm > term)) return
     this.#fail(
       'vote-is-durable',
@@ -246,7 +249,8 @@ export class NodeObserver {
       if (message.leaseMs > longestMs)
         this.#fail('promise-is-durable', `it promised ${message.leaseMs} ms, and its store holds ${longestMs} (H69)`)
     }
-    // A leader of the same term may have overwritten the log since. In that case the candidate can no longer win.
+    // A vote request must not claim entries that aren't durable, unless the winner of the same term has since
+    // overwritten the candidate's log. That is harmless, because the candidate can no longer win.
     const isReplaced = this.#invariants.durableTerm(this.#disk, lastIndex) === message.term
     if (message.type === 'requestVote' && !isReplaced && message.lastLogIndex > lastIndex) {
       this.#fail(
@@ -261,7 +265,8 @@ export class NodeObserver {
     const { lastIndex } = this.#disk
     if (index > lastIndex)
       return this.#fail('acknowledged-is-durable', `${what} entry ${index}, but only ${lastIndex} is durable (H26)`)
-    // While this response was queued, a later term may have started and changed the log.
+    // Compare the entry only if the node is still in the response's term. A later leader may have changed the log while
+    // the response was queued.
     const problem = this.#before?.currentTerm === term ? this.#differenceAt(index) : null
     if (problem !== null) this.#fail('acknowledged-is-durable', `${what} ${problem} (H26)`)
   }
@@ -330,7 +335,8 @@ export class NodeObserver {
       const problem = `it holds ${state.commitIndex} committed, but its log ends at ${this.#log.lastIndex}`
       return this.#fail('written-as-logged', problem)
     }
-    // A new incarnation relearns commitIndex. Of the entries already known to be committed, only the last is compared.
+    // After a restart, commitIndex advances again over entries that are already known to be committed. Only the last of
+    // those is checked, followed by any newly committed entries.
     const known = Math.min(state.commitIndex, this.#invariants.committed.lastIndex)
     for (let index = Math.max(before + 1, known); index <= state.commitIndex; index++) {
       const judged = this.#log.at(index) as ChainedEntry
@@ -342,8 +348,8 @@ export class NodeObserver {
   }
 
   /**
-   * The configuration before this step, which governs the step's commits. A configuration appended by the step applies
-   * from the next step on.
+   * The configuration whose quorum decides the commits of this step: the one in effect before the step. A configuration
+   * appended during the step applies only from the next step.
    */
   get #quorumConfiguration(): IndexedConfiguration | null {
     return this.#configuration ?? this.#invariants.configurations.newest
@@ -369,15 +375,18 @@ export class NodeObserver {
 }
 
 /**
- * Returns whether the message is a join request. Such a request only echoes a term that the node was sent, and promises
- * nothing.
+ * Returns whether the message is a node's request to add itself to the cluster. Its term need not be durable, because
+ * the node only repeats a term that it received and commits itself to nothing.
  */
 function isJoinRequest(id: NodeId, message: Message): boolean {
   const change = message.type === 'membershipRequest' ? message.change : null
   return change?.type === 'add' && change.members.every((member) => member.id === id)
 }
 
-/** Returns whether the message requests or grants a vote. The pre-vote during bootstrap has no round and no term. */
+/**
+ * Returns whether the message requests or grants a vote or pre-vote. The pre-vote during bootstrap has no round and no
+ * term.
+ */
 function isElectoral(message: Message): boolean {
   if (message.type === 'preVote' || message.type === 'requestVote') return true
   const isAnswer = message.type === 'preVoteResponse' || message.type === 'requestVoteResponse'

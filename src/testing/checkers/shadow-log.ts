@@ -10,7 +10,7 @@ import {
   type ChainedEntry,
 } from './committed-log.js'
 
-/** The shadow log of one incarnation. */
+/** The checkers' own copy of a node's log, rebuilt each time the node starts. */
 export class ShadowLog {
   readonly #committed: CommittedLog
   #baseIndex: LogIndex = 0
@@ -55,7 +55,7 @@ export class ShadowLog {
   /** Appends the entry, replacing any entries at or after its index. */
   append(entry: LogEntry): ChainedEntry {
     this.#entries.length = Math.min(this.#entries.length, Math.max(0, entry.index - this.#baseIndex - 1))
-    // A truncation rolls configurations back (H43).
+    // Drop the configurations whose entries are being overwritten, so that the previous one applies again (H43).
     while ((this.configuration?.index ?? 0) >= entry.index) this.#configurations.pop()
     const configuration = configurationIn(entry)
     if (configuration !== null) this.#configurations.push(configuration)

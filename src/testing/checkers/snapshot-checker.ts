@@ -10,7 +10,7 @@ import { hex } from '../../stores/snapshot-rules.js'
 import type { Check } from './checks.js'
 import type { CheckerContext } from './committed-log.js'
 
-/** The digest at each index, and the node that first reported it. */
+/** For each log index, the digest of the snapshot taken there, and the node that first reported that digest. */
 type Contents = Map<LogIndex, { readonly digest: string; readonly by: NodeId }>
 
 /** Checks the snapshots of one simulation. */
@@ -74,9 +74,10 @@ export class SnapshotChecker {
   }
 
   /**
-   * Called after a core is notified of its snapshot. Checks that the log retains at most `trailingBytes` of the entries
-   * that the snapshot covers (H86). A leader may retain more for its peers, and a log that is about to be replaced is
-   * not compacted, so in those cases only `compactableIndex` is checked.
+   * Called after a core learns that its snapshot is complete. Checks that the log retains at most `trailingBytes` of
+   * the entries that the snapshot covers (H86). A leader (whose peers may need the entries) and a node that is
+   * installing a snapshot may delay compaction, so for them the limit is measured from `compactableIndex` instead of
+   * the start of the log.
    */
   checkTrailingBytes(id: NodeId, state: CoreView, trailingBytes: number): void {
     const { role, installing, snapshotIndex, compactableIndex, log } = state

@@ -19,7 +19,8 @@ export class StallChecker {
     const now = event?.now ?? state.now
     if (event !== null && now - this.#now > this.#electionTimeoutMs) this.#wokeAt = now
     if (event?.type === 'reconfigure') this.#electionTimeoutMs = event.electionTimeoutMs
-    // A connection reset by a peer is real evidence, unlike a late timer.
+    // If a peer resets its connection, the node may act immediately: unlike a timer that fired late, a reset shows that
+    // the peer is really gone.
     if (event?.type === 'peerStatus' && event.status === 'reset') this.#wokeAt = Number.NEGATIVE_INFINITY
     const campaigns = state.preVoteRound > this.#preVoteRound
     const stepsDown = this.#wasLeader && state.role !== 'leader'

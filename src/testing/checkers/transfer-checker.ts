@@ -29,7 +29,7 @@ export class TransferChecker {
     this.#lastIndex = state.log.lastIndex
     this.#wasTransferring = isTransferring
     if (isPointless) return 'its disk is slow, and it hands over to a voter that holds no more than itself (H125)'
-    // A core detects timeouts on ticks, not while it processes messages.
+    // Check the transfer's deadline only on ticks, because the core doesn't check timeouts while it processes messages.
     const sinceMs = event?.type === 'tick' && state.transfer !== null ? state.now - state.transfer.startedAt : 0
     if (sinceMs >= this.#electionTimeoutMs) return `it still hands over after ${sinceMs} ms (H20)`
     return hasTaken && isProposal ? 'it took a proposal while it was handing over (H20)' : null
@@ -42,7 +42,8 @@ export class TransferChecker {
     }
     if (message.type !== 'timeoutNow' || this.#state === null || this.#state.transfer === null) return null
     const matchIndex = this.#state.progress.get(to)?.matchIndex ?? 0
-    // An `escape` transfer cannot wait for the target to catch up, because entries are not getting through (H132).
+    // The target must be fully caught up, except in an `escape` transfer, which the leader starts because its entries
+    // can't reach its peers (H132).
     if (matchIndex === this.#state.log.lastIndex || this.#state.transfer.kind === 'escape') return null
     return `it told ${to} to campaign, which has ${matchIndex} of ${this.#state.log.lastIndex} entries (H20)`
   }

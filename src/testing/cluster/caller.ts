@@ -32,7 +32,7 @@ export type CallerAction<Command, SM> =
       readonly input: unknown
     }
 
-/** A call, as recorded in a plan. */
+/** A client call as plain data, so that it can be recorded and replayed. */
 export interface RecordedCall<Command> {
   readonly client: number
   readonly action: CallerAction<Command, never>
@@ -144,8 +144,8 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
   }
 
   /**
-   * Each client has its own session per incarnation of a node. Clients that shared a session would reuse each other's
-   * sequence numbers.
+   * Proposes a command through a session. Each client gets its own session on each node, and a new one after that node
+   * restarts, because clients that shared a session would reuse each other's sequence numbers.
    */
   async #proposeOnce(
     { node, number }: Incarnation<Command, Result, SM>,
@@ -157,8 +157,8 @@ export class Caller<Command, Result, SM extends StateMachine<Command, Result>> {
     const id = `client-${client}.${node.id}.${number}`
     const endMs = timeline.nowMs + timeoutMs
     const session = this.#sessions.get(id) ?? (await node.openSession({ id, timeoutMs }))
-    // Two concurrent calls may have opened the session. Two objects for one session would assign duplicate sequence
-    // numbers.
+    // A concurrent call may have opened the same session in the meantime. Use its object if so, because two objects for
+    // one session would assign duplicate sequence numbers.
     const only = this.#sessions.get(id) ?? session
     this.#sessions.set(id, only)
     try {

@@ -35,8 +35,8 @@ import { VirtualNetwork, type VirtualNetworkOptions } from '../world/virtual-net
 const BOOTSTRAP_TIMEOUTS = 10
 
 /**
- * Delay before an `onNext` callback runs, in ms. It ensures that a plan that replays the fault keeps the same event
- * order.
+ * Delay before an `onNext` callback runs, in ms. A fault injected by the callback thus gets its own timestamp, and
+ * events keep their order when it is replayed from a fault plan.
  */
 const TRIGGER_DELAY_MS = 0.001
 
@@ -62,7 +62,7 @@ interface ClusterSettings<Command, Result, SM extends StateMachine<Command, Resu
   readonly carry?: VirtualNetworkOptions['carry']
   /** Storage format of the logs on the disks. @defaultValue 'entries' */
   readonly storedAs?: StoredAs | undefined
-  /** Whether each incarnation of a node draws its own election timeout. @defaultValue false */
+  /** Whether each node picks a random election timeout every time it starts. @defaultValue false */
   readonly mixesTimings?: boolean | undefined
   /** Whether nodes use the built-in TCP transport, over virtual sockets. @defaultValue false */
   readonly usesTcp?: boolean | undefined

@@ -1,7 +1,7 @@
-// Rolls disks back to an earlier state, and ensures that this remains the only failure (H131). No rule can compensate
-// for a rollback combined with certain other failures: see "A disk that goes back in time" in
-// docs/explanation/durability.md. Some rollbacks are therefore skipped, and the network drops messages that would
-// amount to a second failure. Every message that the core's rules must reject is still delivered.
+// Rolls disks back to an earlier state (H131). The library tolerates a rollback, but not in combination with certain
+// other failures: see "A disk that goes back in time" in docs/explanation/durability.md. To avoid those combinations,
+// this module skips some rollbacks and makes the network drop some messages. Messages that the core is required to
+// reject by itself are still delivered.
 import type { Message, PreVote, RequestVote } from '../../core/messages.js'
 import type { NodeId, Term } from '../../core/types.js'
 import { nextBootCount } from '../../node/peers/store-identity.js'
@@ -46,8 +46,8 @@ export class DiskRollbacks {
   }
 
   /**
-   * Rolls the disk of a stopped node back to its copy, unless there is no copy or the rollback would be a second
-   * failure.
+   * Rolls the disk of a stopped node back to its saved copy. Does nothing if there is no copy, or if the cluster is not
+   * designed to tolerate a rollback in its current state.
    * @param wallMs - the earliest wall time that the node can see at its next start
    */
   putBack({ id, disk }: Machine, wallMs: number): void {
@@ -84,14 +84,15 @@ export class DiskRollbacks {
     const others = cluster.soundIds.filter((other) => other !== id && hasTerm(other))
     if (!cluster.soundIds.includes(id) || !canMakeProgress(cluster, others)) return 'needed'
     if (copy.identity === null || held.identity === null || this.#wasSoleVoter(id, copy, held)) return 'alone'
-    // A real restore takes longer than a lease, and than the seconds by which a boot count may be ahead of the clock.
+    // Skip a rollback that is unrealistically fast. Restoring a real disk takes longer than a lease, and long enough
+    // for the next boot count, which is derived from the wall clock, to exceed the previous one.
     const isBootNew = nextBootCount(copy.identity, wallMs) > held.identity.bootCount
     return isBootNew && copy.identity.leasePromiseMs === held.identity.leasePromiseMs ? null : 'tooSoon'
   }
 
   /**
-   * Returns whether the node was the sole voter at any point since the copy. It would then elect itself without
-   * contacting a peer.
+   * Returns whether the node was the only voter at any point since its disk was copied. After a rollback, such a node
+   * would elect itself without contacting a peer.
    */
   #wasSoleVoter(id: NodeId, copy: DurableStore, held: DurableStore): boolean {
     const { committed } = this.#cluster.invariants
@@ -104,8 +105,8 @@ export class DiskRollbacks {
   }
 
   /**
-   * Returns whether the message comes from a deposed leader or an unfinished election, and would reach the node before
-   * it has heard from that term's leader.
+   * Returns whether the message could exploit a term or vote that the receiver lost in a disk rollback: it comes from a
+   * deposed leader or an unfinished election, and the receiver has not yet heard from that term's leader.
    */
   #usesForgottenTerm(to: NodeId, { type, term }: Message): boolean {
     const [forgottenTerm, machine] = [this.#forgottenTerms.get(to) ?? 0, this.#cluster.process(to)]
@@ -116,8 +117,8 @@ export class DiskRollbacks {
   }
 
   /**
-   * Returns whether the message is part of an election that an intact disk would have prevented, between two nodes that
-   * have not been informed of the missing entries.
+   * Returns whether the message requests a vote for a candidate that lacks entries lost in a disk rollback, while
+   * neither the candidate nor the voter has heard from a leader that those entries are committed.
    */
   #usesForgottenEntries(from: NodeId, to: NodeId, message: Message): boolean {
     if (message.type !== 'preVote' && message.type !== 'requestVote') return false
@@ -127,7 +128,10 @@ export class DiskRollbacks {
   }
 }
 
-/** Returns the current term if the copy lacks that term or its vote, otherwise 0. */
+/**
+ * Returns the term in which a rollback would lose state: the node's current term if the saved disk copy has a different
+ * term or vote, otherwise 0.
+ */
 function forgottenTermOf({ hardState: then }: DurableStore, { hardState: now }: DurableStore): Term {
   return then.currentTerm === now.currentTerm && then.votedFor === now.votedFor ? 0 : now.currentTerm
 }

@@ -58,7 +58,7 @@ const FIELDS: Readonly<Record<FaultKind['type'], Readonly<Record<string, FieldCh
   wipe: { node: checkTarget },
   copyDisk: { node: checkTarget },
   putBack: { node: checkTarget },
-  // Validated by the cluster, which knows the allowed range.
+  // `ratio` is validated later, when the fault is injected, because only the cluster knows the allowed clock rates.
   clockRate: { node: checkTarget, ratio: () => {} },
   wallClock: { node: checkTarget, aheadMs: checkDifference },
   clog: { from: checkNode, to: checkNode, forMs: checkMs },
@@ -80,7 +80,10 @@ export function checkFaultKind(name: string, value: unknown, otherFields: readon
   }
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates a list of fault type names.
+ * @throws RaftError RAFT_INVALID_OPTION if a name is unknown
+ */
 export function checkFaultTypes(name: string, types: readonly string[]): readonly FaultKind['type'][] {
   for (const type of types) {
     if ((FAULT_TYPES as readonly string[]).includes(type)) continue
@@ -89,7 +92,10 @@ export function checkFaultTypes(name: string, types: readonly string[]): readonl
   return types as readonly FaultKind['type'][]
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates a fault plan and every fault in it.
+ * @throws RaftError RAFT_INVALID_OPTION if any field is invalid
+ */
 export function checkFaultPlan(value: unknown): void {
   const plan = checkObject('faults', value, 'a fault plan, { faults: [...] }')
   checkGivenKeys(plan, ['faults'], 'field of faults')

@@ -7,11 +7,11 @@ import type { NodeId } from '../../core/types.js'
  */
 export interface Asked {
   readonly via?: NodeId
-  /** @defaultValue 20 election timeouts */
+  /** Timeout of the membership change, in ms. @defaultValue 20 election timeouts */
   readonly timeoutMs?: number
 }
 
-/** A membership change. */
+/** A fault that requests a membership change. */
 export type ChangeFault = Extract<FaultKind, { type: 'add' | 'promote' | 'demote' | 'remove' | 'members' }>
 
 /** A fault that can be injected into a simulated cluster. `leader` selects the node that is leader at that moment. */
@@ -19,8 +19,8 @@ export type FaultKind =
   /** Starts a node that is down, and frees space on its disk if it is full. */
   | { readonly type: 'restart'; readonly node: NodeId | 'leader' }
   /**
-   * Kills a node immediately, or just before the effect (a send or a write) that follows the next `afterEffects`
-   * effects.
+   * Kills a node immediately. If `afterEffects` is set, the node first performs that many more message sends or disk
+   * writes, and is killed just before the next one.
    */
   | { readonly type: 'crash'; readonly node: NodeId | 'leader'; readonly afterEffects?: number }
   /** Until the node restarts: `failWrite` fails one write, `fullDisk` fails them all, `hangDisk` makes them hang. */
@@ -35,8 +35,9 @@ export type FaultKind =
   /** Copies the durable contents of the node's disk, for a later `putBack`. The node is unaffected. */
   | { readonly type: 'copyDisk'; readonly node: NodeId | 'leader' }
   /**
-   * Kills the process and rolls its disk back to the latest copy; `restart` brings the node back. The disk is left
-   * unchanged if there is no copy, or if the cluster would exceed the single rolled-back disk that it tolerates.
+   * Kills the process and rolls its disk back to the latest `copyDisk`; `restart` brings the node back. The disk is
+   * left unchanged if there is no copy, or if the cluster could not tolerate the rollback: it tolerates only one
+   * rolled-back disk at a time.
    */
   | { readonly type: 'putBack'; readonly node: NodeId | 'leader' }
   /**
@@ -109,7 +110,7 @@ export type FaultKind =
       readonly damageRatio?: number
     }
 
-/** A record, so that the compiler requires every type of `FaultKind`. */
+/** All fault types, as the keys of a record, so that the compiler reports any type of `FaultKind` that is missing. */
 const TYPES: Readonly<Record<FaultKind['type'], true>> = {
   crash: true,
   restart: true,

@@ -1,5 +1,5 @@
-// Injects the faults defined in `fault-plan.ts` into a simulated cluster. The only random choice is the identity that a
-// `stranger` fault presents.
+// Injects the faults defined in `fault-plan.ts` into a simulated cluster. Injection is deterministic, except that a
+// `stranger` fault (a connection from a foreign node) picks that node's identity at random.
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
 import type { StateMachine } from '../../interfaces/state-machine.js'
@@ -30,7 +30,7 @@ interface FaultTarget<Command, Result, SM extends StateMachine<Command, Result>>
   /** Nodes whose disks still hold everything they acknowledged. */
   readonly soundIds: readonly NodeId[]
   process(id: NodeId | 'leader'): SimulatedProcess<Command, Result, SM> | null
-  /** Starts a node that is not in the bootstrap list, unless it already exists. */
+  /** Starts a new node that is not in the bootstrap list. Does nothing if a node with this id already exists. */
   join(id: NodeId): void
 }
 
@@ -127,8 +127,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   }
 
   /**
-   * Wipes the disk, unless it is the last intact one in the bootstrap list: with only empty stores, the listed nodes
-   * would bootstrap a new cluster.
+   * Wipes the node's disk, unless all other nodes in the bootstrap list have already been wiped. If all of them had
+   * empty disks, they would bootstrap a new cluster.
    */
   #wipe(process: SimulatedProcess<Command, Result, SM>): void {
     const isLeft = this.#cluster.processes.some(
@@ -137,7 +137,7 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
     if (isLeft || !this.#cluster.isListed(process.id)) process.wipe()
   }
 
-  /** Injects a disk fault, unless the remaining nodes could not make progress. */
+  /** Injects a disk fault, unless the other nodes with intact disks could not form a quorum without this one. */
   #injectDiskFault({ id }: SimulatedProcess<Command, Result, SM>, applyFault: () => void): void {
     const soundAfter = this.#cluster.soundIds.filter((other) => other !== id)
     if (canMakeProgress(this.#cluster, soundAfter)) applyFault()
@@ -164,8 +164,8 @@ export class Injector<Command, Result, SM extends StateMachine<Command, Result>>
   }
 
   /**
-   * Skips a node whose rolled-back disk has not started yet. Its boot count comes from the wall clock, so a jump would
-   * be a second failure.
+   * Offsets the node's wall clock, unless the node is down after a disk rollback. Its next boot count is derived from
+   * the wall clock, and the library doesn't tolerate a rollback combined with a clock jump.
    */
   #setWallClock({ disk, clocks, isUp }: SimulatedProcess<Command, Result, SM>, aheadMs: number): void {
     if (isUp || disk.past.forgotten === null) clocks.setWall(aheadMs)

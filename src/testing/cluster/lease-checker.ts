@@ -29,7 +29,8 @@ export function checkLeases(elected: NodeId, processes: readonly Process[], inva
 function leaseTermOf({ observer, gate, clock, node }: Watched): Term | null {
   const { coreState } = observer
   if (coreState === null || gate.isPaused || gate.isDead) return null
-  // The node was suspended, and will detect the clock jump before it serves a read.
+  // A node that was suspended will notice the gap between its clocks before it serves a read, so it doesn't count as
+  // holding a lease.
   if (hasJumped(coreState, { now: clock.now(), wallTime: clock.wallTime() })) return null
   const { leaseRemainingMs, currentTerm } = node.status()
   return leaseRemainingMs > 0 ? currentTerm : null

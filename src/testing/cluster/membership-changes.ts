@@ -16,7 +16,7 @@ import type { Timeline } from '../world/timeline.js'
 import { VirtualNetwork } from '../world/virtual-network.js'
 import { withArticle } from '../../values.js'
 
-/** Default timeout of a change, in election timeouts. */
+/** Default timeout of a membership change, as a multiple of the election timeout. */
 const CHANGE_TIMEOUTS = 20
 
 /** How late a call may settle after its deadline, in ms. Nodes check deadlines at intervals. */
@@ -156,7 +156,8 @@ function matchesRequest(fault: ChangeFault, { members }: Configuration): boolean
   const suffrageOf = (id: NodeId) => members.find((member) => member.id === id)?.suffrage
   switch (fault.type) {
     case 'add':
-      // The suffrage defaults to voter. A node that isn't a member has none.
+      // The added node must be a voter or have the requested suffrage (voter by default). For a non-member,
+      // `suffrageOf` returns undefined.
       return suffrageOf(fault.node) === 'voter' || suffrageOf(fault.node) === (fault.suffrage ?? 'voter')
     case 'promote':
       return suffrageOf(fault.node) === 'voter'

@@ -54,7 +54,7 @@ export interface ProcessOptions<Command, Result, SM extends StateMachine<Command
   readonly storageStallMs: number | undefined
   /** Largest drift between the clocks of two nodes. */
   readonly maxClockDriftRatio: number
-  /** Whether each incarnation of a node draws its own election timeout. */
+  /** Whether each node picks a random election timeout every time it starts. */
   readonly mixesTimings: boolean
   readonly limits: Limits | undefined
   readonly snapshot: SnapshotPolicy | undefined

@@ -12,7 +12,9 @@ import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from '../world/timeline.js'
 import type { VirtualDisk } from '../disk/virtual-disk.js'
 
-/** The incarnation whose component is wrapped. */
+/**
+ * Context passed to a wrapper: the simulated process, from one start to its crash, whose component is being wrapped.
+ */
 export interface WrappedProcess {
   readonly id: NodeId
   readonly incarnation: number

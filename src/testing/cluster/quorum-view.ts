@@ -13,8 +13,8 @@ export function currentMembers(cluster: ClusterView): Configuration {
 }
 
 /**
- * Returns whether the node is expected to serve: it is a member, with its current store, of both the committed
- * configuration and the leader's. Before bootstrap, it must be in the bootstrap list.
+ * Returns whether the node is expected to serve requests: both the committed configuration and the leader's must list
+ * it with its current store, not a wiped one. Before bootstrap, it must be in the bootstrap list.
  */
 export function isMember(cluster: ClusterView, id: NodeId): boolean {
   const disk = cluster.process(id)?.disk
@@ -28,8 +28,8 @@ export function isMember(cluster: ClusterView, id: NodeId): boolean {
 
 /**
  * Returns whether these nodes can make progress on their own, whichever of them leads. They must form a quorum of the
- * newest committed configuration, and of every later configuration that one of them holds. A rolled-back disk counts
- * only once it has caught up, because until then the others may correctly refuse to elect a leader with its vote.
+ * newest committed configuration, and of every later configuration in any of their logs. A node whose disk was rolled
+ * back counts only once it has caught up, because until then its vote may rightly be disregarded.
  */
 export function canMakeProgress(cluster: ClusterView, nodes: readonly NodeId[]): boolean {
   const { newest } = cluster.invariants.configurations
@@ -55,7 +55,7 @@ function heldBy({ current, disk }: ProcessView): IndexedConfiguration | null {
   return null
 }
 
-/** Memoizes `ask` until a configuration or the leader changes. */
+/** Returns a function that caches the result of `ask` until the leader or any node's configuration changes. */
 export function memoizeUntilChange<Answer>(cluster: ClusterView, ask: () => Answer): () => Answer {
   let known: { readonly version: number; readonly leader: NodeId | null; readonly answer: Answer } | null = null
   return () => {

@@ -135,7 +135,10 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.#world.history.abandon(this.id, incarnation.number, this.#world.timeline.nowMs)
   }
 
-  /** Kills the process mid-event: the next `effectCount` effects still happen, and the one after them does not. */
+  /**
+   * Lets the process perform `effectCount` more message sends or disk writes, and kills it just before the next one,
+   * even in the middle of an event.
+   */
   crashAfter(effectCount: number): void {
     const incarnation = this.#current
     incarnation?.gate.stopAfter(effectCount, () => {
@@ -216,7 +219,7 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     this.#record('rotDisk')
   }
 
-  /** Kills the process and erases its disk. The new store has no record of the old one's promises (H19). */
+  /** Kills the process and erases its disk, so that the node loses its votes and the entries it acknowledged (H19). */
   wipe(): void {
     this.disk.wipe()
     this.crash()
@@ -231,8 +234,9 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * The bootstrap list to start with. A node that is alone in the list and lost its disk has no peer to tell it that
-   * its cluster exists, and would bootstrap a second one. Its operator must omit the list.
+   * The bootstrap list to start the node with. It is omitted, as an operator must do, if the node is the only one
+   * listed and its disk was wiped: no peer would tell it that the cluster already exists, so it would bootstrap a
+   * second one.
    */
   get #bootstrap(): readonly MemberSpec[] | undefined {
     const { bootstrap } = this.#options
@@ -365,7 +369,8 @@ export class SimulatedProcess<Command, Result, SM extends StateMachine<Command, 
     if (this.#current !== incarnation) return
     const { history, invariants, timeline, network } = this.#world
     this.#record('stopped')
-    // The handlers of the settled calls run in this event, but possibly after this handler.
+    // Defer the check for open calls, because the promise callbacks of calls that `stop()` settled may run after this
+    // one.
     timeline.after(0, () => {
       const open = history.openOf(this.id, incarnation.number)
       if (open.length > 0)

@@ -26,14 +26,14 @@ export function snapshotListener(
   watched: SnapshotListenerOptions,
 ): Pick<DiskListener, 'onCompact' | 'onSnapshot' | 'onHit'> {
   const { id, timeline, trace, coverage, invariants, policy, process } = watched
-  // With a byte limit, no number of entries is guaranteed.
+  // Number of entries that the log must keep behind a snapshot. If `trailingBytes` is set, there is no such minimum.
   const kept = policy?.trailingBytes === undefined ? (policy?.trailingEntries ?? 0) : 0
   return {
     onCompact: (index, isReset) => {
       trace.record(timeline.nowMs, id, 'forget', { index })
       coverage.count(isReset ? 'point.logReset' : 'point.compaction')
       if (isReset && process.state === 'starting') coverage.count('point.logResetAtStart')
-      // A reset replaces the whole log.
+      // A reset replaces the whole log, so no trailing entries have to be kept.
       const trailingEntries = isReset ? 0 : kept
       invariants.snapshots.checkCompaction(id, index, {
         snapshotIndex: process.disk.snapshots.latestIndex,

@@ -1,6 +1,6 @@
-// Helpers for nodes whose disks were wiped (H19, H112): whether a configuration still names the lost store, and which
-// of their hellos must or may be rejected. `../../../test/tools/src/scenarios/replace-wiped.ts` brings these nodes
-// back.
+// Helpers for nodes whose disks were wiped (H19, H112): whether a configuration still lists the wiped store, and when
+// peers must or may reject such a node's handshake (hello). `../../../test/tools/src/scenarios/replace-wiped.ts` brings
+// these nodes back into the cluster.
 import { decodeHello } from '../../codec/hello.js'
 import { findMember } from '../../core/configuration.js'
 import type { Configuration, NodeId } from '../../core/types.js'
@@ -18,8 +18,8 @@ export function hasLostStore(configuration: Configuration | undefined, id: NodeI
 }
 
 /**
- * Checks that `by` was right to accept the hello of `other`, or to reject it with `error`. Returns a description of the
- * violation, or null. Counts correct rejections for coverage.
+ * Checks that the node `by` was right to accept the handshake of the node `other`, or to reject it with `error`.
+ * Returns a description of the violation, or null. Correct rejections are counted for coverage.
  */
 export function checkHelloOutcome(
   cluster: Pick<ClusterView, 'process'> & { readonly coverage: Coverage },
@@ -29,7 +29,8 @@ export function checkHelloOutcome(
   const disk = cluster.process(other.id)?.disk
   const isLost = disk !== undefined && hasLostStore(configuration, other.id, disk)
   if (error === null) {
-    // If a leader has since re-added the node, a peer with the older configuration may accept it.
+    // Accepting a wiped node is a violation unless a leader has since re-added it, which this peer's configuration may
+    // not show yet.
     return isLost && !belongsToCluster(other) ? `${by.id} let ${other.id} in, whose disk was wiped (H112)` : null
   }
   if (isRaftError(error, 'RAFT_IDENTITY') && (mayBeClone(by, other) || wouldBootstrapAgain(by, other))) return null
@@ -40,16 +41,16 @@ export function checkHelloOutcome(
 }
 
 /**
- * Returns whether `other` could be a clone: `by` has not learned that the previous process with that id is gone, and
- * probes that process first if its transport can.
+ * Returns whether the node `by` may suspect that `other` is a clone: it still considers an earlier process with the
+ * same id connected, and its transport can probe that process before it accepts the new one.
  */
 function mayBeClone(by: VirtualTransport, other: VirtualTransport): boolean {
   return 'answersAt' in by && by.reached.has(other.id) && !by.connections.has(other)
 }
 
 /**
- * Returns whether `by` is waiting to bootstrap a cluster while `other` has quarantined the corrupt data of an existing
- * one.
+ * Returns whether the node `by` is about to bootstrap a new cluster although one already exists, as shown by the node
+ * `other` having quarantined its corrupt data.
  */
 function wouldBootstrapAgain(by: VirtualTransport, other: VirtualTransport): boolean {
   const [own, theirs] = [by, other].map(({ local }) => (local === null ? '' : decodeHello(local.hello).bootstrapDigest))

@@ -40,7 +40,10 @@ export class BuiltInStore implements LogStore {
   readonly #inner: LogStore
   /** The batch being written; null while the store creates its initial records. */
   #batch: LogWrite | null = null
-  /** The last write before the first compaction or `noteCommitted`. From then on, all three are serialized. */
+  /**
+   * The latest write, tracked until the first `compact` or `noteCommitted` call, which waits for it. From that call on,
+   * all three operations go through one queue.
+   */
   #writing: Promise<void> | null = null
   #isSerialized = false
   readonly #serial = new Serial()
@@ -57,10 +60,11 @@ export class BuiltInStore implements LogStore {
   async open(): Promise<RestoredLog> {
     const { disk, onMisuse } = this.#options
     const restored = await this.#watchDamage(this.#inner.open(), 'open')
-    // A crash may lose recorded commit positions. The checkers compare the surviving one with the committed log.
+    // Accept whichever commit position was restored, because a crash may lose recent ones. The checkers compare it with
+    // the committed log separately.
     const { committed } = restored
     const due = { ...disk.restored(), ...(committed === undefined ? {} : { committed }) }
-    // The disk also knows whether the write in flight at the crash survived.
+    // The comparison can be exact, because the simulated disk knows whether a write interrupted by the crash survived.
     if (!isDeepStrictEqual(restored, due)) onMisuse('the log store did not restore what was durable')
     return restored
   }
@@ -100,7 +104,10 @@ export class BuiltInStore implements LogStore {
     return this.#inner.close()
   }
 
-  /** Serializes `work` with writes, so that each change to the records can be attributed to exactly one operation. */
+  /**
+   * Runs `work` in the same queue as log writes, so that each change to the stored data belongs to exactly one store
+   * call.
+   */
   #serialized(work: () => Promise<void>): Promise<void> {
     if (!this.#isSerialized) void this.#serial.run(async () => await this.#writing).catch(() => {})
     this.#isSerialized = true

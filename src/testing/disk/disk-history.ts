@@ -17,14 +17,14 @@ export class DiskHistory {
   readonly #disk: { readonly held: DurableStore }
   /** Lost contents, oldest first. */
   readonly #lost: DurableStore[] = []
-  /** Number of lost contents that predate the last wipe. */
+  /** Number of items in `#lost` that date from before the last wipe. */
   #wipedCount = 0
 
   constructor(disk: { readonly held: DurableStore }) {
     this.#disk = disk
   }
 
-  /** Records contents that the disk has lost. */
+  /** Saves the contents that the disk held before a wipe or rollback. */
   add(lost: DurableStore): void {
     this.#lost.push(lost)
   }
@@ -45,15 +45,17 @@ export class DiskHistory {
   }
 
   /**
-   * Returns every version of the store with this id, including lost ones, whose acknowledgements still counted.
-   * Defaults to the current store.
+   * Returns the current and past contents of the store with this id, or of the current store if no id is given. Past
+   * contents matter because acknowledgements sent before a wipe or rollback still counted.
    */
   storesOf(storeId: string | undefined): readonly DurableStore[] {
     if (storeId === undefined || !this.wasWiped) return [this.#disk.held, ...this.#lost.slice(this.#wipedCount)]
     return this.stores.filter(({ identity }) => identity?.storeId === storeId)
   }
 
-  /** The contents before the last rollback, until the disk has caught up again; otherwise null. */
+  /**
+   * What the disk held just before its last rollback. Null if it was not rolled back, or has caught up with that state.
+   */
   get forgotten(): DurableStore | null {
     const last = this.#lost.length > this.#wipedCount ? this.#lost.at(-1) : undefined
     return last !== undefined && this.#disk.held.isBehind(last) ? last : null

@@ -1,5 +1,5 @@
-// The durable contents of one store, for the checkers. A wiped or rolled-back disk has permanently lost its earlier
-// contents, but they are retained here because the promises they backed were valid until then (H19, H131).
+// The durable contents of one store, for the checkers. Contents lost in a wipe or rollback are kept too, because the
+// votes and acknowledgements based on them were valid until the loss (H19, H131).
 import type { HardState, LogEntry, LogIndex, NodeId, Term } from '../../core/types.js'
 import type { LogWrite, StoreIdentity } from '../../interfaces/log-store.js'
 import { DurableLog } from './durable-log.js'
@@ -46,7 +46,7 @@ export class DurableStore {
     if (identity !== undefined) this.identity = identity
   }
 
-  /** Returns whether this store still lags `other` in its log, term or boot count. */
+  /** Returns whether this store has an older log, a lower term or a lower boot count than `other`. */
   isBehind(other: DurableStore): boolean {
     if (other.log.isAheadOf(this.log.end) || this.hardState.currentTerm < other.hardState.currentTerm) return true
     return (this.identity?.bootCount ?? 0) < (other.identity?.bootCount ?? 0)

@@ -18,7 +18,7 @@ export interface MediumChange {
 export interface MediumAccess {
   /** Settles after the read latency, or never if the process has died. */
   readonly later: <T>(answer: () => T) => Promise<T>
-  /** Settles in the same event, or never if the process has died. */
+  /** Resolves with `answer()` without any simulated delay, or never if the process has died. */
   readonly now: <T>(answer: () => T) => Promise<T>
   readonly write: (change: MediumChange) => Promise<void>
   readonly disk: {
@@ -33,7 +33,10 @@ export interface MediumAccess {
 export interface LogMedium {
   /** Creates the store of one incarnation. */
   store(reach: MediumAccess): LogStore
-  /** Corrupts the data that holds the entry. Returns false if the medium tracks the corruption itself. */
+  /**
+   * Corrupts the stored data of the entry at `index`. Returns true if the disk must remember the corruption, and false
+   * if the medium reports it through its own `isRotten`.
+   */
   rot(index: LogIndex): boolean
   readonly isRotten: boolean
   crash(random: SimulationRandom): void

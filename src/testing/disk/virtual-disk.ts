@@ -38,7 +38,7 @@ interface VirtualDiskOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
   readonly watch?: DiskListener | undefined
-  /** @defaultValue 'entries' */
+  /** Storage format of the log on this disk. @defaultValue 'entries' */
   readonly storedAs?: StoredAs | undefined
   /** Wraps the files passed to the store. */
   readonly wrapFiles?: ((files: LogFiles) => LogFiles) | undefined
@@ -56,8 +56,8 @@ interface PendingWrite extends WriteListener {
 export class VirtualDisk {
   speed: DiskSpeed = HEALTHY_DISK
   /**
-   * @internal The recorded commit position, for plain entries. It survives a rollback, as in a store that keeps it
-   * elsewhere.
+   * @internal The position saved by `noteCommitted`, if the disk uses the `entries` format. A disk rollback doesn't
+   * revert it, which mimics a store that keeps it apart from the log.
    */
   committed: LogPosition | undefined
   readonly #options: VirtualDiskOptions
@@ -229,7 +229,7 @@ export class VirtualDisk {
    * @param after - entries up to this index are left intact
    */
   rot(after: LogIndex = this.baseIndex): boolean {
-    // Only one corruption at a time: an untracked one would look like a bug in the library.
+    // The disk tracks only one corruption at a time. The checkers would mistake a second one for a bug in the library.
     if (this.isRotten) return false
     const { random } = this.#options
     if (this.snapshots.latestIndex > 0 && random.chance(0.5)) return this.snapshots.rot()
@@ -249,7 +249,7 @@ export class VirtualDisk {
     this.callFailed(place === 'open' ? 'damageAtOpen' : 'damageAtRead')
   }
 
-  /** @internal */
+  /** @internal Notifies the listener that a disk fault affected an operation. */
   wasHit(hit: DiskHit): void {
     this.#options.watch?.onHit?.(hit)
   }
@@ -351,7 +351,7 @@ export class VirtualDisk {
   }
 
   #finish(pending: PendingWrite): void {
-    // The write has already completed, or was interrupted by a crash.
+    // Ignore a write that is no longer pending: it has already completed, or a crash interrupted it.
     if (this.#pending !== pending) return
     const { random, watch } = this.#options
     const writeOutcome = this.nextWriteOutcome()

@@ -14,16 +14,16 @@ export type FileChange =
   | { readonly kind: 'rename'; readonly from: string; readonly to: string }
   | { readonly kind: 'remove'; readonly name: string }
 
-/** A process's access to the directory. */
+/** The interface through which a simulated process reads and changes the directory, with latency and faults. */
 export interface FileAccess {
   /**
    * Settles after a delay, or never if the process dies first. `sizeBytes` is the amount read from disk; 0 for data
    * cached in memory.
    */
   look<T>(answer: () => T, sizeBytes?: number): Promise<T>
-  /** Resolves once `commit` has applied the change, and rejects if the change fails. */
+  /** Submits a file change. Resolves once it has been applied with `VirtualFiles.commit`, and rejects if it fails. */
   change(change: FileChange): Promise<void>
-  /** Same as in `LogFiles`. */
+  /** Calls `work` once after a delay; see `LogFiles.defer`. */
   readonly defer?: ((work: () => void) => void) | undefined
 }
 
@@ -38,7 +38,7 @@ export type FileWrite = FileChange & { readonly kind: 'write' }
 
 const ALL_SYNCED: ReadonlyMap<number, Uint8Array> = new Map()
 
-/** Names and the files that they previously referred to, for undoing a change. */
+/** Data for undoing a directory change: each affected file name, with the id of the file that it referred to before. */
 type Undo = readonly (readonly [name: string, file: number | undefined])[]
 
 export class VirtualFiles {
@@ -103,11 +103,11 @@ export class VirtualFiles {
     }
   }
 
-  /** Applies the change, with the durability that `LogFiles` guarantees. */
+  /** Applies a file change, and syncs it to the extent that the `LogFiles` interface guarantees. */
   commit(change: FileChange): void {
     this.#make(change)
     if (change.kind === 'write') this.#sync(change)
-    // A single directory fsync makes all of its entries durable.
+    // A rename fsyncs the directory, which also makes all earlier directory changes durable.
     if (change.kind === 'rename') this.#unsynced = []
   }
 
@@ -132,8 +132,8 @@ export class VirtualFiles {
   }
 
   /**
-   * Simulates a power loss: drops the last `lostNames(count)` unsynced directory changes, and the sectors selected by
-   * `isLost`.
+   * Simulates a power loss. `lostNames` chooses how many of the latest unsynced directory changes are undone, and
+   * `isLost` chooses which unsynced sectors revert to their old contents.
    */
   cutPower(lostNames: (count: number) => number, isLost: (sector: number) => boolean): void {
     this.kill()
@@ -160,7 +160,8 @@ export class VirtualFiles {
       })
       this.#files.set(change.file, {
         bytes: overwritten(bytes, change.position, change.bytes),
-        // A sector that was already unsynced keeps its older contents as the version that a power loss restores.
+        // If a sector is overwritten twice without a sync, keep its oldest saved contents, which a power loss would
+        // restore.
         unsynced: new Map([...old, ...unsynced]),
       })
     } else if (change.kind === 'create') {

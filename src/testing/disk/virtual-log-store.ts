@@ -66,14 +66,19 @@ export class VirtualLogStore implements LogStore {
     })
   }
 
-  /** Discards the entries either immediately or later, unless a crash comes first. */
+  /**
+   * Discards the entries up to `index`, either immediately or lazily, at random. A crash may cancel a lazy compaction.
+   */
   compact(index: LogIndex): Promise<void> {
     this.#gate.effect()
     if (this.#gate.isDead) return new Promise(() => {})
     return this.#later(() => this.#disk.compact(index, this.#random.chance(0.5)))
   }
 
-  /** Completes instantly. Losing the write in a crash is equivalent to crashing just before the call. */
+  /**
+   * Records the commit position instantly. A lost write needs no separate simulation, because it has the same effect as
+   * a crash just before this call.
+   */
   async noteCommitted(position: LogPosition): Promise<void> {
     if (!this.#gate.isDead) this.#disk.committed = position
   }

@@ -39,11 +39,12 @@ export class VirtualSnapshotStore implements SnapshotStore {
 
   async latest(): Promise<StoredSnapshot | null> {
     const { disk, gate } = this.#access
-    // An empty snapshot directory is detected without a delay.
+    // If there is no snapshot, return immediately, without simulated read latency.
     if (disk.snapshots.latestIndex === 0) return null
     const latest = await disk.later(gate, () => disk.snapshots.medium.latest())
     if (latest === null) return null
-    // The corruption is either in the header and detected now, or in the body and detected on read.
+    // Report a corrupt snapshot now half of the time, as if its header were damaged. Otherwise the error surfaces when
+    // its body is read.
     const damage = disk.random.chance(0.5) ? disk.snapshots.damageOf(latest) : null
     if (damage !== null) throw damage
     return new VirtualStoredSnapshot(this.#access, latest)

@@ -23,7 +23,7 @@ interface SnapshotsOptions {
 }
 
 interface Change {
-  /** Applies the change before it returns. */
+  /** Applies the change to the stored snapshots. It takes effect synchronously, although a promise is returned. */
   readonly act: () => Promise<unknown>
   /** Whether the change may still take effect after a crash or a failed write. */
   readonly mayLand: boolean

@@ -132,9 +132,9 @@ export class WalMedium implements LogMedium {
   }
 
   /**
-   * Writes a random proper subset of the sectors. It never completes an earlier torn write either: that would be
-   * harmless, since nothing was acknowledged in between, but the disk has already reported that write to the checkers
-   * as lost.
+   * Simulates a torn write by writing some, but never all, of its sectors. The sectors must not happen to complete an
+   * earlier torn write either. That would be safe, since nothing was acknowledged in between, but the checkers have
+   * already been told that the earlier write was lost.
    */
   #tear(change: FileWrite): void {
     const old = this.#files.bytesUnder(change)

@@ -32,7 +32,7 @@ export class FlightFile implements FlightSink {
   #descriptor: number | null = null
   /** Size of FILE, including pending writes. */
   #bytes = 0
-  /** Number of bytes actually written to FILE. */
+  /** Number of bytes written to the current recording file, excluding pending writes. */
   #writtenBytes = 0
   #queue: Write[] = []
   #queuedBytes = 0
@@ -131,7 +131,8 @@ export class FlightFile implements FlightSink {
     this.#writing = descriptor
     write(descriptor, bytes, 0, bytes.length, position, (error, count) => {
       this.#writing = null
-      // `close` has repeated this write, and left it to us to close the descriptor.
+      // The file was closed during this write. `close` has already rewritten the data synchronously, and left the
+      // descriptor for this callback to close.
       if (this.#descriptor !== descriptor) {
         closeSync(descriptor)
         return this.#pump()

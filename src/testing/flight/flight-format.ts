@@ -10,7 +10,10 @@ export const FLIGHT_FORMAT = 'helios-raft-flight'
 /** Incremented for every change that an older reader would misread. */
 export const FLIGHT_VERSION = 1
 
-/** First byte of a frame that starts or continues a segment. A trace never starts with either byte. */
+/**
+ * The first byte of a frame, which says whether it starts a segment or continues one. A text trace never starts with
+ * either value, so the two formats can be told apart.
+ */
 export const FRAME: { readonly segment: 0x53; readonly records: 0x52 } = Object.freeze({ segment: 0x53, records: 0x52 })
 /** Size of a frame header: the kind, then the big-endian length and CRC of the payload. */
 export const FRAME_HEADER_BYTES = 9
@@ -35,9 +38,9 @@ export interface FlightOrigin {
   readonly options: CoreOptions
   /** The core's startup arguments; null if the segment starts partway through an incarnation. */
   readonly start: Omit<CoreStart, 'options'> | null
-  /** The core's full state; null if the segment starts with the incarnation. */
+  /** The core's full state at the start of the segment; null if the segment begins at node startup. */
   readonly state: CoreView | null
-  /** Number of steps in this incarnation before the segment. */
+  /** Number of events that the core processed between node startup and the start of this segment. */
   readonly steps: number
 }
 

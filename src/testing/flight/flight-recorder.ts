@@ -24,7 +24,10 @@ export interface FlightRecorderOptions {
 
 /** An Instrumentation that records the inputs of a node's core. */
 export interface FlightRecorder extends Instrumentation {
-  /** Returns a copy of the current recording, for `replay`. @throws Error from the file system, with `file` */
+  /**
+   * Returns a copy of the current recording, for `replay`.
+   * @throws Error if the `file` option is set and the recording can't be read from disk
+   */
   dump(): Uint8Array
 }
 
@@ -48,7 +51,7 @@ export function flightRecorder(options: FlightRecorderOptions = {}): FlightRecor
     refuse(`maxBytes is ${show(maxBytes)}: use a whole number from ${SMALLEST_BYTES} to ${LARGEST_BYTES}`)
   }
   checkBoolean('redactPayloads', redactPayloads)
-  // This reads the core's files, so do it now rather than during node startup.
+  // Compute the build id now rather than during node startup, because that reads the core's files from disk.
   coreBuild()
   return new Recorder({ file: file === undefined ? null : resolve(file), maxBytes, redactPayloads })
 }
@@ -75,7 +78,10 @@ class Recorder implements FlightRecorder {
     this.#sink = file === null ? new MemoryRing(maxBytes) : new FlightFile({ file, maxBytes }, onError)
   }
 
-  /** @throws RaftError RAFT_INVALID_OPTION for a second node */
+  /**
+   * Starts recording a node, and returns a function that stops the recording.
+   * @throws RaftError RAFT_INVALID_OPTION if this recorder already belongs to a different node
+   */
   attach({ id }: { readonly id: NodeId }): () => void {
     if (this.#id !== null && this.#id !== id) {
       refuse(`the flight recorder of node '${this.#id}' was given to '${id}' too: make one for each node`)

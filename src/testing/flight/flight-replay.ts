@@ -23,7 +23,7 @@ export async function replayFlight(chunks: AsyncIterable<Uint8Array>, options: R
 interface ReplayedIncarnation {
   readonly node: NodeId
   options: CoreOptions
-  /** Null if the core could not start, or one of its assertions failed. */
+  /** The core being replayed; null if it could not start, or one of its assertions failed. */
   core: RaftCore | null
   /** Output of the last event; null between two batches. */
   output: Output | null
@@ -78,7 +78,8 @@ class FlightReplay {
     try {
       if (start !== null) incarnation.core = new RaftCore(options, start.restored, start.now)
     } catch {
-      // If the core failed to start in the recorded run too, no records follow.
+      // Not yet a divergence: the core may have failed to start in the recorded run too, in which case no records
+      // follow.
     }
     this.#reportStart(offset, { type: 'init', options, ...start })
     return true
@@ -103,7 +104,10 @@ class FlightReplay {
     return this.#step(incarnation, event, { offset, output: joins ? incarnation.output : null, mark })
   }
 
-  /** @param mark - null if an assertion in the core failed */
+  /**
+   * Replays one event, and returns whether the outcome matches the recording.
+   * @param mark - the recorded fingerprint of the step; null if an assertion in the core failed
+   */
   #step(
     incarnation: ReplayedIncarnation,
     event: CoreEvent,

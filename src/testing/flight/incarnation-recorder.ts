@@ -1,5 +1,6 @@
-// Records one incarnation of a node: the inputs of its core, in order, in segments that each start with the full state.
-// A segment can start only between two batches, because an Output isn't plain data.
+// Records the inputs of a node's core, in order, from one start until the node stops. Each segment of the recording
+// begins with the core's full state. A segment can begin only between two batches of events, because a batch's
+// unfinished Output can't be serialized.
 import type { CoreEvent, CoreOptions, CoreView, NodeId, Output } from '../../core/index.js'
 import { textOf } from '../../errors.js'
 import type { CoreObserver, CoreStart } from '../../node/rules/internals.js'
@@ -32,7 +33,7 @@ export class IncarnationRecorder {
   readonly #writer: PlainWriter
   #core: CoreOptions | null = null
   #state: CoreView | null = null
-  /** Output of the last event, while further events may still be merged into it. */
+  /** The core's Output for the current batch of events, to which later events may still add. */
   #output: Output | null = null
   #steps = 0
   /** Whether a segment is open. */

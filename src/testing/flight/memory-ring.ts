@@ -21,8 +21,8 @@ export class MemoryRing implements FlightSink {
   get isFull(): boolean {
     const newest = this.#segments.at(-1)
     if (newest === undefined) return false
-    // Let a segment grow to twice the size of a large first frame. Otherwise first frames would make up nearly all the
-    // output.
+    // The first frame holds the core's full state. If it is large, let the segment grow to twice its size, so that the
+    // recording doesn't consist almost entirely of state dumps.
     return newest.bytes >= Math.max(this.#maxBytes / SEGMENTS, 2 * (newest.frames[0]?.length ?? 0))
   }
 

@@ -5,7 +5,8 @@ import { FIRST_SMALL, MAX_DEPTH, MAX_KNOWN, TAG } from './plain-tags.js'
 /** Maximum length of a redacted byte array; the same as the maximum frame size. */
 const MAX_REDACTED_BYTES = 256 * 1024 * 1024
 /**
- * Read-only buffer shared by all redacted byte arrays, because the size of the recording does not bound their lengths.
+ * A read-only buffer of zeros that backs all redacted byte arrays. Allocating each one separately would let a small
+ * recording consume unbounded memory.
  */
 let shared = new Uint8Array(0)
 

@@ -6,7 +6,7 @@ export const TAG: {
   readonly null: 1
   readonly false: 2
   readonly true: 3
-  /** A varint. */
+  /** An integer in variable-length (varint) encoding. */
   readonly integer: 4
   readonly float: 5
   /** A string seen for the first time, which is interned under the next id. */

@@ -20,7 +20,7 @@ interface Shapes {
 
 /** Maximum size of the buffer that is kept for reuse. */
 const KEPT_BYTES = 256 * 1024
-/** Extra capacity that any value may need. */
+/** Bytes reserved in the buffer before each value is written, enough for its tag and a number or length. */
 const SLACK_BYTES = 16
 
 export class PlainWriter {
@@ -33,7 +33,10 @@ export class PlainWriter {
   #shapeCount = 0
   #bytes = new Uint8Array(KEPT_BYTES / 4)
   #length = 0
-  /** Whether byte arrays are currently written with their content, even when redacting. */
+  /**
+   * Whether byte arrays are currently written in full. When redacting, this is true only inside digests and
+   * configurations.
+   */
   #isClear: boolean
   #depth = 0
 
@@ -58,7 +61,7 @@ export class PlainWriter {
     this.#length = 0
   }
 
-  /** Returns a copy of what was written since the last call. */
+  /** Returns a copy of the bytes written since the previous `take`, and empties the buffer. */
   take(): Uint8Array<ArrayBuffer> {
     const taken = this.#bytes.slice(0, this.#length)
     this.#length = 0
@@ -200,7 +203,7 @@ export class PlainWriter {
     const held = shape.next.get(name)
     if (held !== undefined) return held
     const next: Shapes = { next: new Map(), number: -1 }
-    // Some field names, such as metadata keys, are user-controlled, so their number must be bounded.
+    // Limit the size of the trie, because users control some field names, such as metadata keys.
     if (this.#shapeCount < MAX_KNOWN) shape.next.set(name, next)
     return next
   }

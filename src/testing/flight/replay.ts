@@ -34,7 +34,7 @@ async function replayTrace(trace: string | AsyncIterable<Uint8Array>, options: R
   return { steps: replayed.steps, divergedAt: null }
 }
 
-/** Returns the first chunk, and all chunks including it. */
+/** Peeks at a stream: returns its first non-empty chunk, and an iterable that still yields the whole stream. */
 async function peeked(
   chunks: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 ): Promise<{ readonly first: Uint8Array; readonly all: AsyncIterable<Uint8Array> }> {

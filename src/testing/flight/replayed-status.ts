@@ -2,7 +2,7 @@
 import type { CoreOptions, CoreView, NodeId } from '../../core/index.js'
 import { type RaftStatus, runningStatus } from '../../node/driver/status.js'
 
-/** One event of one core. */
+/** An event that `replay` fed to a node's core, with the node's resulting status. */
 export interface ReplayedStep {
   /** Line number in the trace (the header is line 1), or 1-based record number in a recording. */
   readonly number: number

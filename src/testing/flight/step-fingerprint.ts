@@ -5,7 +5,7 @@
 import type { CoreView, Output } from '../../core/index.js'
 import { isBytes, isMap, isSet } from '../../values.js'
 
-/** Collections up to this size are included item by item, most importantly the progress of the peers. */
+/** Collections up to this size are hashed item by item, mainly so that each peer's replication progress is covered. */
 const SMALL_SIZE = 8
 
 /** Maximum number of strings whose hash is cached. */

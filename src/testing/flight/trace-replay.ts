@@ -25,7 +25,7 @@ interface ReplayedCore {
   readonly core: SteppedCore
   electionTimeoutMs: number
   readonly describer: StepDescriber
-  /** Output of the last event. */
+  /** The Output that the core produced for the last replayed event. */
   output: Output
 }
 
@@ -89,7 +89,7 @@ export class TraceReplay {
     })
   }
 
-  /** An assertion in the core failed in the original run, and must fail again. */
+  /** Replays an event on which a core assertion failed in the original run, and returns whether it fails again. */
   #failed({ node, number, body }: TraceLine): boolean {
     const held = this.#cores.get(node)
     const event = decoded({ number }, () => decodeEvent(body['event']))

@@ -21,7 +21,8 @@ export async function expectAgreement<Command, Result, SM extends StateMachine<C
   { withinMs, query }: { withinMs: number; query: (stateMachine: SM) => unknown },
 ): Promise<void> {
   const { committed } = cluster.invariants
-  // If members were removed while a disk was lost, too few may remain to propagate the commit index.
+  // Skip the check if the nodes with intact disks can't form a quorum, which can happen if members were removed while a
+  // disk was lost.
   if (!canMakeProgress(cluster, cluster.soundIds)) return cluster.coverage.count('liveness.needsOthers')
   const isBehind = (): boolean => {
     return cluster.processes.some((process) => {

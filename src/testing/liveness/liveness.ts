@@ -46,7 +46,7 @@ export interface LivenessOptions<Command, Result, SM extends StateMachine<Comman
   readonly query: (stateMachine: SM) => unknown
   /** The nodes that must serve. @defaultValue all */
   readonly nodes?: readonly NodeId[] | undefined
-  /** @defaultValue the targets for healthy disks */
+  /** The recovery targets that the cluster must meet. @defaultValue the targets for healthy disks */
   readonly pace?: RecoveryTargets | undefined
 }
 
@@ -87,7 +87,7 @@ export async function expectLiveness<Command, Result, SM extends StateMachine<Co
   await everyNodeServes(options, { what: 'its writes and linearizable reads', boundMs, actions: calls() })
   if (invariants.violation !== null) return
   const changes = invariants.leaderChanges - leadersBefore
-  // A leader that has been removed from the configuration transfers leadership.
+  // Allow one extra leader change per configuration change, because a removed leader transfers leadership.
   const reconfigured = invariants.configurations.version - configurationsBefore
   if (changes > pace.maxLeaderChanges + reconfigured)
     invariants.fail('leader-changes', `no liveness: ${changes} changes of leader while nothing new went wrong (H14)`)
@@ -126,7 +126,7 @@ export async function expectSettledMembership<Command, Result, SM extends StateM
     return inForce !== null && inForce.configuration.votersOutgoing.length === 0 && held?.isChanging === false
   }
   await cluster.run(cluster.nowMs + SETTLE_TIMEOUTS * electionTimeoutMs, isSettled)
-  // A change appended before a disk was lost may need that node for a quorum, in which case nothing can commit.
+  // A membership change may be stuck for good reason: its quorum may require a node that has since lost its disk.
   if (isSettled() || !canMakeProgress(cluster, cluster.soundIds)) return
   const states = cluster.processes.map(describe).join(', ')
   cluster.invariants.fail('liveness', `no liveness: a change of the membership does not end: ${states}`)
@@ -164,7 +164,8 @@ async function everyNodeServes<Command, Result, SM extends StateMachine<Command,
       serve(options, process, actions, { onServed: () => waiting.delete(process.id), isOver: () => isOver })
   }
   const members = memoizeUntilChange(cluster, () => nodes.filter((id) => isMember(cluster, id)))
-  // An in-progress change may have added nodes that stay broken, leaving the healed nodes without a quorum.
+  // Stop waiting if the healed nodes no longer form a quorum, because a pending membership change may have added nodes
+  // that stay broken.
   const suffice = memoizeUntilChange(cluster, () => canMakeProgress(cluster, nodes))
   const isDone = (): boolean => !members().some((id) => waiting.has(id)) || !suffice()
   await cluster.run(untilMs, isDone)

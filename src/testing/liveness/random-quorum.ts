@@ -17,7 +17,7 @@ const BROKEN_STATES = ['dead', 'paused', 'mute', 'deaf', 'isolated', 'diskHangs'
 
 type BrokenState = (typeof BROKEN_STATES)[number]
 
-/** Heals a random quorum, breaks the others permanently, and returns the ids of the quorum. */
+/** Heals a random quorum of nodes, breaks all other nodes permanently, and returns the ids of the healed ones. */
 export function healRandomQuorum<Command, Result, SM extends StateMachine<Command, Result>>(
   cluster: Cluster<Command, Result, SM>,
   random: SimulationRandom,
@@ -27,7 +27,8 @@ export function healRandomQuorum<Command, Result, SM extends StateMachine<Comman
   const smallest = sound.findIndex((_, last) => canMakeProgress(cluster, sound.slice(0, last + 1))) + 1
   const least = smallest === 0 ? sound.length : smallest
   const size = random.integer(least, Math.max(least, Math.min(sound.length, ids.length - 1)))
-  // An additional node may hold a configuration that requires a larger quorum.
+  // Check for a quorum again at the chosen size, because an extra node's log may hold a configuration that needs more
+  // nodes.
   const enough =
     sound.findIndex((_, last) => last + 1 >= size && canMakeProgress(cluster, sound.slice(0, last + 1))) + 1
   const quorum = sound.slice(0, enough === 0 ? sound.length : enough)

@@ -16,7 +16,10 @@ interface FaultConstraints {
   readonly types: readonly FaultType[]
 }
 
-/** Returns an arbitrary for a fault of one of the types, or null if none of them is possible with so few nodes. */
+/**
+ * Returns a fast-check arbitrary for a fault of one of the given `types`, or null if all of those types need more nodes
+ * than there are.
+ */
 export function arbFaultKind(fc: FastCheck, { nodes, types }: FaultConstraints): Arbitrary<FaultKind> | null {
   const arbitraries = [...new Set(types)].flatMap((type): Arbitrary<FaultKind>[] => {
     const isBetween = type === 'partition' || type === 'cut' || type === 'clog' || type === 'reset'
@@ -34,8 +37,8 @@ export function recoveryOf(fault: FaultKind, otherNode: NodeId): readonly FaultK
     case 'failWrite':
     case 'wipe':
     case 'putBack':
-      // It is not known in advance which node `leader` will select, so restart an arbitrary one. Restarting a running
-      // node is a no-op.
+      // If the fault targets `leader`, the affected node isn't known in advance, so restart an arbitrary node. That is
+      // harmless, because restarting a running node is a no-op.
       return [{ type: 'restart', node: fault.node === 'leader' ? otherNode : fault.node }]
     case 'hangDisk':
     case 'fullDisk': {
@@ -135,7 +138,7 @@ const MAKERS: Readonly<Record<FaultType, Maker>> = {
     return fc.tuple(arbNode(fc, nodes), maxBytes).map(([node, most]) => ({ type: 'narrowPort', node, maxBytes: most }))
   },
   clockRate: (fc, { nodes }) => {
-    // The rate varies in steps of 0.001 and shrinks towards 1.
+    // Generate clock rates in steps of 0.001, so that fast-check shrinks them towards 1.
     const rate = fc.integer({ min: -100, max: 100 }).map((steps) => (1_000 + steps) / 1_000)
     return fc.tuple(fc.constantFrom(...nodes), rate).map(([node, ratio]) => ({ type: 'clockRate', node, ratio }))
   },
@@ -203,7 +206,7 @@ function arbSpan(fc: FastCheck, longestMs: number): Arbitrary<readonly [number, 
     .map(([min, more]) => [min, min + more] as const)
 }
 
-/** Puts each node in one of up to three groups. Shrinks towards all nodes in the first. */
+/** Generates a partition that puts each node in one of up to three groups. It shrinks towards a single group. */
 function arbPartition(fc: FastCheck, nodes: readonly NodeId[]): Arbitrary<FaultKind> {
   return fc.tuple(...nodes.map(() => fc.nat(2))).map((places) => {
     const groups = [0, 1, 2].map((group) => nodes.filter((_, at) => places[at] === group))
@@ -211,7 +214,10 @@ function arbPartition(fc: FastCheck, nodes: readonly NodeId[]): Arbitrary<FaultK
   })
 }
 
-/** If partitions are allowed too, a cut shrinks towards one that cuts both directions. */
+/**
+ * Generates a one-way link cut. If partitions are allowed, it may instead isolate the sender completely, and it shrinks
+ * towards that form.
+ */
 function arbCut(fc: FastCheck, { nodes, types }: FaultConstraints): Arbitrary<FaultKind> {
   const isOneWay = types.includes('partition') ? fc.boolean() : fc.constant(true)
   return fc.tuple(arbPair(fc, nodes), isOneWay).map(([[from, to], oneWay]): FaultKind => {

@@ -44,7 +44,8 @@ export function arbWorkload<Command, Query = never>(
     {
       atMs: fc.integer({ min: 0, max: durationMs }),
       client: fc.nat(clients - 1),
-      // Shrink towards `any`, which finds a node even before there is a leader, so that a step can shrink to time 0.
+      // List `any` first so that fast-check shrinks towards it. Unlike `leader`, it selects a node even before the
+      // first election, so the step's time can shrink to 0.
       on: fc.constantFrom<('any' | 'leader')[]>('any', 'leader'),
       action: arbAction(fc, options),
     },

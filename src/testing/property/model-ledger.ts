@@ -8,7 +8,10 @@ import { isError, isPlainObject } from '../../values.js'
 /** Maximum number of outstanding commands with an unknown outcome. At this limit, no more are proposed. */
 export const MAX_UNKNOWN = 3
 
-/** Maximum number of candidate states. Exceeding it means that the model's results and `check` reveal too little. */
+/**
+ * Maximum number of possible model states tracked. If there are more, command results and the user's `check` rule out
+ * too few of them.
+ */
 const MAX_CANDIDATES = 1_000
 
 /** Maximum number of candidate states shown in an error. */
@@ -23,12 +26,13 @@ interface LedgerOptions<Command, Result, Model> {
 /** One possible state of the model. */
 interface Candidate<Command, Model> {
   readonly model: Model
-  /** Commands with an unknown outcome that this candidate has not applied, keyed by number. */
+  /** Commands with an unknown outcome that have not been applied to this possible state, keyed by sequence number. */
   readonly open: ReadonlyMap<number, Command>
 }
 
 /**
- * The candidate states of one run. The run's own model object is the candidate in which no unknown command was applied.
+ * Tracks the states that the user's model may be in during one run. The model object that fast-check supplied
+ * represents the case in which no command with an unknown outcome was applied.
  */
 export class ModelLedger<Command, Result, Model extends object> {
   readonly #options: LedgerOptions<Command, Result, Model>
@@ -86,14 +90,14 @@ export class ModelLedger<Command, Result, Model extends object> {
   }
 
   /**
-   * Keeps the candidates for which `problemOf` returns null, trying each with any of its unknown commands applied
-   * first.
+   * Keeps only the possible model states for which `problemOf` returns null. Each state is tested as it is, and also
+   * with commands of unknown outcome applied to it.
    */
   #narrow(what: string, problemOf: (model: Model) => Error | string | null): void {
     const kept: Candidate<Command, Model>[] = []
     const problems: (Error | string)[] = []
     for (const candidate of this.#candidates) {
-      // All copies are made before the candidate itself is changed.
+      // The spread clones all variants up front, because `problemOf` may mutate the original candidate's model.
       for (const possible of [candidate, ...this.#withOpenApplied(candidate)]) {
         const problem = problemOf(possible.model)
         if (problem !== null) problems.push(problem)

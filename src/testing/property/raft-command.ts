@@ -1,5 +1,5 @@
-// The commands that `raftCommands` generates. Each prints as the call that it makes. A command looks up its run's
-// ledger by the model object, so that a repeated run starts fresh.
+// The commands that `raftCommands` generates. Each prints as the call that it makes. A command finds the `ModelLedger`
+// (the possible model states) of its run through the run's model object, so a repeated run starts with a fresh ledger.
 import type { AsyncCommand } from '../base/fast-check.js'
 import type { NodeId } from '../../core/types.js'
 import { isRaftError } from '../../errors.js'
@@ -41,7 +41,10 @@ abstract class RaftCommand<Command, Result, Model extends object>
     return true
   }
 
-  /** Runs the command. The first command of a run also registers the final comparison with the cluster. */
+  /**
+   * Runs the command. The first command of a run also arranges for all nodes to be compared with the model when the
+   * cluster is disposed.
+   */
   async run(model: Model, cluster: Real<Command, Result>): Promise<void> {
     const ledger = this.world.ledgerOf(model)
     if (!FINAL_CHECK_REGISTERED.has(cluster)) {
@@ -66,7 +69,7 @@ abstract class RaftCommand<Command, Result, Model extends object>
   }
 }
 
-/** Clusters for which the final comparison is already registered. */
+/** Clusters for which the end-of-run comparison of nodes and model has already been scheduled. */
 const FINAL_CHECK_REGISTERED = new WeakSet<object>()
 
 export class ProposeCommand<Command, Result, Model extends object> extends RaftCommand<Command, Result, Model> {
@@ -96,7 +99,7 @@ export class ProposeCommand<Command, Result, Model extends object> extends RaftC
     })
     if (!isRaftError(outcome)) ledger.acknowledged(this.#command, outcome.result)
     else if (outcome.outcome === 'unknown') ledger.unknown(this.#command)
-    // Compare the nodes' states to find out which candidate is the real one.
+    // If several model states are still possible, compare them with the nodes' states to rule out the wrong ones.
     if (ledger.candidateCount > 1) compareCaughtUp(this.world, ledger, cluster)
   }
 }
@@ -120,7 +123,7 @@ export class ReadCommand<Command, Result, Model extends object> extends RaftComm
     try {
       await cluster.settle(at.node.read(look, { timeoutMs: CALL_TIMEOUT_MS }))
     } catch (error) {
-      // A read that fails for lack of a quorum reveals nothing about the state.
+      // Ignore a RaftError: a read that failed, for example without a quorum, says nothing about the state.
       if (!isRaftError(error)) throw error
     }
   }

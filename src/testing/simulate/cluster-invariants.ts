@@ -34,7 +34,8 @@ export const leaderAppendOnly: ClusterInvariant = (moments) => {
 
 /** Log matching: if two logs hold an entry with the same index and term, they are identical up to that entry. */
 export const logMatching: ClusterInvariant = (moments) => {
-  // Comparing each entry and the preceding term is enough, because the preceding entry gets the same check.
+  // It is enough to compare each entry and the term of its predecessor: by induction, all earlier entries then match
+  // too.
   const known = new Map<string, { readonly entry: LogEntry; readonly previousTerm: Term | undefined }>()
   for (const { id, log } of moments.flat()) {
     for (const [at, entry] of log.entries()) {

@@ -1,4 +1,5 @@
-// The former names of `helios-raft/testing`. Only `SimulatedCluster.look` is elsewhere, because it is a method.
+// Deprecated aliases for renamed parts of `helios-raft/testing`. The alias `SimulatedCluster.look` is a method, so it
+// is defined in its class instead.
 
 export function withDeprecatedReport<Report extends { readonly warnings: readonly string[] }>(
   report: Report,

@@ -21,8 +21,7 @@ export class SimulationFailure extends Error {
   declare readonly script: string
 
   /**
-   * @param failure.command -
-   * @defaultValue a call of `simulate`
+   * @param failure.command - the call that reproduces the failure; by default, a `simulate` call with the seed
    * @param failure.isDecided - false if a second run of the same seed ended differently
    */
   constructor(failure: {

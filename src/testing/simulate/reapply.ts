@@ -14,8 +14,8 @@ const MAX_QUERIES = 20
 const UNTESTED = { fault: null, restarts: 0, installs: 0 } as const
 
 /**
- * Runs the determinism and restore checks.
- * @returns no fault if the factory stops creating state machines; that case is reported in `warnings`
+ * Tests that the user's state machine is deterministic and restores its snapshots correctly.
+ * @returns the bug found, if any. If the state machine factory throws, that is reported in `warnings`, not as a bug
  */
 export async function reapplyLog(
   tried: MachineUnderTest,

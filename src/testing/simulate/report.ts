@@ -25,7 +25,7 @@ export interface WorkloadStep<Command, Query = never> {
   readonly client: number
   /** The target node. `any` picks a running node based on the seed. The step is skipped if no such node is running. */
   readonly on: NodeId | 'leader' | 'any'
-  /** The action to perform. */
+  /** The proposal or read that the client performs. */
   readonly action: Action<Command, Query>
 }
 
@@ -41,7 +41,7 @@ export interface SimulationOptions<SM extends AnyStateMachine, Query = never, An
   query?: ((stateMachine: NoInfer<SM>, query: Query) => Answer) | undefined
   /** The faults to inject. */
   faults?: FaultPlan | undefined
-  /** @defaultValue three voters with the default options of a node */
+  /** Size of the cluster and options of its nodes. @defaultValue three voters with the default node options */
   cluster?: ClusterShape | undefined
   /** Seed for all random choices, 0 to 2^64 - 1. The same seed gives the same `traceHash`. */
   seed: number | bigint

@@ -37,7 +37,10 @@ const DEFAULTS = Object.freeze({
   electionTimeoutMs: 500,
 })
 
-/** Matches the digests at the end of a violation, which are redundant once a more specific explanation is available. */
+/**
+ * Matches the two hashes at the end of a violation message, so that they can be removed when a more specific
+ * explanation is available.
+ */
 const DIGESTS = /: [0-9a-f]{64}, [0-9a-f]{64}$/
 
 /** Deadline of each call of the workload, in ms. */
@@ -55,7 +58,7 @@ export async function simulate<SM extends AnyStateMachine, Query = never, Answer
   const simulation = new Simulation(checked, seed)
   const first = await simulation.run()
   if (first === null) {
-    // Don't warn about an empty workload, which a property test may have shrunk to.
+    // Don't warn if the workload applied no command, because fast-check may have shrunk it to nothing.
     if (simulation.hasApplied || checked.workload === undefined) warnOnce(simulation.reapplied.warnings)
     return simulation.report()
   }
@@ -135,7 +138,10 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     return found
   }
 
-  /** Reapplies the log to find bugs that the run did not expose, and to explain any state divergence that it did. */
+  /**
+   * Reapplies the log to fresh state machines, to find bugs that the run missed and to explain any divergence between
+   * nodes that the run found.
+   */
   async #reapply(found: RunViolation | null): Promise<RunViolation | null> {
     const { stateMachine, query, digest = null, workload = [] } = this.#options
     const queries = workload.flatMap(({ action }) => (action.type === 'read' ? [action.query] : []))
@@ -162,7 +168,7 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const electionTimeoutMs = this.#options.cluster?.options.electionTimeoutMs ?? DEFAULTS.electionTimeoutMs
     const random = this.#random.fork('workload')
     cluster.startAll()
-    // Times in plans are relative to the end of bootstrap.
+    // Wait for bootstrap first, because the times of workload steps and faults are relative to its end.
     await cluster.untilBootstrapped()
     const beganAtMs = cluster.nowMs
     let isOver = false
@@ -225,8 +231,8 @@ class Simulation<SM extends AnyStateMachine, Query, Answer> {
     const liveness = { cluster, caller, electionTimeoutMs, nextWrite: null, query: () => null }
     const nodes = healRandomQuorum(cluster, this.#random.fork('quorum'))
     await expectLiveness({ ...liveness, nodes })
-    // Reads alone wouldn't reveal that commits are stuck. Crash the leader, because a new one must commit before it
-    // serves a read.
+    // This check only reads, which wouldn't reveal that the cluster can't commit. Crashing the leader forces a commit,
+    // because a new leader must commit an entry before it serves a read.
     cluster.leader?.crash()
     healAll(cluster)
     await expectLiveness(liveness)

@@ -1,7 +1,7 @@
 /// <reference lib="esnext.disposable" preserve="true" />
-// A simulated cluster that a test controls: real nodes, and virtual time that advances only on request. Everything that
-// happens depends only on the seed and on the sequence of the test's calls. The reference directive above is copied
-// into the declarations; without it, users whose `lib` lacks AsyncDisposable couldn't compile them.
+// A simulated cluster that a test controls: real nodes, and virtual time that advances only on request. A run depends
+// only on the seed and on the sequence of the test's calls. The triple-slash directive above is copied into the .d.ts
+// file, so that it compiles for users whose `lib` setting lacks AsyncDisposable.
 import { msgpackCodec } from '../../codec/msgpack.js'
 import type { NodeId } from '../../core/types.js'
 import { RaftError } from '../../errors.js'
@@ -27,7 +27,7 @@ import { reapplyLog } from './reapply.js'
 import type { Incarnation } from '../cluster/incarnation.js'
 import { TraceBuffer } from '../trace/trace-buffer.js'
 
-/** Longest time that `settle` runs the simulation for one promise, in simulated ms. */
+/** Longest time that `settle` advances the simulation while it waits for a promise, in simulated ms. */
 const SETTLE_BOUND_MS = 60_000
 
 /** Longest time that `settleAll` waits for the nodes to apply all committed entries, in simulated ms. */
@@ -39,11 +39,11 @@ const MAX_EVENTS_PER_CALL = 10_000_000
 /** Options of `SimulatedCluster`. */
 export interface SimulatedClusterOptions<Command, Result, SM extends StateMachine<Command, Result>> {
   /**
-   * Creates a new state machine for each node and each restart. The type is an intersection so that all three types are
-   * inferred from it.
+   * Creates a new state machine for each node and each restart. The return type is an intersection so that TypeScript
+   * infers `Command`, `Result` and `SM` from it.
    */
   stateMachine: () => SM & StateMachine<Command, Result>
-  /** @defaultValue three voters with the default options of a node */
+  /** Size of the cluster and options of its nodes. @defaultValue three voters with the default node options */
   cluster?: ClusterShape | undefined
   /** Codec for the commands. @defaultValue msgpackCodec */
   codec?: Codec<Command> | undefined
@@ -56,7 +56,10 @@ export interface SimulatedClusterOptions<Command, Result, SM extends StateMachin
   seed: number | bigint
 }
 
-/** Clusters whose test has already failed. Further errors would hide that failure. */
+/**
+ * Clusters whose test has already failed. They skip the `restore` test on disposal, because its errors would hide the
+ * original failure.
+ */
 const ALREADY_FAILED = new WeakSet<object>()
 
 /** Makes the cluster skip its `restore` test on disposal. */
@@ -77,7 +80,7 @@ export interface LiveNode<Command, Result, SM> {
 }
 
 /**
- * Nodes `n1`, `n2`, … on virtual time, network, disks and clocks, started with the first `advance`.
+ * A cluster of real nodes (`n1`, `n2`, …) with simulated time, network and disks. They start on the first `advance`.
  *
  * @example
  * import { SimulatedCluster } from 'helios-raft/testing'
@@ -103,7 +106,10 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   #isStopped = false
   #disposal: Promise<void> | null = null
 
-  /** @throws RaftError RAFT_INVALID_OPTION */
+  /**
+   * Creates the cluster without advancing time.
+   * @throws RaftError RAFT_INVALID_OPTION if an option is invalid
+   */
   constructor(options: SimulatedClusterOptions<Command, Result, SM>) {
     checkClusterOptions(options)
     const stateMachine = guardStateMachine(options.stateMachine)
@@ -149,7 +155,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     return this.#cluster.processes.flatMap(({ id, isUp, isPaused, current }) => {
       if (!isUp || isPaused || current === null) return []
       const { node, stateMachine, observer } = current
-      // A node that isn't a member gets no entries.
+      // A non-member always counts as caught up, because it receives no entries.
       const isCaughtUp = (observer.state?.lastApplied ?? 0) >= lastIndex || !isMember(this.#cluster, id)
       return [{ id, node, stateMachine: stateMachine as SM, isCaughtUp }]
     })
@@ -229,8 +235,8 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
   }
 
   /**
-   * Registers `ending` to run on disposal, before the nodes are stopped. If it throws, the disposal rejects with that
-   * error.
+   * Registers a callback to run when the cluster is disposed, before the nodes are stopped. If the callback throws, the
+   * disposal rejects with that error.
    */
   atEnd(ending: () => Promise<void>): void {
     this.#endings.push(ending)
@@ -278,7 +284,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
       process.resume()
       if (process.state !== 'up' || process.isDiskBroken) process.crash()
     }
-    // Deliver the events that were queued for paused processes before stopping.
+    // Before stopping the nodes, let them process the events that queued up while they were paused.
     if (this.#cluster.invariants.violation === null) await this.#cluster.run(this.nowMs)
     await stopAll(this.#cluster)
     for (const process of processes) process.crash()
@@ -308,7 +314,7 @@ export class SimulatedCluster<Command, Result, SM extends StateMachine<Command, 
     throw this.#failure
   }
 
-  /** Overlapping calls run one after the other, so that the result doesn't depend on the machine. */
+  /** Queues `act` after all earlier calls, so that overlapping calls give the same result on every machine. */
   #serialized<T>(act: () => Promise<T>): Promise<T> {
     const turn = this.#queue.then(() => {
       if (!this.#isStopped) return act()

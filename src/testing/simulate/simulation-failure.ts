@@ -1,5 +1,5 @@
-// Builds the error for a failed simulation: the full trace of a second run with the same seed, and the smallest failing
-// input as a call to paste. A passing run pays nothing for this.
+// Builds the error for a failed simulation. It contains the full trace, from a second run with the same seed, and the
+// smallest failing input, as a `simulate` call to paste into a test. Passing runs incur none of this cost.
 import type { Check } from '../checkers/checks.js'
 import { shrinkPass } from '../base/shrink-pass.js'
 import { literalOf } from '../base/literal.js'
@@ -13,9 +13,9 @@ import type { TraceWriter } from '../trace/trace-writer.js'
 const MAX_SHRINK_RUNS = 100
 
 /**
- * Maximum number of events across all shrinking runs: about a second. Test runners time out after five seconds, even on
- * a busy machine, and then show nothing of the failure. For diverging state machines the message is already specific,
- * so the limit is lower.
+ * Maximum number of events across all shrinking runs, which take about a second in total. Shrinking must finish well
+ * within a test runner's five-second timeout, even on a busy machine, or the failure is never shown. The limit is lower
+ * for diverging state machines, whose error message is already specific.
  */
 const MAX_SHRINK_EVENTS = { ofStates: 3_000, ofOthers: 15_000 }
 
@@ -37,7 +37,7 @@ interface FailedRun<SM extends AnyStateMachine, Query, Answer> {
   readonly options: SimulationOptions<SM, Query, Answer>
   /** The function that the user called. */
   readonly calledBy: (...given: never[]) => unknown
-  /** Runs the simulation with these options. */
+  /** Runs the simulation again with the same seed and the given options. */
   readonly run: (options: SimulationOptions<SM, Query, Answer>, writer: TraceWriter | null) => Promise<RunOutcome>
 }
 
@@ -53,14 +53,14 @@ export async function explainFailure<SM extends AnyStateMachine, Query, Answer>(
   const { violation, cause } = first
   const script = scriptOf(violation, seed, small)
   const failure = new SimulationFailure({ violation, cause, seed, trace: trace.text, script, isDecided })
-  // This makes the top stack frame, which Node shows for an uncaught error, point at the user's code.
+  // Start the stack trace at the user's call, because Node shows the top frame's source for an uncaught error.
   Error.captureStackTrace(failure, calledBy)
   return failure
 }
 
 /**
- * Masks the numbers in a state divergence. Clock and random values differ on each run, and the message already names
- * their source.
+ * Returns the violation message in a form that can be compared across runs. If the nodes' states diverged, its numbers
+ * are masked: they may come from a clock or random source, which the message already names.
  */
 function withoutValues({ violation, check }: RunViolation): string {
   return check === 'same-states' ? violation.replaceAll(/\d+/g, '0') : violation

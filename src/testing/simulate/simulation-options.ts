@@ -45,7 +45,10 @@ export function checkSimulationOptions<SM extends AnyStateMachine, Query, Answer
   return { ...options, stateMachine: guardStateMachine(options.stateMachine) }
 }
 
-/** @throws RaftError RAFT_INVALID_OPTION */
+/**
+ * Validates the options of `SimulatedCluster`.
+ * @throws RaftError RAFT_INVALID_OPTION if an option is invalid
+ */
 export function checkClusterOptions(options: {
   readonly stateMachine: unknown
   readonly seed: number | bigint

@@ -66,7 +66,7 @@ class SnapshotScenario {
     const commands = this.#tried.log.slice(0, MAX_COMMANDS).map(({ decode }) => decode())
     await this.#settled(commands.map((command) => voter.current?.node.propose(command)))
     await this.#settled([voter.current?.node.takeSnapshot()])
-    // A leader keeps its log for a node that it heard from recently.
+    // Wait until the leader compacts its log, which it delays while it has recently heard from the crashed learner.
     await cluster.run(cluster.nowMs + ABSENCE_TIMEOUTS * this.#electionTimeoutMs)
     const original = this.#replicaOf(voter)
     learner.start()
@@ -89,8 +89,8 @@ class SnapshotScenario {
   }
 
   /**
-   * Returns the result so far, ignoring `same-states` violations: snapshots that contain their own timestamp may differ
-   * even if `restore` is correct.
+   * Returns the scenario's result so far. Reports of differing snapshots (`same-states`) are ignored, because snapshots
+   * that embed their creation time may differ even if `restore` is correct.
    */
   #ended(): SnapshotScenarioResult {
     const { violation, violatedCheck } = this.#cluster.invariants
@@ -98,7 +98,10 @@ class SnapshotScenario {
     return { fault, warnings: [], restarts: 0, installs: 0 }
   }
 
-  /** Creates the user's state machine without `beforePropose`, which these commands have already passed through. */
+  /**
+   * Creates the user's state machine without its `beforePropose` hook, because the replayed commands already went
+   * through that hook in the main run.
+   */
   #create(): AnyStateMachine {
     const replica = new Replica(this.#tried.create())
     const { stateMachine } = replica

@@ -6,7 +6,7 @@ import { isAlike, isNothing, partsOf } from './own-state.js'
 /** Maximum length of a printed value. */
 const MAX_PRINTED = 120
 
-/** Maximum nesting depth of the named part. */
+/** Maximum depth to which nested values are searched for the part that differs. */
 const MAX_DEPTH = 3
 
 /** Formats two values as a phrase, such as `was 7 and is 0`. */

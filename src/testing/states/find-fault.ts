@@ -13,23 +13,25 @@ import { ContractViolation, type LoggedCommand, Replica, UntestableError } from 
 /** Maximum number of commands to reapply. Any prefix of a log is itself a valid log. */
 const MAX_COMMANDS = 300
 
-/** Clock offset of the second of two state machines. */
+/** How far the second state machine's clock is set ahead when two are compared, in ms. */
 const OTHER_CLOCK_MS = 100_000_000
 
 const ON_TWO_NODES: Contrast = (one, other) => `is ${one} on one node and ${other} on another`
 const BEFORE_AND_AFTER: Contrast = (one, other) => `was ${one} and is ${other}`
 const WITHOUT_AND_WITH: Contrast = (one, other) => `is ${one} without the restore and ${other} with it`
 
-/** Appended to a difference that shows only in a field. */
+/** Hint added to the error message when a field differs but the snapshots don't. */
 const UNSEEN = ' (if this field is not state, use the `digest` option to define what is)'
 
 export interface MachineUnderTest {
   /** Creates a new state machine on each call. */
   readonly create: () => AnyStateMachine
   readonly log: readonly LoggedCommand[]
-  /** Returns the value to compare; null to compare the fields and the snapshots. */
+  /**
+   * Returns the value by which state machines are compared. If this is null, their fields and snapshots are compared.
+   */
   readonly digest: ((stateMachine: AnyStateMachine) => unknown) | null
-  /** @defaultValue true */
+  /** Whether nodes take snapshots, in which case `snapshot` and `restore` are tested too. @defaultValue true */
   readonly takesSnapshots?: boolean
   /** The user's queries, keyed by name. */
   readonly questions?: ReadonlyMap<string, (stateMachine: AnyStateMachine) => unknown>
@@ -79,7 +81,10 @@ export async function findMutatedResult({
   return `${changed.tell(print(changed.answer))}: \`apply\` must return a copy of any object that it mutates later`
 }
 
-/** Describes how the second, restored replica differs from the first, or returns null if they match. */
+/**
+ * Describes how a replica restored from a snapshot (second) differs from the original (first), or returns null if they
+ * match.
+ */
 export function compareStates(tried: MachineUnderTest, replicas: readonly [Replica, Replica]): Promise<string | null> {
   return new Trial(tried).stateThatDiffers(replicas, BEFORE_AND_AFTER)
 }
@@ -129,7 +134,8 @@ class Trial {
     if (fault !== null) return fault
     return (
       (await this.#restore(this.#create(), original, 'after `restore`')) ??
-      // State missing from a snapshot may show only when the same commands are applied again.
+      // Apply the same commands a second time, because state that the snapshot omitted may only affect a repeated
+      // command.
       (await this.#continueAndCompare(original, restarted, continued(log)))
     )
   }
@@ -167,8 +173,8 @@ class Trial {
       const values = [await digest(one.stateMachine), await digest(other.stateMachine)] as const
       return isDeepStrictEqual(...values) ? null : (differenceOf('digest', values, contrast) ?? 'the digests differ')
     }
-    // Differing fields that may be caches, with their differences. If the difference also shows elsewhere, a cache
-    // isn't the cause.
+    // Fields that differ but may be harmless caches, each with a description of its difference. Such a field is
+    // reported as a bug only if query results or snapshots differ too.
     const suspects = new Map<string, string>()
     const others = ownStateOf(other.stateMachine)
     for (const [name, value] of one.changed()) {
@@ -194,15 +200,15 @@ class Trial {
 
   async #snapshotThatDiffers([one, other]: readonly [Replica, Replica], contrast: Contrast): Promise<string | null> {
     const [first, again, second] = [await one.snapshot(), await laterSnapshot(one), await other.snapshot()]
-    // A snapshot that embeds its own timestamp or sequence number proves nothing, and neither does a different byte
-    // order.
+    // Report no difference if two snapshots of the same replica already differ (they may embed a timestamp or counter),
+    // or if the replicas' snapshots hold the same bytes in another order.
     if (!hasSameBytes(first, again) || hasSameBytes(first, second)) return null
     return `what \`snapshot\` gives ${contrast(printBytes(first), printBytes(second))}`
   }
 
   /**
-   * Returns whether a field that lost data is real state rather than a cache. A cache keeps one value per key, or
-   * evicts the old value first, whereas state is overwritten.
+   * Returns whether a field that differs between replicas is real state rather than a cache. It counts as state if it
+   * is a set or array, or if applying the log ever overwrites one of its values; a cache only adds and evicts values.
    */
   async #isState(name: string): Promise<boolean> {
     const replica = this.#create()
@@ -220,7 +226,10 @@ class Trial {
   }
 }
 
-/** Returns the warning for a field. It omits the values, so that it is emitted only once across many runs. */
+/**
+ * Returns the warning for a field that changed after `restore` but may be a cache. The text omits the field's values,
+ * so that repeated warnings are identical and are emitted only once.
+ */
 function cacheWarningOf(name: string): string {
   const other = `after \`restore\` the field \`${name}\` doesn't hold what it held before`
   return `${other}: this is fine for a cache, which refills, but a bug for anything else. The option \`digest\` says what counts`

@@ -59,7 +59,10 @@ export async function detectImpurity<T>(found: Set<string>, body: () => T | Prom
   return withPatchedSources(async () => readings.run({ found, skewMs }, body))
 }
 
-/** Keeps the sources replaced until `body` settles, which makes many short checks inside it cheap. */
+/**
+ * Keeps the global clock and random functions patched until `body` settles, so that `detectImpurity` calls inside it
+ * don't each have to patch them.
+ */
 export async function withPatchedSources<T>(body: () => Promise<T>): Promise<T> {
   if (watchCount++ === 0) {
     restorers = [replaceDate(), ...sources().map(replaceMethod)]
@@ -70,7 +73,7 @@ export async function withPatchedSources<T>(body: () => Promise<T>): Promise<T> 
   } finally {
     if (--watchCount === 0) {
       for (const restore of restorers.toReversed()) restore()
-      // An enabled AsyncLocalStorage slows down every promise in the process.
+      // Disable the AsyncLocalStorage when it isn't needed, because it slows down every promise in the process.
       readings.disable()
       syncBuiltinESMExports()
     }

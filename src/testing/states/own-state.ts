@@ -31,8 +31,8 @@ export function ownStateOf(machine: object): ReadonlyMap<string, unknown> {
 }
 
 /**
- * Returns whether the value is an apply context. It isn't state, because a restored state machine learns its log
- * position by other means.
+ * Returns whether the value is an `ApplyContext` that the state machine saved in a field. Such a field isn't compared,
+ * because after a restore the state machine gets its log position from elsewhere.
  */
 function isApplyContext(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return false

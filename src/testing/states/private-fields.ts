@@ -4,7 +4,10 @@ import type { Session } from 'node:inspector'
 
 type Inspector = typeof import('node:inspector') & { [BAG]?: Bag }
 
-/** Passes values to and from the inspector's evaluation context, which under Jest differs from this file's context. */
+/**
+ * A container for exchanging values with code that the inspector evaluates. Under Jest, that code runs in a different
+ * VM context from this file.
+ */
 interface Bag {
   readonly object: object
   values: readonly unknown[]
@@ -62,8 +65,8 @@ function argumentOf({ value }: PrivateProperty): RemoteValue {
 }
 
 /**
- * Posts a request and returns its result. A same-thread session replies synchronously; Deno's replies too late to be of
- * use.
+ * Sends a request to the inspector and returns its result. Node's inspector replies synchronously on the same thread;
+ * Deno's replies asynchronously, which is too late.
  * @throws Error if there is no synchronous reply
  */
 function post(session: Session, method: string, parameters: object): unknown {

@@ -46,8 +46,9 @@ export class Replica {
   }
 
   /**
-   * Returns the fields that `apply` has changed, by name. Other fields, such as bookkeeping set by `restore`, aren't
-   * state. Neither is the log position, which the next `apply` supplies again.
+   * Returns the state machine's fields that `apply` has changed, by name. Only these count as state, unlike bookkeeping
+   * set by `restore`, for example. Fields that just hold the last entry's index or timestamp are excluded, because the
+   * next `apply` supplies those again.
    */
   changed(): ReadonlyMap<string, unknown> {
     const isChanged = ([name, value]: readonly [string, unknown]): boolean =>

@@ -41,8 +41,8 @@ export function checkSuite(factory: unknown, run: unknown): void {
 }
 
 /**
- * Runs each case with its own subject. If `run` is given, the cases are registered with it; otherwise they run
- * sequentially until the first failure.
+ * Runs each conformance case on a fresh fixture. If a test runner's `run` function is given, the cases are registered
+ * with it; otherwise they run sequentially until the first failure.
  */
 export async function runCases<Subject>(options: {
   readonly title: string
@@ -62,7 +62,8 @@ export async function runCases<Subject>(options: {
       }
     }
     if (run !== undefined) {
-      // Ignore the runner's result: vitest returns undefined, and node:test's promise settles with the whole file.
+      // Don't await `run`: vitest returns undefined, and node:test returns a promise that settles only when the whole
+      // test file is done.
       run(`${title}: ${name}`, test)
       continue
     }
@@ -102,7 +103,7 @@ export async function expectRejection(
   throw new Error(`${what}: expected a rejection with ${wanted}, it resolved with ${print(value)}`)
 }
 
-/** Maximum length of a value in a message. */
+/** Maximum number of characters of a value printed in an error message. */
 const MAX_PRINTED = 2000
 
 function print(value: unknown): string {
@@ -121,7 +122,7 @@ function canonical(value: unknown): string {
   return `{${sorted.map(([name, field]) => `${name}: ${canonical(field)}`).join(', ')}}`
 }
 
-/** Distinguishes long texts with the same beginning. */
+/** Returns a short hash of the text, so that two values truncated in an error message can still be told apart. */
 function hash(text: string): string {
   let mixed = 0x811c9dc5
   for (let at = 0; at < text.length; at++) mixed = Math.imul(mixed ^ text.charCodeAt(at), 0x01000193) >>> 0

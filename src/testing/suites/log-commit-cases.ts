@@ -6,7 +6,7 @@ import { commands, type LogFixture } from './log-fixture.js'
 
 type NoteCommitted = (position: LogPosition) => Promise<void>
 
-/** Creates a case that starts with entries 1..5 of term 2. */
+/** Creates a conformance case for `noteCommitted`, on a store that already holds entries 1 to 5 of term 2. */
 function commitCase(
   name: string,
   body: (fixture: LogFixture, note: NoteCommitted) => Promise<void>,

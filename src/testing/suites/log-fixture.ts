@@ -4,7 +4,7 @@ import type { LogEntry, LogIndex, Term } from '../../core/types.js'
 import type { LogStore, RestoredLog } from '../../interfaces/log-store.js'
 import { expectEqual, type StoreFactory } from './conformance.js'
 
-/** One store under test. */
+/** Manages the LogStore under test in one conformance case: opens, restarts, crashes and closes it. */
 export class LogFixture {
   readonly #factory: StoreFactory<LogStore>
   #store: LogStore | null = null
@@ -59,7 +59,7 @@ export class LogFixture {
   }
 
   async #reopen(): Promise<RestoredLog> {
-    // If the reopen fails, the dead store must not be closed again.
+    // Clear the reference first, so that cleanup doesn't close the old store if reopening fails.
     this.#store = null
     const store = await this.#factory.reopen()
     this.#store = store
@@ -67,7 +67,7 @@ export class LogFixture {
   }
 }
 
-/** For `maxBytes`: no limit. */
+/** A `maxBytes` value that makes `read` return all requested entries. */
 export const ALL: number = Number.MAX_SAFE_INTEGER
 
 /** Returns a command entry whose bytes derive from its index and term. */

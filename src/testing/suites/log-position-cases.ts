@@ -186,5 +186,5 @@ const positions: readonly Case[] = [
   ),
 ]
 
-/** Cases about truncation, compaction and reset. */
+/** LogStore conformance cases for truncation, compaction and reset. */
 export const LOG_POSITION_CASES: readonly Case[] = [...truncation, ...positions]

@@ -268,5 +268,5 @@ function expectOneOf(found: readonly LogEntry[], options: readonly (readonly Log
   expectEqual(found, match, what)
 }
 
-/** Every case but the random one. */
+/** All LogStore conformance cases except the randomized one in log-store-random.ts. */
 export const LOG_STORE_CASES: readonly Case[] = [...opening, ...durability, ...LOG_POSITION_CASES, ...reading]

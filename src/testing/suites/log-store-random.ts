@@ -11,7 +11,10 @@ import { SimulationRandom } from '../base/prng.js'
 const STEPS = 150
 const MAX_SEED = 2 ** 32 - 1
 
-/** Creates the case for one random sequence. @param seed - @defaultValue random */
+/**
+ * Creates the conformance case that runs a random sequence of LogStore calls.
+ * @param seed - determines the sequence; random by default
+ */
 export function randomLogCase(seed: number = Math.floor(Math.random() * (MAX_SEED + 1))): ConformanceCase<LogFixture> {
   return {
     name: 'a random sequence of writes, truncations, resets, compactions, restarts and crashes matches the model',

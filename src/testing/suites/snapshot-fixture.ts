@@ -6,7 +6,7 @@ import type { SnapshotSink, SnapshotStore, StoredSnapshot } from '../../interfac
 import type { SnapshotMeta } from '../../interfaces/state-machine.js'
 import { expectEqual, expectThat, type StoreFactory } from './conformance.js'
 
-/** One store under test. */
+/** Manages the SnapshotStore under test in one conformance case: opens, restarts, crashes and closes it. */
 export class SnapshotFixture {
   readonly #factory: StoreFactory<SnapshotStore>
   #store: SnapshotStore | null = null

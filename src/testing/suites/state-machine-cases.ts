@@ -11,7 +11,8 @@ const DETERMINISTIC = 'apply is deterministic: no clock but context.timestamp, n
 const KEEPS_NOTHING = 'apply neither retains nor modifies its input'
 
 const applying: readonly StateMachineCase[] = [
-  // This case runs first, because it describes a bug using names from the user's program.
+  // This case runs first because its failure message is the most helpful: it names the differing field of the user's
+  // state machine.
   rule({
     name: 'all nodes hold the same state',
     contract: 'apply depends only on its commands, and a snapshot holds the whole state',

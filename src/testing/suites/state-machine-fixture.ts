@@ -19,14 +19,16 @@ const FIRST_TIMESTAMP = 1_700_000_000_000
  */
 const FIRST_INDEX = 1_001
 
-/** Maximum length of a state in a message. */
+/** Maximum number of characters of a state printed in an error message. */
 const MAX_PRINTED = 500
 
 export interface FixtureOptions<Command, SM extends StateMachine<Command, unknown>> {
   readonly fc: FastCheck
   readonly create: () => SM
   readonly command: Arbitrary<Command>
-  /** Returns the value to compare; null to compare the bytes of snapshots. */
+  /**
+   * Returns the value by which state machines are compared. If this is null, their snapshots are compared byte by byte.
+   */
   readonly digest: ((stateMachine: SM) => unknown) | null
   readonly codec: Codec<Command> | null
   readonly seed: number
@@ -213,7 +215,7 @@ function contextOf(index: LogIndex): ApplyContext {
 
 interface RunningSnapshot {
   readonly iterator: AsyncIterator<Uint8Array>
-  /** The pending request for the first chunk. */
+  /** The promise for the snapshot's first chunk, which has already been requested. */
   readonly first: Promise<IteratorResult<Uint8Array>>
 }
 
@@ -232,7 +234,7 @@ function printBytes(bytes: Uint8Array): string {
     const text = new TextDecoder('utf-8', { fatal: true }).decode(bytes)
     if (!/[^\P{Cc}\n\r\t]/u.test(text)) return JSON.stringify(text)
   } catch {
-    // It isn't text, so it is shown as bytes.
+    // The bytes aren't valid UTF-8, so fall through and print them in hexadecimal.
   }
   return `bytes(${Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')})`
 }

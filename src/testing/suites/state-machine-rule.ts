@@ -7,10 +7,10 @@ import type { StateMachineFixture } from './state-machine-fixture.js'
 export type Fixture = StateMachineFixture<unknown>
 export type StateMachineCase = ConformanceCase<Fixture>
 
-/** Creates a conformance case from one property. */
+/** Creates a StateMachine conformance case that checks a property with fast-check. */
 export function rule<Input>(options: {
   readonly name: string
-  /** A description of what the interface guarantees. */
+  /** The guarantee of the StateMachine interface that this case tests, for the failure message. */
   readonly contract: string
   readonly input: (fixture: Fixture) => Arbitrary<Input>
   /** Rejects if the rule is violated for this input. */

@@ -68,8 +68,8 @@ const snapshots: readonly StateMachineCase[] = [
       for (let count = 0; count < pulls && pulled.done !== true; count++) pulled = await iterator.next()
       controller.abort()
       await iterator.return?.()
-      // Apply commands before reading the state, because reading it may take a new snapshot, which would end the
-      // aborted one.
+      // Apply more commands before inspecting the state. Inspecting may take a new snapshot, which could clean up after
+      // the aborted snapshot and hide a bug.
       const twin = await fixture.applied(log)
       const results = [await replica.applyAll(next), await twin.applyAll(next)] as const
       fixture.expectEqual('after a snapshot was abandoned: the list of results of what followed', ...results)
@@ -125,7 +125,8 @@ const restores: readonly StateMachineCase[] = [
       const source = await fixture.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), new Error('the stream broke'))
       const error = await rejectionOf(replica.restore(stream.chunks(), log.length))
-      // A restore that has all the data it needs may resolve without reading the rest.
+      // `restore` may legitimately succeed if it had all the data it needed and stopped reading before the stream
+      // threw.
       if (error === null && !stream.hasThrown) return
       if (error === null) throw new Error('restore resolved although its chunks failed')
       await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
@@ -139,7 +140,8 @@ const restores: readonly StateMachineCase[] = [
       const replica = await fixture.applied(old)
       const source = await fixture.applied(log)
       const stream = new BrokenStream(part(concat(await source.snapshot()), share), null)
-      // Truncated bytes may form a valid state. The state machine can't detect that, so the stores check the length.
+      // `restore` may accept a truncated snapshot, because the remaining bytes may still be a valid state. Detecting
+      // truncation is the job of the snapshot stores, which check the length.
       if ((await rejectionOf(replica.restore(stream.chunks(), log.length))) === null) return
       await fixture.expectSame('after a restore that rejected', replica, { replica: await fixture.applied(old), next })
     },
@@ -182,8 +184,8 @@ async function restoredFrom(fixture: Fixture, log: readonly unknown[], target?: 
 }
 
 /**
- * Takes a snapshot while applying commands: one between starting and awaiting each pull, one after each chunk, and the
- * rest at the end.
+ * Takes a snapshot while applying commands. One command is applied while each chunk is pending, one after each chunk
+ * arrives, and the rest after the last chunk.
  */
 async function snapshotWhileApplying(
   replica: AnyReplica,

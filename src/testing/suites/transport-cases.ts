@@ -227,7 +227,10 @@ async function expectArrival(
   expectEqual(arrived(), message, `the ${message.type}`)
 }
 
-/** Throttles `act` to every 100th call, for messages that are too large to resend often. */
+/**
+ * Wraps `act` so that only every 100th call runs it, starting with the first. Used for messages that are too large to
+ * resend often.
+ */
 function once(act: () => void): () => void {
   let calls = 0
   return () => {

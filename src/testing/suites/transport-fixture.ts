@@ -9,8 +9,8 @@ import type { Transport, TransportLocal } from '../../interfaces/transport.js'
 /** Creates a transport for a node, not yet started, and the address at which the others reach it. */
 export interface TransportFactory {
   /**
-   * A second call with the same id creates the transport for that node's next run, after the first transport has been
-   * stopped.
+   * Creates a transport for the node `id`. To simulate a restart, the suite stops that transport and calls this again
+   * with the same id.
    */
   transport(id: NodeId): Promise<{ readonly transport: Transport; readonly address: string }>
   /** Called after the case, even if it failed, once every transport has been stopped. */
@@ -24,7 +24,7 @@ const PATIENCE_MS = 15_000
 /** Interval at which a message is resent until it arrives, in ms, because a transport may lose messages. */
 const REPEAT_MS = 20
 
-/** One run of a stub node, which only records what it receives. */
+/** A stand-in for a Raft node, from start to stop, that only records what its transport delivers. */
 class StubNode implements TransportLocal {
   readonly id: NodeId
   readonly clusterId = 'conformance'

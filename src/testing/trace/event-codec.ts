@@ -44,7 +44,10 @@ export function encodeRestored(restored: RestoredState): unknown {
   return { ...restored, configurationEntries: restored.configurationEntries?.map(encodeEntry) }
 }
 
-/** @throws TypeError naming what is missing */
+/**
+ * Decodes a core's startup arguments from a trace line.
+ * @throws TypeError if a field is missing; the message names it
+ */
 export function decodeStart({ options, restored, now }: StepBody): CoreStart {
   expect(isFields(options) && isFields(restored) && typeof now === 'number', 'options, restored and now')
   const held = restored as Fields
@@ -57,7 +60,10 @@ export function decodeStart({ options, restored, now }: StepBody): CoreStart {
   }
 }
 
-/** @throws TypeError naming what is missing */
+/**
+ * Decodes a core event from its JSON form in a trace.
+ * @throws TypeError if a field is missing; the message names it
+ */
 export function decodeEvent(value: unknown): CoreEvent {
   expect(isFields(value) && typeof value['now'] === 'number', 'an event with its time')
   const event = value as Fields

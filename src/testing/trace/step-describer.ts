@@ -142,8 +142,8 @@ export class StepDescriber {
 }
 
 /**
- * Returns the role changes of one step, including those that aren't reported to the driver because the role stays the
- * same.
+ * Returns the role changes of one step for the trace. Includes a repeated pre-vote or a new term, which the core
+ * doesn't report because the role stays the same.
  */
 function rolesOf(
   before: Before,

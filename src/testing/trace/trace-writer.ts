@@ -23,7 +23,7 @@ const OMITTED_KINDS: ReadonlySet<string> = new Set([
 
 export class TraceWriter {
   readonly #sink: (line: string) => void
-  /** The describer of each running core. */
+  /** For each running node, the `StepDescriber` that turns its core's steps into trace lines. */
   readonly #cores = new Map<NodeId, StepDescriber>()
   #number = 1
 
@@ -40,7 +40,7 @@ export class TraceWriter {
     for (const body of core.init(start, state)) this.#write(atMs, node, body)
   }
 
-  /** Records a step of a core. */
+  /** Writes the trace lines for one event that a node's core has processed. */
   step(atMs: number, node: NodeId, event: CoreEvent, output: Output, state: CoreView): void {
     const bodies = this.#cores.get(node)?.step(event, output, state) ?? []
     for (const body of bodies) this.#write(atMs, node, body)

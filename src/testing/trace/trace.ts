@@ -10,7 +10,7 @@ const NOTHING: TraceFields = {}
 
 export class Trace {
   records = 0
-  /** Receives the details that a record omits; null when no trace is requested. */
+  /** Writes the full trace, with details that the hashed records omit; null if no trace was requested. */
   readonly writer: TraceWriter | null
   readonly #hash = new RunningHash()
 

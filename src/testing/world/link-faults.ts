@@ -15,7 +15,8 @@ export interface LinkFaults {
   readonly straggleRatio: number
   readonly straggleMs: number
   /**
-   * Straggle ratio for responses, used if it is higher, so that they arrive in a later term (H4, H24, H115).
+   * Fraction of responses that get a long extra delay, so that they arrive in a later term (H4, H24, H115). Used only
+   * if it exceeds `straggleRatio`.
    * @defaultValue 0
    */
   readonly answerStraggleRatio?: number

@@ -1,5 +1,5 @@
-// The services that a simulated process offers its state machine: seeded delays. An asynchronous state machine waits on
-// nothing else, so a crash or a pause stops it along with the rest of its process.
+// Gives a simulated state machine seeded randomness and simulated delays. If an asynchronous state machine awaits only
+// these delays, a simulated crash or pause stops it along with the rest of its process.
 import type { ProcessGate } from './process-gate.js'
 import type { SimulationRandom } from '../base/prng.js'
 import type { Timeline } from './timeline.js'

@@ -46,7 +46,10 @@ export class ProcessGate {
     this.#held.push({ kind, run })
   }
 
-  /** Queues `run` to execute first when a paused process resumes, like the remainder of a long-running turn. */
+  /**
+   * Queues `run` ahead of all other events of a paused process, as if the pause had interrupted a long-running
+   * callback.
+   */
   enterFirst(run: () => void): void {
     this.#held.unshift({ kind: 'timer', run })
   }
@@ -64,8 +67,8 @@ export class ProcessGate {
   }
 
   /**
-   * Lets the next `effectCount` effects happen, and calls `reach` instead of the one after them. This can kill the
-   * process mid-event. Infinity means never.
+   * Allows `effectCount` more message sends or disk writes, and calls `reach` when the next one is attempted, which may
+   * kill the process mid-event. Infinity disables the limit.
    */
   stopAfter(effectCount: number, reach: () => void): void {
     this.#limit = { effectCount: this.#effectCount + effectCount, reach }

@@ -184,7 +184,7 @@ class SocketTransport extends VirtualTransport {
     const other = network.listenerAt(hello.nodeId)
     const present = other?.local === null || other === null ? null : decodeHello(other.local.hello)
     const isSame = present?.storeId === hello.storeId && present.bootCount === hello.bootCount
-    // A connection that loops back to this node is correctly rejected, so don't report it.
+    // Don't report a handshake from this node to itself, because rejecting it is correct.
     const isPresent = isSame && other !== this
     try {
       const id = accept()

@@ -105,7 +105,10 @@ export class Timeline {
  */
 const TURNS_PER_YIELD = 128
 
-/** Cheaper than queueMicrotask, which creates an async resource for each callback. */
+/**
+ * A resolved promise for scheduling microtasks. This is cheaper than queueMicrotask, which creates an async resource
+ * for each callback.
+ */
 const SETTLED = Promise.resolve()
 
 /**

@@ -24,7 +24,10 @@ interface VirtualClockOptions {
 /** Monotonic and wall time of one incarnation of a process. */
 export class VirtualClock implements Clock {
   readonly #options: VirtualClockOptions
-  /** The time of the last rate change, and both clock readings at that time. Both clocks run at the same rate. */
+  /**
+   * Reference point for computing the time: the simulated time of the last rate change, the monotonic and wall clock
+   * readings at that moment, and the rate that both clocks share.
+   */
   #anchor: { readonly globalMs: number; readonly localMs: number; readonly wallMs: number; readonly rate: number }
 
   /** A rescheduling callback for each pending timer. */
@@ -56,8 +59,8 @@ export class VirtualClock implements Clock {
   }
 
   /**
-   * Accounts for a suspend during the last `ms` of simulated time, which the wall clock counted but the monotonic clock
-   * didn't.
+   * Sets the monotonic clock back as if the machine had been suspended for the last `ms` of simulated time. The wall
+   * clock is unaffected.
    */
   wasSuspended(ms: number): void {
     const { rate } = this.#anchor
@@ -76,7 +79,8 @@ export class VirtualClock implements Clock {
       scheduled = timeline.schedule(due(), attempt)
     }
     function attempt(): void {
-      // Rounding may wake the timer early, but a clock never fires early.
+      // Rounding errors may trigger this callback just before the deadline. Reschedule it then, because a timer must
+      // never fire early.
       if (local() < atMs) {
         scheduled = timeline.schedule(Math.max(due(), timeline.nowMs + SHORTEST_WAIT_MS), attempt)
         return
@@ -107,7 +111,10 @@ export class VirtualClock implements Clock {
     for (const retime of [...this.#waiting]) retime()
   }
 
-  /** Converts a local deadline to simulated time. Rounding must not push an already due timer past other events. */
+  /**
+   * Converts a deadline on this clock to simulated time. A deadline that has passed maps to exactly the current time,
+   * so that rounding can't delay the timer behind other events.
+   */
   #dueMs(atMs: number): number {
     const { globalMs, localMs, rate } = this.#anchor
     return atMs <= this.now() ? this.#options.timeline.nowMs : globalMs + (atMs - localMs) / rate

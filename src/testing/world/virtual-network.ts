@@ -25,7 +25,10 @@ const MAX_MESSAGE_BYTES = 16 * 1024 * 1024
 export interface VirtualNetworkOptions {
   readonly timeline: Timeline
   readonly random: SimulationRandom
-  /** Copies a message from one process to another, so that it is never shared by reference. @defaultValue a copy */
+  /**
+   * Transfers a message from one process to another, so that the two never share an object. @defaultValue a function
+   * that copies the message
+   */
   readonly carry?: ((message: Message) => Message) | undefined
   /** Listener that is notified before each network event. */
   readonly watch?: NetworkListener | undefined
@@ -93,8 +96,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * Creates the transport for a new incarnation of the node. `_platform` wraps the platform layer of the built-in
-   * transport, in networks that use it.
+   * Creates the transport for a node that is starting. `_platform` is ignored here; subclasses that run the built-in
+   * TCP transport use it to wrap that transport's platform layer.
    */
   transport(id: NodeId, gate: ProcessGate, _platform?: (right: TcpPlatform) => TcpPlatform): VirtualTransport {
     return new VirtualTransport(this, id, gate)
@@ -206,8 +209,8 @@ export class VirtualNetwork {
   }
 
   /**
-   * @internal Returns the node that `from` reaches at this address, or null.
-   * @throws if either node rejects the other
+   * @internal Returns the id of the node that `from` would reach at this address, or null if none is reachable.
+   * @throws if either of the two nodes rejects the other's handshake
    */
   reachedAt(from: VirtualTransport, address: string): NodeId | null {
     const target = [...this.#current.values()].find(({ id }) => VirtualNetwork.addressOf(id) === address)
@@ -229,7 +232,7 @@ export class VirtualNetwork {
     this.#leave(transport)
   }
 
-  /** @internal */
+  /** @internal Sends a message over the simulated link, which may lose, duplicate or delay it. */
   send(from: VirtualTransport, to: { id: NodeId; address?: string | undefined }, message: Message): void {
     const { random, watch } = this.#options
     watch?.onSend?.(from, to.id, message)
@@ -303,7 +306,8 @@ export class VirtualNetwork {
       this.#fault('badAddress')
       return false
     }
-    // A dead or paused process can't respond to a hello.
+    // No connection can be opened if either process is stopped, or if the sender is dead or paused and can't complete
+    // the handshake.
     if (from.local === null || target.local === null || from.gate.isDead || from.gate.isPaused) return false
     if (!this.#accepts(target, from) || !this.#accepts(from, target)) return false
     const connection: Connection = { ends: [from, target], isOpen: true }
@@ -396,7 +400,7 @@ export class VirtualTransport implements Transport {
     if (this.local !== null) this.#network.send(this, to, message)
   }
 
-  /** @internal */
+  /** @internal Tells this transport's node that a peer has connected or disconnected. */
   reportPeerStatus(peer: NodeId, status: 'up' | 'closed' | 'reset'): void {
     if (status === 'up') this.reached.add(peer)
     else this.reached.delete(peer)

@@ -211,8 +211,8 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     const copy = new Uint8Array(bytes)
     if (random.chance(links().damageRatio ?? 0)) {
       onFault('damagedFrame')
-      // Never corrupt a length field, because a frame that seems longer than it is would reveal the corruption only
-      // once that many bytes have arrived.
+      // Corrupt only the first or last byte, never the length field. With an inflated length, the receiver would keep
+      // waiting for more bytes instead of detecting the corruption.
       const at = random.pick([0, copy.length - 1])
       copy[at] = (copy[at] ?? 0) ^ 1
     }
@@ -285,7 +285,10 @@ class VirtualSocket extends EventEmitter implements TcpSocket {
     if (this.#inFlight.length === 1) this.#deliverAt(dueMs, segment)
   }
 
-  /** Schedules the delivery of `first`, which is skipped if the segment was lost with its sender. */
+  /**
+   * Schedules the delivery of `first`, the oldest in-flight segment. Nothing is delivered if the segment has since been
+   * dropped because its sender crashed.
+   */
   #deliverAt(atMs: number, first: Segment): void {
     this.#world.options.timeline.schedule(atMs, () => {
       const { peer } = this
